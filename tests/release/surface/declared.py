@@ -1,0 +1,94 @@
+"""Collect the parts of the surface that need no running bot."""
+
+import re
+from enum import EnumType
+
+from typer.main import get_command
+
+from bot.audit.typed import Filter, Format
+from bot.cli import app
+from bot.command_line import SLASH
+from bot.config import Config
+from bot.event import Kind
+from bot.filter_words import KEYS
+from bot.french_words import ACTIONS, VERBS, says, with_action
+from bot.help import with_help
+from bot.known_words import ALIASES, OLD_OPTIONS, meant
+from bot.usage import common, options, positionals
+from bot.wiring import all_actions
+from tests.release.surface import ROOT, Entries
+
+
+def cli() -> Entries:
+    root = get_command(app)
+    return _commands(str(root.name), root)
+
+
+def _commands(path: str, command) -> Entries:
+    flags = [p for p in command.params if p.param_type_name == "option"]
+    yield path, [name + ("" if p.is_flag else "=") for p in flags for name in (*p.opts, *p.secondary_opts)]
+    yield path, [f"ARG{n + 1}" for n in range(len(command.params) - len(flags))]
+    for name, child in getattr(command, "commands", {}).items():
+        yield from _commands(f"{path} {name}", child)
+
+
+def slash_commands() -> Entries:
+    for name, action in with_help(all_actions()).items():
+        yield f"{SLASH} {name}", [f"default={action.verbs[0].name}"]
+        for verb in action.verbs:
+            path = f"{SLASH} {name}" if verb.name == name else f"{SLASH} {name} {verb.name}"
+            arguments = {f"ARG{n}": word for n, word in enumerate(positionals(verb), 1)}
+            arguments |= {w.option + ("" if w.is_flag else "="): w for w in (*options(verb), *common(verb))}
+            yield path, arguments
+            for label, word in arguments.items():
+                if isinstance(word.kind, EnumType):
+                    yield f"{path} {label}", [str(choice.value) for choice in word.kind]
+
+
+def slash_aliases() -> Entries:
+    yield from ((f"French action {with_action([word])[0]}", [word]) for word in ACTIONS)
+    yield from ((f"French subcommand {verb}", [w for w in words if says(w, verb)]) for verb, words in VERBS.items())
+    yield from ((f"audit filter {Filter(f'{key}:x').name}", [key]) for key in KEYS)
+    yield from ((f"option {new}", [old]) for old, new in OLD_OPTIONS.items())
+    yield from ((f"shell {' '.join(words)}", meant(words)) for words in ALIASES)
+
+
+def config_keys() -> Entries:
+    schema = Config.model_json_schema()
+    schema["properties"].pop("folder", None)  # set by the loader, not by users
+    return _schema_keys("config", schema, schema["$defs"])
+
+
+def _schema_keys(path: str, schema: dict, definitions: dict) -> Entries:
+    if "$ref" in schema:
+        schema = definitions[schema["$ref"].rpartition("/")[2]]
+    if "enum" in schema:
+        yield f"{path} values", map(str, schema["enum"])
+    for key, child in schema.get("properties", {}).items():
+        yield path, [key]
+        yield from _schema_keys(f"{path}.{key}", child, definitions)
+    children = [("[]", schema.get("items")), (".*", schema.get("additionalProperties"))]
+    children += [(".*", child) for child in schema.get("patternProperties", {}).values()]
+    children += [("", child) for child in schema.get("anyOf", ())]
+    for suffix, child in children:
+        if isinstance(child, dict):
+            yield from _schema_keys(path + suffix, child, definitions)
+
+
+def alerts() -> Entries:
+    rules = (ROOT / "deploy/alerts.yml").read_text(encoding="utf-8")
+    yield "alerts", re.findall(r"^\s*- alert: (\w+)", rules, re.MULTILINE)
+
+
+def event_kinds() -> Entries:
+    return ((kind.value.partition(".")[0], [kind.value]) for kind in Kind)
+
+
+def export_formats() -> Entries:
+    yield "formats", [member.value for member in Format]
+
+
+COLLECTORS = {
+    collect.__name__: collect
+    for collect in (cli, slash_commands, slash_aliases, config_keys, alerts, event_kinds, export_formats)
+}

@@ -1,0 +1,64 @@
+"""Everything that release b9b4cf0 offered still exists. Additions are allowed."""
+
+import json
+import os
+import subprocess
+import sys
+from collections.abc import Iterable
+
+import pytest
+
+from bot.actions import load_actions
+from bot.needed import needed
+from bot.ssh.sudoers import sudoers_line
+from tests.release.surface import ROOT, declared, find_missing, format_entries, python_api, read_lines
+
+
+def assert_unbroken(kind: str, problems: Iterable[str]) -> None:
+    if found := list(problems):
+        pytest.fail("\n  ".join([f"Missing or changed since the release ({kind}.txt):", *found]), pytrace=False)
+
+
+@pytest.fixture(scope="module")
+def observed() -> dict[str, list[str]]:
+    argv = [sys.executable, "-m", "tests.release.surface", "show"]
+    env = {**os.environ, "LC_ALL": "C.UTF-8"}
+    result = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, timeout=300, check=False)
+    assert result.returncode == 0, result.stderr
+    return json.loads(result.stdout)
+
+
+@pytest.mark.parametrize("kind", declared.COLLECTORS)
+def test_declared_names_still_exist(kind):
+    assert_unbroken(kind, find_missing(read_lines(kind), format_entries(declared.COLLECTORS[kind]())))
+
+
+@pytest.mark.parametrize("kind", ["exit_codes", "json_keys", "readyz", "http_routes", "metrics", "slack_ids"])
+def test_running_bot_keeps_its_interfaces(kind, observed):
+    assert_unbroken(kind, find_missing(read_lines(kind), observed[kind]))
+
+
+@pytest.mark.filterwarnings("ignore::DeprecationWarning")  # an alias may warn
+def test_python_api_accepts_released_calls():
+    assert_unbroken("python", python_api.find_breaks(read_lines("python")))
+
+
+def test_released_sudoers_lines_still_match_the_commands_sent():
+    """sudo compares every argument, so a node with the released list rejects a modified command."""
+    current = {sudoers_line("pvebot", command.argv) for command in needed(load_actions())}
+    assert_unbroken("sudoers", (line for line in read_lines("sudoers") if line not in current))
+
+
+@pytest.mark.parametrize(
+    ("released", "function", "problems"),
+    [
+        ("a, *, b=", lambda a, c=0, b=0: None, []),
+        ("a, b=", lambda a: None, ["parameter b is missing"]),
+        ("a", lambda a, b: None, ["parameter b is now required"]),
+        ("a=", lambda a: None, ["parameter a is now required"]),
+        ("a", lambda *, a: None, ["parameter a has moved"]),
+        ("*rest", lambda **rest: None, ["parameter *rest is missing"]),
+    ],
+)
+def test_signature_comparison(released, function, problems):
+    assert list(python_api.parameter_breaks(released, function)) == problems
