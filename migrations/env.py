@@ -1,11 +1,15 @@
-"""Run revisions on the connection, and in the transaction, that `bot.store.migrate` hands over."""
+"""Run migrations on the caller's connection, inside its transaction."""
 
 from __future__ import annotations
 
 from alembic import context
 
-from bot.store.tables import is_ours, metadata
-
-context.configure(connection=context.config.attributes["connection"], target_metadata=metadata, include_object=is_ours)
+# The caller supplies the live schema, which only autogenerate uses: migrations never import the application.
+attributes = context.config.attributes
+context.configure(
+    connection=attributes["connection"],
+    target_metadata=attributes.get("target_metadata"),
+    include_object=attributes.get("include_object"),
+)
 with context.begin_transaction():
     context.run_migrations()

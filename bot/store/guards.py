@@ -1,6 +1,7 @@
 """Triggers by which the database itself refuses to change the ledger; made by a migration, asserted at every start.
 
-A change here needs a revision that makes the guards anew: what is in the database is compared with these texts.
+Startup compares the database with this SQL byte for byte, messages included. Migrations hold their own frozen copies,
+so any change here or in the other guard modules needs a new migration that recreates the trigger or function.
 """
 
 from __future__ import annotations

@@ -11,6 +11,7 @@ from alembic.script import ScriptDirectory
 from sqlalchemy import Connection
 
 import migrations
+from bot.store.tables import is_ours, metadata
 
 
 def bring_to_head(connection: Connection) -> None:
@@ -35,5 +36,5 @@ def _config(connection: Connection) -> Config:
     config = Config()
     config.set_main_option("script_location", str(Path(migrations.__file__).parent).replace("%", "%%"))
     config.set_main_option("path_separator", "os")
-    config.attributes["connection"] = connection
+    config.attributes.update(connection=connection, target_metadata=metadata, include_object=is_ours)
     return config

@@ -5,8 +5,6 @@ from __future__ import annotations
 import sqlalchemy as sa
 from alembic import op
 
-from bot.store.guards import request_guards
-
 revision = "0003"
 down_revision = "0002"
 branch_labels = None
@@ -22,9 +20,8 @@ def upgrade() -> None:
     _vote()
     _step()
     _card()
-    for guard in request_guards(op.get_bind().dialect.name):
-        for statement in guard.create:
-            op.get_bind().exec_driver_sql(statement)
+    for statement in GUARD_SQL[op.get_bind().dialect.name]:
+        op.get_bind().exec_driver_sql(statement)
 
 
 def downgrade() -> None:
@@ -119,3 +116,61 @@ def _of_request(table: str) -> sa.ForeignKeyConstraint:
 def _partial(name: str, table: str, columns: list[str], where: str, *, unique: bool = False) -> None:
     condition = sa.text(where)
     op.create_index(name, table, columns, unique=unique, sqlite_where=condition, postgresql_where=condition)
+
+
+# Frozen: existing databases hold this exact text. To change a trigger, add a migration.
+GUARD_SQL: dict[str, tuple[str, ...]] = {
+    "sqlite": (
+        (
+            "CREATE TRIGGER request_update BEFORE UPDATE ON request WHEN NEW.id IS NOT OLD.id OR NEW.cluster IS NOT "
+            "OLD.cluster OR NEW.requester IS NOT OLD.requester OR NEW.person IS NOT OLD.person OR NEW.name IS NOT "
+            "OLD.name OR NEW.plan_text IS NOT OLD.plan_text OR NEW.plan_hash IS NOT OLD.plan_hash OR NEW.demand IS "
+            "NOT OLD.demand OR NEW.reason IS NOT OLD.reason OR NEW.ticket IS NOT OLD.ticket OR NEW.created_us IS NOT "
+            "OLD.created_us OR NEW.approve_by_us IS NOT OLD.approve_by_us BEGIN SELECT RAISE(ABORT, 'request: what "
+            "was shown stays as it was'); END"
+        ),
+        (
+            "CREATE TRIGGER request_insert BEFORE INSERT ON request WHEN EXISTS (SELECT 1 FROM request t WHERE t.id ="
+            " NEW.id) BEGIN SELECT RAISE(ABORT, 'request is permanent'); END"
+        ),
+        (
+            "CREATE TRIGGER request_vote_insert BEFORE INSERT ON request_vote WHEN EXISTS (SELECT 1 FROM request_vote"
+            " t WHERE t.request_id = NEW.request_id AND t.person = NEW.person AND t.number = NEW.number) BEGIN SELECT"
+            " RAISE(ABORT, 'request_vote is append-only'); END"
+        ),
+        (
+            "CREATE TRIGGER request_delete BEFORE DELETE ON request BEGIN SELECT RAISE(ABORT, 'request is "
+            "permanent'); END"
+        ),
+        (
+            "CREATE TRIGGER request_vote_update BEFORE UPDATE ON request_vote BEGIN SELECT RAISE(ABORT, 'request_vote"
+            " is append-only'); END"
+        ),
+        (
+            "CREATE TRIGGER request_vote_delete BEFORE DELETE ON request_vote BEGIN SELECT RAISE(ABORT, 'request_vote"
+            " is append-only'); END"
+        ),
+    ),
+    "postgresql": (
+        """CREATE FUNCTION request_bytes_stay() RETURNS trigger LANGUAGE plpgsql AS $guard$
+BEGIN
+  IF (NEW.id, NEW.cluster, NEW.requester, NEW.person, NEW.name, NEW.plan_text, NEW.plan_hash, NEW.demand, NEW.reason, NEW.ticket, NEW.created_us, NEW.approve_by_us) IS DISTINCT FROM (OLD.id, OLD.cluster, OLD.requester, OLD.person, OLD.name, OLD.plan_text, OLD.plan_hash, OLD.demand, OLD.reason, OLD.ticket, OLD.created_us, OLD.approve_by_us) THEN
+    RAISE EXCEPTION 'request: what was shown stays as it was';
+  END IF;
+  RETURN NEW;
+END
+$guard$""",
+        "CREATE TRIGGER request_bytes BEFORE UPDATE ON request FOR EACH ROW EXECUTE FUNCTION request_bytes_stay()",
+        "ALTER TABLE request ENABLE ALWAYS TRIGGER request_bytes",
+        (
+            "CREATE TRIGGER request_permanent BEFORE DELETE OR TRUNCATE ON request FOR EACH STATEMENT EXECUTE "
+            "FUNCTION audit_refuse()"
+        ),
+        "ALTER TABLE request ENABLE ALWAYS TRIGGER request_permanent",
+        (
+            "CREATE TRIGGER request_vote_only_appended BEFORE DELETE OR UPDATE OR TRUNCATE ON request_vote FOR EACH "
+            "STATEMENT EXECUTE FUNCTION audit_refuse()"
+        ),
+        "ALTER TABLE request_vote ENABLE ALWAYS TRIGGER request_vote_only_appended",
+    ),
+}
