@@ -1,0 +1,151 @@
+"""Data written by the released version stays usable. Fix failures in the code, never in upgrade_fixture/'s data."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import sqlite3
+from collections.abc import Iterator
+from contextlib import closing
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+from uuid import uuid4
+
+import psycopg
+import pytest
+
+from bot import propose, store
+from tests.demo.asking import Card, cards, messages, until, words_of
+from tests.demo.test_wizard import NETWORKS, NEW, opened
+from tests.release.upgrade_fixture import pinned_planner
+from tests.release.upgrade_fixture.deployment import Deployment, deploy
+from tests.store.postgres import Server, running
+
+FIXTURE = Path(__file__).with_name("upgrade_fixture")
+WAIT_S = 60
+
+
+@pytest.fixture(scope="module")
+def server() -> Iterator[Server]:
+    with running() as started:
+        yield started
+
+
+@pytest.fixture(params=["sqlite", pytest.param("postgresql", marks=pytest.mark.postgres)])
+def site(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[Deployment]:
+    """The released database after `db upgrade`."""
+    shutil.copytree(FIXTURE / request.param, tmp_path, dirs_exist_ok=True)
+    dump = (tmp_path / "dump.sql").read_text("utf-8")
+    if request.param == "sqlite":
+        url = f"sqlite:///{tmp_path}/bot.db"
+        with closing(sqlite3.connect(tmp_path / "bot.db")) as database:
+            database.executescript(dump)
+    else:
+        url = request.getfixturevalue("server").new(f"t{uuid4().hex}")
+        with psycopg.connect(url) as database:
+            database.execute(dump)
+    with deploy(tmp_path, url) as deployment:
+        deployment.cli("db", "upgrade")
+        yield deployment
+
+
+@pytest.fixture
+def expected(site: Deployment) -> dict[str, Any]:
+    return json.loads((site.folder / "expected.json").read_text())
+
+
+def load_request(site: Deployment, request_id: str) -> Any:
+    return site.query(f"SELECT id, state, plan_text, why FROM request WHERE id = '{request_id}'")[0]
+
+
+def wait_for_end(site: Deployment, request_id: str) -> Any:
+    def ended() -> Any:
+        row = load_request(site, request_id)
+        return None if row.state in {"pending", "approved", "running"} else row
+
+    return until(ended, (site.folder / "serve.log").read_text, WAIT_S)
+
+
+def wait_for_reason(site: Deployment, row: Any) -> str:
+    """Return the reason why a request was superseded, once Slack shows it."""
+    reason = json.loads(row.why)["en"]
+    assert reason
+    until(lambda: any(reason in words_of(one["blocks"]) for one in messages(site)) or None, lambda: reason, WAIT_S)
+    return reason
+
+
+def assert_ran_only_as_approved(site: Deployment, *rows: Any) -> None:
+    """A request that succeeded ran each stored step once. A superseded request ran nothing."""
+    started = [event for event in site.events() if event["kind"] == "run.started"]
+    for row in rows:
+        assert row.state in {"succeeded", "superseded"}, row.why
+        steps = json.loads(row.plan_text)["steps"] if row.state == "succeeded" else []
+        ran = [event["detail"] for event in started if event["request_id"] == row.id]
+        assert [(step["node"], step["argv"], step["guard_sha256"]) for step in ran] == [
+            (step["on"], step["argv"], sha256(step["guard"].encode()).hexdigest()) for step in steps
+        ]
+    site.cli("audit", "verify")
+
+
+def test_released_data_is_verified_and_listed(site: Deployment, expected: dict[str, Any]) -> None:
+    key = ("--pubkey", expected["checkpoint"]["public"])
+    (archive,) = site.folder.glob("audit-*.jsonl")
+    site.cli("audit", "verify", *key)
+    for name in (archive.name, "export.jsonl"):
+        result = site.shell("audit", "verify", "--jsonl", name, *key, config=False)
+        assert result.returncode == 0, result.stderr
+
+    assert expected["events"].items() <= {(event["event_id"], event["kind"]) for event in site.events()}
+    ids = expected["requests"]
+    listed = json.loads(site.cli("do", "--json", "requests"))["data"]["requests"]
+    listed.append(json.loads(site.cli("do", "--json", "requests", ids["succeeded"]))["data"])
+    assert {one["state"]: one["id"] for one in listed} == ids
+
+    # No command prints the stored health snapshot, and a running bot would replace it.
+    engine = store.open_engine(site.url)
+    try:
+        snapshots = store.SqlSights(engine, lambda: 2**62)
+        assert snapshots.last()["pve-prod"].troubles
+        assert snapshots.take("pve-prod", 0), "The stored incident state must be readable"
+    finally:
+        engine.dispose()
+
+    # Prove that verification read the archive instead of skipping it.
+    archive.write_text(archive.read_text().replace("ha add 100", "ha add 101"))
+    assert site.shell("audit", "verify").returncode == 1
+
+
+def test_draft_resumes_and_open_requests_run_or_are_superseded(site: Deployment, expected: dict[str, Any]) -> None:
+    """With today's actions, either outcome is valid. The next two tests force one each."""
+    ids = expected["requests"]
+    with site.serving():
+        assert "new03" in json.dumps(opened(site, NETWORKS))
+        site.types(f"requests {ids['pending']}", channel=NEW)
+        card = Card(site, until(lambda: cards(site, NEW) or None)[-1]["ts"], NEW)
+        if load_request(site, ids["pending"]).state == "pending":
+            card.click("U0BOB", "approve")
+        rows = [wait_for_end(site, ids[state]) for state in ("approved", "pending")]
+        for row in rows:
+            if row.state == "superseded":
+                wait_for_reason(site, row)
+    assert_ran_only_as_approved(site, *rows)
+
+
+def test_approved_request_runs_if_its_steps_are_unchanged(site: Deployment, expected: dict[str, Any]) -> None:
+    row = load_request(site, expected["requests"]["approved"])
+    with site.serving(pinned_planner.__name__, PINNED_PLANS=json.dumps([row.plan_text])):
+        row = wait_for_end(site, row.id)
+    assert row.state == "succeeded", row.why
+    assert_ran_only_as_approved(site, row)
+
+
+def test_approved_request_is_superseded_if_its_script_changed(site: Deployment, expected: dict[str, Any]) -> None:
+    row = load_request(site, expected["requests"]["approved"])
+    plan = json.loads(row.plan_text)
+    plan["steps"][0]["guard"] += "\ntest -d /etc/pve"
+    with site.serving(pinned_planner.__name__, PINNED_PLANS=json.dumps([json.dumps(plan)])):
+        row = wait_for_end(site, row.id)
+        assert row.state == "superseded", row.why
+        assert wait_for_reason(site, row) == propose.OTHER_STEPS.to("en")
+    assert_ran_only_as_approved(site, row)

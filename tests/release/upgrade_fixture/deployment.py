@@ -1,0 +1,129 @@
+"""The configuration, simulated clusters and local Slack shared by the fixture generator and the upgrade tests."""
+
+from __future__ import annotations
+
+import errno
+import json
+import signal
+import socket
+from collections.abc import Iterator
+from contextlib import chdir, closing, contextmanager
+from dataclasses import dataclass
+from hashlib import sha256
+from pathlib import Path
+from typing import Any
+
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+
+from bot.cli.doing import account
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
+from bot.demo.nodes import SimulatedNodes
+from bot.demo.run import Around, Wanted
+from bot.demo.slack.server import LocalSlack
+from bot.store import open_engine
+from tests.demo.asking import until
+from tests.demo.running import ENGLISH, Site
+from tests.program import Program
+
+# A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
+PORTS = {"pve01": 29411, "new01": 29412}
+# The audit log records these paths in absolute form. Going through /proc keeps temporary directory names out of it.
+SETTINGS = """
+[ssh]
+key = "/proc/self/cwd/id_ed25519"
+known_hosts = "/proc/self/cwd/known_hosts"
+
+[clusters.pve-prod.watch]
+"""
+
+
+@dataclass(frozen=True)
+class Deployment(Site):
+    url: str
+    nodes: SimulatedNodes
+
+    def cli(self, *words: str) -> str:
+        """Run a command that must succeed and return its standard output."""
+        result = self.shell(*words)
+        assert result.returncode == 0, result.stdout + result.stderr
+        return result.stdout
+
+    def query(self, sql: str) -> list[Any]:
+        engine = open_engine(self.url)
+        try:
+            with engine.connect() as connection:
+                return list(connection.exec_driver_sql(sql))
+        finally:
+            engine.dispose()
+
+    def events(self) -> list[dict[str, Any]]:
+        return json.loads(self.cli("audit", "list", "--json", "--limit", "1000"))["events"]
+
+    @contextmanager
+    def serving(self, module: str = "bot", **env: str) -> Iterator[None]:
+        log = self.folder / "serve.log"
+        log.write_text("")
+        argv = (module, "serve", "--config", str(self.folder / "config.toml"))
+        with Program(*argv, env=ENGLISH | env, out=log, err=log) as bot:
+            try:
+                until(lambda: "/readyz" in log.read_text() or bot.returncode, log.read_text)
+                assert bot.returncode is None, log.read_text()
+                yield
+                bot.send_signal(signal.SIGTERM)
+                assert bot.wait(60) == 0, log.read_text()
+            finally:
+                bot.kill()
+
+
+@contextmanager
+def deploy(folder: Path, url: str, *, cooldown: bool = True) -> Iterator[Deployment]:
+    """Start fresh clusters and a Slack, and write a configuration for the database at *url*. The bot is not started."""
+    for name, secret in {"audit.key": _seed("audit").hex(), "database_url": url}.items():
+        (folder / name).touch(mode=0o600)
+        (folder / name).write_text(secret)
+    (folder / "host_keys.json").write_text(json.dumps({node: _host_key(node) for node in PORTS}))
+    (folder / "node_ports.json").write_text(json.dumps(PORTS))
+    people = f'[people.operator]\naccounts = ["T0LOCAL/U0CAROL"]\nlogins = ["{account().user}"]\n'
+    policy = '[[policy]]\nclusters = ["pve-prod"]\nactions = ["ha"]\ncooldown_min = 1\n' if cooldown else ""
+    (folder / "policy.toml").write_text(SETTINGS + people + policy)
+    with (
+        chdir(folder),
+        _port_lock(),
+        closing(SimulatedNodes.start(folder, SimulatedCluster(), SimulatedCluster(pve_new()))) as nodes,
+        LocalSlack() as slack,
+    ):
+        assert {node: nodes.endpoints[node].port for node in PORTS} == PORTS, "A port that the fixture needs is in use"
+        around = Around(Wanted(), folder, slack, nodes)
+        around.write()
+        around.connect(0)
+        config = folder / "config.toml"
+        config.write_text(config.read_text().replace("sqlite:///bot.db", "file:database_url"))
+        yield Deployment(folder, url, nodes)
+
+
+def _seed(name: str) -> bytes:
+    return sha256(f"public upgrade fixture key: {name}".encode()).digest()
+
+
+def _host_key(node: str) -> str:
+    key = Ed25519PrivateKey.from_private_bytes(_seed(node))
+    return key.private_bytes(Encoding.PEM, PrivateFormat.OpenSSH, NoEncryption()).decode()
+
+
+@contextmanager
+def _port_lock() -> Iterator[None]:
+    """Serialize use of PORTS across workers and checkouts. Like a port, an abstract socket is freed on exit."""
+    with socket.socket(socket.AF_UNIX) as lock:
+
+        def acquire() -> bool | None:
+            try:
+                lock.bind("\0pve-cluster-bot-upgrade-fixture")
+            except OSError as error:
+                if error.errno != errno.EADDRINUSE:
+                    raise
+                return None
+            return True
+
+        until(acquire, lambda: "Another upgrade test still holds the fixture's ports")
+        yield

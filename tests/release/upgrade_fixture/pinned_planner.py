@@ -1,0 +1,27 @@
+"""Run the CLI with a planner that returns given steps and preconditions, whatever the actions produce today.
+
+PINNED_PLANS holds a JSON list of stored plans. Checks, plan comparison and execution are not patched.
+"""
+
+import json
+import os
+from dataclasses import replace
+
+from bot import plan, propose
+from bot.cli import main
+
+
+def pin_plans(texts: list[str]) -> None:
+    pinned = {stored.action: stored for stored in map(plan.read, texts)}
+    live_planner = propose.plan
+
+    def planner(*args: object, **kwargs: object) -> plan.Plan:
+        live = live_planner(*args, **kwargs)
+        return replace(live, steps=pinned[live.action].steps, rests_on=pinned[live.action].rests_on)
+
+    propose.plan = planner
+
+
+if __name__ == "__main__":
+    pin_plans(json.loads(os.environ["PINNED_PLANS"]))
+    main()
