@@ -7,11 +7,13 @@ UV_VERSION := 0.13.9
 PYTHON ?= # of the virtual environment; empty: the distribution's, if it is new enough
 export NO_MKDOCS_2_WARNING := 1
 BIN := .venv/bin
+# Lab nodes mostly wait, so more files run at once than in the other tiers.
+LAB_WORKERS = $${WORKERS:-$$(($$(nproc) < 4 ? 2 * $$(nproc) + 1 : 8))}
 
-.PHONY: help setup demo docs test check static image bench chaos pictures clean
+.PHONY: help setup demo docs test ci test-lab test-all check static image bench chaos pictures clean
 
 help: ## this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-8s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-9s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 setup: .venv/.synced ## the virtual environment with the locked dependencies
 
@@ -21,13 +23,27 @@ demo: setup ## simulated nodes, a local Slack and its page on this machine
 docs: .venv/.docs ## the documentation as a site, in site/; to read it: python3 -m http.server --directory site
 	$(BIN)/mkdocs build --strict --quiet
 
-# -j2: the static checks beside the packages for the tests, which mostly wait.
-test: ## everything this machine can run; names what it skips and why
-	$(MAKE) --no-print-directory -j2 static .venv/.peers .venv/.docs
-	scripts/test
+test: setup ## the fast tests: no root, system packages or retries
+	scripts/test --tier fast
+	@echo
+	@echo 'Not run by `make test` (as root, these install the Debian packages they need):'
+	@echo '  make ci                  static checks; integration, PostgreSQL, chaos and model tests; browser and lab smoke tests'
+	@echo '  make test-lab K=remove   one action against real corosync, systemd and sshd (root only)'
+	@echo '  make test-all            everything, including all lab, browser and Slack SDK tests'
 
-check: setup static ## the static checks and the tests that need nothing but Python
-	$(BIN)/pytest -m 'not lab and not postgres and not peer and not browser'
+check: static test ## the static checks and the fast tests
+
+ci: setup ## what CI runs: `check`, integration tests and smoke tests
+	$(MAKE) --no-print-directory -j2 static .venv/.test-packages .venv/.docs
+	$(MAKE) --no-print-directory test
+	scripts/test --tier ci
+
+test-lab: setup .venv/.test-packages ## the lab tests; K=remove selects by name, like pytest -k
+	@$(BIN)/python -c 'from tests.lab.requirements import why_not; raise SystemExit((why := why_not()) and f"Cannot run the lab: {why}")'
+	WORKERS=$(LAB_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
+
+test-all: ci .venv/.peers ## every test this machine can run
+	WORKERS=$(LAB_WORKERS) scripts/test --tier full
 
 image: setup .venv/.test-packages ## the image alone, built on a plain Debian and run read-only
 	$(BIN)/pytest tests/lab/test_image.py
@@ -46,7 +62,7 @@ clean: ## remove what these commands made
 	rm -rf .venv site .pytest_cache .ruff_cache .mypy_cache .hypothesis .import_linter_cache tests/peers/node_modules
 	find . -name __pycache__ -type d -prune -exec rm -rf {} +
 
-static: setup
+static: setup ## ruff, mypy and the import contracts
 	$(BIN)/ruff check .
 	$(BIN)/ruff format --check .
 	$(BIN)/mypy

@@ -125,7 +125,8 @@ OTHER_HOST = Text(
     fr="L'accès ou la clé d'hôte n'est plus celui approuvé : {nodes}",
 )
 OTHER_STEPS = Text(
-    en="The commands would no longer be the approved ones", fr="Les commandes ne seraient plus celles approuvées"
+    en="The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again",
+    fr="Les commandes ne seraient plus celles approuvées : le cluster ou la version du bot a changé. Refaites la demande",
 )
 OTHER_POLICY = Text(
     en="The policy, or what is configured of its cluster, has changed since it was asked for; ask again",

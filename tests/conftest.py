@@ -1,5 +1,6 @@
 """What many tests share."""
 
+import gc
 import shutil
 import signal
 from collections.abc import Iterator
@@ -23,6 +24,11 @@ NOON_US = 1_767_268_800_000_000  # 2026-01-01 12:00 UTC
 
 def noon_us() -> int:
     return NOON_US
+
+
+def pytest_collection_finish() -> None:
+    """Keep the garbage collector from scanning all collected tests again and again, which stalls timed tests."""
+    gc.freeze()
 
 
 def pytest_runtest_setup() -> None:

@@ -13,7 +13,6 @@ import sys
 import tempfile
 import time
 from collections.abc import Mapping
-from contextlib import suppress
 from multiprocessing import util
 from pathlib import Path
 from typing import Self
@@ -21,18 +20,16 @@ from typing import Self
 PR_SET_PDEATHSIG = 1  # prctl(2)
 FORKS = multiprocessing.get_context("forkserver")
 # What most programs begin with, and what they load later.
-FORKS.set_forkserver_preload(
-    ["bot.cli", "bot.serving", "bot.demo.run", "bot.store.revisions", "bot.slack.check", "pytest"]
-)
+FORKS.set_forkserver_preload(["bot.cli", "bot.serving", "bot.demo.run", "bot.store.revisions", "bot.slack.check"])
 
 
 class Program:
     """As `subprocess.Popen` would begin `python -m MODULE WORDS`, in a session of its own. What it prints is added to the
-    files *out* and *err*. *nice*: as in nice(1), also before those of other sessions.
+    files *out* and *err*.
     """
 
-    def __init__(self, module: str, *words: str, env: Mapping[str, str], out: Path, err: Path, nice: int = 0) -> None:
-        self._process = FORKS.Process(target=_become, args=(module, words, dict(env), out, err, nice))
+    def __init__(self, module: str, *words: str, env: Mapping[str, str], out: Path, err: Path) -> None:
+        self._process = FORKS.Process(target=_become, args=(module, words, dict(env), out, err))
         self._process.start()
         # Whoever is interrupted before it has ended this does so on its way out: there it would wait for it for ever.
         util.Finalize(None, self.send_signal, (signal.SIGTERM,), exitpriority=1)
@@ -80,14 +77,10 @@ def run(module: str, *words: str, env: Mapping[str, str], timeout_s: float = 60)
         return subprocess.CompletedProcess(words, code, out.read_text("utf-8"), err.read_text("utf-8"))
 
 
-def _become(module: str, words: tuple[str, ...], env: dict[str, str], out: Path, err: Path, nice: int) -> None:
+def _become(module: str, words: tuple[str, ...], env: dict[str, str], out: Path, err: Path) -> None:
     os.setsid()
     ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)  # the parent lives as long as whoever wanted this
     gc.freeze()  # what was imported before stays shared, and is not gone through again and again
-    if nice:
-        os.nice(nice)
-        with suppress(OSError):  # by sched(7), sessions share the processor evenly whatever their processes' niceness
-            Path("/proc/self/autogroup").write_text(f"{nice}")
     for path, number in ((out, 1), (err, 2)):
         opened = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
         os.dup2(opened, number)

@@ -38,7 +38,7 @@ COULD: dict[Deed, tuple[Who, Request]] = {
 }
 
 
-@pytest.mark.parametrize("deed", set(Deed) - {Deed.CANCEL})
+@pytest.mark.parametrize("deed", [deed for deed in Deed if deed is not Deed.CANCEL])
 def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: Deed) -> None:
     person, asked = COULD[deed]
     said = refusal(deed, person, asked, glass=GLASS, reason="fire")

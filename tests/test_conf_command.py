@@ -10,6 +10,8 @@ from bot.action import Unreadable
 from bot.conf_command import changed
 from bot.text import Refused
 
+pytestmark = pytest.mark.integration
+
 CONF = """# kept by hand
 totem {
   cluster_name: pve-prod

@@ -23,6 +23,8 @@ from tests.dispatch.work import NUMBER, WORK
 from tests.numbered import Facts
 from tests.world import World, world
 
+pytestmark = pytest.mark.integration
+
 __all__ = ["world"]
 
 

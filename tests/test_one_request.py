@@ -2,6 +2,7 @@
 
 from dataclasses import replace
 
+import pytest
 from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, invariant, rule
@@ -14,6 +15,8 @@ from bot.request import MOVES, Illegal, Move, Moved, Request, State, Verdict, Vo
 from bot.text import Refused
 from bot.timers import Due, due
 from tests.asking import NOON_US, request
+
+pytestmark = pytest.mark.integration
 
 HOUR_US = 3_600_000_000
 DEMAND = Demand((Slot("ops"), Slot("net", 2)))

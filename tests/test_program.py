@@ -11,6 +11,8 @@ import pytest
 
 from tests.ssh.sshd import until
 
+pytestmark = pytest.mark.integration
+
 ROOT = Path(__file__).parent.parent
 STARTS = """
 import os, sys, time

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.integration
+
 ROOT = Path(__file__).parent.parent
 TOOLS = ("bash", "sh", "id", "grep", "cat", "dirname", "env")
 

@@ -38,6 +38,8 @@ from tests.demo.slack.running import until as soon
 from tests.slack.running import config_file, whole_bot
 from tests.ssh.sshd import until
 
+pytestmark = pytest.mark.integration
+
 STUCK = """
 import asyncio, os, signal, threading
 from bot.signals import Told

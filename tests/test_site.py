@@ -14,6 +14,8 @@ from bot.help import with_help
 from bot.usage import usage
 from bot.wiring import all_actions
 
+pytestmark = pytest.mark.integration
+
 pytest.importorskip("mkdocs", reason="what makes the site is not installed (make docs)")
 ROOT = Path(__file__).parent.parent
 LOADED = re.compile(r"<(?:script|link|img|iframe)[^>]+(?:src|href)=\"?(?:https?:)?//[^>]*")

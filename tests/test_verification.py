@@ -11,6 +11,8 @@ from bot.store import Trust
 from bot.text import Refused
 from bot.verification import WHOLE, Verifier
 
+pytestmark = pytest.mark.integration
+
 MANY = 5
 
 

@@ -7,7 +7,11 @@ import sysconfig
 import urllib.request
 from pathlib import Path
 
+import pytest
+
 from tests.wheel import install
+
+pytestmark = pytest.mark.integration
 
 PAGE = re.compile(r"http://127\.0\.0\.1:\S+")
 

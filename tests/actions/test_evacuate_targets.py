@@ -15,6 +15,8 @@ from tests.actions.full_node import GIB, G, blocking, check, finding, look
 from tests.actions.live_cluster import THREE
 from tests.actions.test_evacuate import FEW, homes
 
+pytestmark = pytest.mark.integration
+
 # Where they go
 
 

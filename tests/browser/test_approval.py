@@ -29,6 +29,7 @@ def asked(page: Page, demo: Demo) -> Iterator[Locator]:
         demo.sim("node", node=host, power="on")
 
 
+@pytest.mark.smoke
 def test_alice_asks_bob_approves_in_a_window_of_his_own_and_hers_ends_done(
     page: Page, asked: Locator, demo: Demo, windows: Windows
 ) -> None:

@@ -13,6 +13,8 @@ from bot.event import canonical, link
 from tests.cli.altering import behind_the_back
 from tests.cli.shell import Shell
 
+pytestmark = pytest.mark.integration
+
 
 def forge(audited: Shell, actor: str) -> None:
     """Row 3 whole in itself, under a hash of its own: only the row after it does not fit."""

@@ -8,6 +8,8 @@ import pytest
 
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:

@@ -15,6 +15,8 @@ from bot.store.files import write
 from bot.text import Refused
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell
 
+pytestmark = pytest.mark.integration
+
 AUDIT = '[audit]\nkey = "file:audit.key"\nfile = "checkpoints.jsonl"\n'
 KEY = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
 

@@ -10,6 +10,8 @@ from bot.store import SqlLedger, open_engine
 from tests.cli.altering import behind_the_back
 from tests.cli.shell import Shell
 
+pytestmark = pytest.mark.integration
+
 REQUESTED = (
     Event(
         Kind.REQUEST_CREATED,

@@ -16,6 +16,8 @@ from tests.cli.altering import behind_the_back
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell
 from tests.cli.test_audit_export import AUDIT, KEY
 
+pytestmark = pytest.mark.integration
+
 SIGNER = Signer.of(Secret(KEY))
 PEOPLE = f'[people.me]\nlogins = ["{getpass.getuser()}"]\n[people.you]\nlogins = ["you"]\n'
 GROUPS = '[groups.mine]\npeople = ["me"]\n[groups.yours]\npeople = ["you"]\n'

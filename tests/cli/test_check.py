@@ -17,6 +17,8 @@ from tests.cli.shell import NODES, SLACK, Ran, Shell
 from tests.ssh.sshd import SSHD, Sshd, free_port, new_key, raw_server, running_sshd
 from tests.store.filed import filed, moved, spoilt
 
+pytestmark = pytest.mark.integration
+
 TOKENS = {"TEST_BOT_TOKEN": "xoxb-1", "TEST_APP_TOKEN": "xapp-1"}
 LOGIN_S = 1
 

@@ -9,7 +9,7 @@ from bot.ssh.sudoers import sudoers_line
 from tests.cli.node import NEEDED, USER, Node, running_node, why_not
 from tests.cli.shell import SLACK, Ran, Shell
 
-pytestmark = pytest.mark.skipif(bool(why_not()), reason=str(why_not()))
+pytestmark = [pytest.mark.integration, pytest.mark.skipif(bool(why_not()), reason=str(why_not()))]
 LINES = tuple(sudoers_line(USER, one.argv) for one in NEEDED)
 MEMBERS = ("cat", "/etc/pve/.members")
 

@@ -17,6 +17,8 @@ from bot.help import with_help
 from tests.cli.shell import NODES, ROOT, SLACK, Shell
 from tests.ssh.sshd import free_port
 
+pytestmark = pytest.mark.integration
+
 ACTIONS = with_help(load_actions())
 VERBS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.verbs]
 READS = [(name, verb.name) for name, action in ACTIONS.items() for verb in action.verbs if verb.change is None]

@@ -16,6 +16,8 @@ from sqlalchemy import Engine, event
 from tests.cli.shell import NODES, SLACK, TOKENS, Ran, Shell
 from tests.cli.test_audit_export import AUDIT, KEY
 
+pytestmark = pytest.mark.integration
+
 ME = f'[people.me]\naccounts = ["T1/U1"]\nlogins = ["{getpass.getuser()}"]\n'
 
 

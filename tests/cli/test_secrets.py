@@ -11,6 +11,8 @@ from tests.cli.serving import Around, around, serving
 from tests.cli.shell import SLACK, Shell
 from tests.ssh.sshd import free_port
 
+pytestmark = pytest.mark.integration
+
 PLANTED = {
     "UNRELATED": "marker-unrelated",
     "SERVER_URL": "postgresql://bot:marker-password@127.0.0.1:{port}/bot",

@@ -12,6 +12,8 @@ import pytest
 
 from tests.cli.shell import SLACK, Ran, Shell
 
+pytestmark = pytest.mark.integration
+
 TOKENS = {"TEST_BOT_TOKEN": "xoxb-1", "TEST_APP_TOKEN": "xapp-1"}
 COMMANDS = (("serve",), ("do", "--", "status"), ("do", "--json", "--", "status"), ("audit list",))
 EMPTY_KB = 256  # room for the tables, not for much more

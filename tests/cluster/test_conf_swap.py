@@ -17,6 +17,8 @@ from bot.cluster.conf_holds import IN_FORCE
 from tests.cluster.corosync_host import BACK, CONNECTED, NEW, OLD, Host, made_in
 from tests.ssh.sshd import until
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture
 def host(tmp_path: Path) -> Host:

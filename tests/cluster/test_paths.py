@@ -16,6 +16,8 @@ from bot.action import LOOK_TIMEOUT_S, Output, Unreadable
 from bot.cluster.paths import Door, Echo, Paths, Ping, Port
 from bot.names import NodeName
 
+pytestmark = pytest.mark.integration
+
 PINGED = (
     "ping 10.0.1.12 1472 0|PING 10.0.1.12 (10.0.1.12) 1472(1500) bytes of data.|1480 bytes from 10.0.1.12: icmp_seq=1 ttl=64 "
     "time=9.098 ms|1480 bytes from 10.0.1.12: icmp_seq=2 ttl=64 time=0.042 ms|1480 bytes from 10.0.1.12: icmp_seq=3 ttl=64 "

@@ -18,6 +18,8 @@ from tests.asking import MINUTE_US
 from tests.demo.asking import Card, ask, cards, is_public, kinds, lose_quorum, messages, tickets, told, until
 from tests.demo.running import Demo, Site, running_demo
 
+pytestmark = pytest.mark.integration
+
 STORY = [
     "request.created",
     "vote.refused",

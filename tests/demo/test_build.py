@@ -9,6 +9,8 @@ import pytest
 from tests.demo.asking import Card, ask, until
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 NEW = "C0NEW"
 LINE = " ".join(["build pve-new", *(f"new0{n}=10.20.1.1{n},10.20.2.1{n}" for n in (1, 2, 3))])
 

@@ -19,6 +19,8 @@ from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.cluster.situation import Power, Service, Situation
 from tests.demo.hosts import Hosts
 
+pytestmark = pytest.mark.integration
+
 MEMBER = "10.20.1.11"
 CREATE = f"pvecm create pve-new --link0 {MEMBER} --link1 10.20.2.11"
 

@@ -7,6 +7,8 @@ import pytest
 from tests.demo.asking import ask
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture(scope="module")
 def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:

@@ -16,6 +16,8 @@ import pytest
 from bot.demo.nodes import LAG_S
 from tests.demo.running import START_S, Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture(scope="module")
 def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:

@@ -21,6 +21,8 @@ from tests.demo.asking import Card, ask
 from tests.demo.hosts import Hosts
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 WELL = "success exited 0"
 
 

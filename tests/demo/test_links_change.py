@@ -7,6 +7,8 @@ import pytest
 from tests.demo.asking import Card, ask
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 ADD = "links add 2 pve01=10.0.0.11 pve02=10.0.0.12 pve03=10.0.0.13 pve04=10.0.0.14"
 
 

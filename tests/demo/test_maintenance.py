@@ -20,6 +20,8 @@ from tests.demo.asking import ask
 from tests.demo.hosts import Hosts
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 RESOURCES = "vm: 300\n\tstate started\n\nvm: 301\n\tstate stopped\n\nct: 302\n\nvm: 100\n\tstate ignored\n\n"
 LAYOUT = replace(THREE, files=(*THREE.files, ("ha/resources.cfg", RESOURCES)))
 TELL = "ha-manager crm-command node-maintenance {verb} pve03"

@@ -5,8 +5,12 @@ from __future__ import annotations
 import getpass
 from pathlib import Path
 
+import pytest
+
 from tests.demo.asking import ask, until
 from tests.demo.running import running_demo
+
+pytestmark = pytest.mark.integration
 
 NEW = "C0NEW"
 ME = f'\n[people.me]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{getpass.getuser()}"]\n'

@@ -10,6 +10,8 @@ import pytest
 from tests.demo.asking import Card, ask, messages, until
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture(scope="module")
 def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:

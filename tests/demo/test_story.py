@@ -9,6 +9,8 @@ import pytest
 from tests.demo.asking import Card, ask, until
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 NEW = "C0NEW"
 LINKS = "--link0 10.20.1.{n} --link1 10.20.2.{n}"
 MEMBER = "10.20.0.11"

@@ -11,6 +11,8 @@ import pytest
 from tests.demo.asking import OPS, messages
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 WITHIN_S = 60
 
 

@@ -10,6 +10,8 @@ import pytest
 from tests.demo.asking import Card, cards, messages, until, words_of
 from tests.demo.running import Demo, Site, running_demo
 
+pytestmark = pytest.mark.integration
+
 NEW, ALICE = "C0NEW", "U0ALICE"
 HOSTS, NETWORKS, ASK, AGAIN = "wizard/hosts", "wizard/networks", "wizard/ask", "wizard/again"
 View = dict[str, Any]

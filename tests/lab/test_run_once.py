@@ -14,7 +14,7 @@ from tests.lab.one_step import PVE01, REFUSED, SUCCEEDED, UNKNOWN, Node
 from tests.ssh.sshd import until
 from tests.test_typed_in_documents import PAGES, blocks
 
-pytestmark = pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)
+pytestmark = [pytest.mark.smoke, pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)]
 
 
 def test_a_command_that_succeeds_is_known_to_have_succeeded_and_what_it_printed(node: Node) -> None:

@@ -24,6 +24,8 @@ from tests.sending.killing import MANY, killed_in_the_middle
 from tests.sending.rsyslog import Rsyslog, listening, running
 from tests.store.postgres import free_port
 
+pytestmark = pytest.mark.integration
+
 needs_rsyslog = pytest.mark.skipif(which("rsyslogd") is None, reason="rsyslog is not installed")
 
 

@@ -16,6 +16,8 @@ from bot.scope import Scope
 from tests.slack.office import OPS, Office, Seen
 from tests.store.test_ledger import without_guards
 
+pytestmark = pytest.mark.integration
+
 OWN = ReadingTable(everybody=Scope.OWN, groups={"glass": Scope.ALL})
 
 

@@ -16,6 +16,8 @@ from tests.slack.test_audit import happened, shown
 from tests.slack.test_filling import elements
 from tests.store.test_ledger import without_guards
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.mark.parametrize(
     ("french", "english"),

@@ -16,6 +16,8 @@ from bot.slack.parts import escape, finding, packed
 from bot.text import Language, Text, same
 from tests.slack.reports import REPORTS, WORDS, asked, blocks_of, brought, who
 
+pytestmark = pytest.mark.integration
+
 often = settings(max_examples=200, deadline=None)  # a busy machine is no failure
 
 

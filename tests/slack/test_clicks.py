@@ -14,6 +14,8 @@ from bot.policy import Rule
 from bot.request import Move, State, Verdict
 from tests.slack.office import OPS, Office
 
+pytestmark = pytest.mark.integration
+
 VOTE = "Your vote is counted"
 
 

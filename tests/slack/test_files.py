@@ -25,6 +25,8 @@ from bot.store.cards import EVERY_US
 from tests.demo.slack.running import sim
 from tests.slack.office import OPS, Office, Seen
 
+pytestmark = pytest.mark.integration
+
 ALICE = "D0ALICE"
 PNG = b"\x89PNG\r\n"
 

@@ -19,6 +19,8 @@ from bot.store.not_recorded import BUSY, NotRecorded
 from tests.slack.office import OPS, Office
 from tests.slack.running import delivered
 
+pytestmark = pytest.mark.integration
+
 MUCH = "z" * 100_000
 FILLED = {"typed": "pve-prod", "statement": "I pulled the plug"}
 TOO_MUCH = f"That is 100000 characters long: {SAID_MAX} at most are kept"

@@ -18,6 +18,8 @@ from tests.slack.hung import MINUTE_US, Nothing, shown
 from tests.slack.office import OPS, Office
 from tests.store.filed import spoilt
 
+pytestmark = pytest.mark.integration
+
 
 def updates(office: Office, method: str = "chat.update") -> int:
     return office.slack.on_loop(lambda: [name for name, _ in office.slack.web_api.calls].count(method))

@@ -17,6 +17,8 @@ from bot.timers import Due
 from tests.slack.hung import Nothing, delete, shown
 from tests.slack.office import OPS, Office
 
+pytestmark = pytest.mark.integration
+
 
 async def test_a_bot_removed_from_the_channel_still_reaches_who_can_approve_and_who_asked(office: Office) -> None:
     async with office.open():

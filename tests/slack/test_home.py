@@ -34,6 +34,8 @@ from tests.slack.office import Office
 from tests.slack.running import delivered
 from tests.slack.visits import Visits
 
+pytestmark = pytest.mark.integration
+
 
 @pytest.fixture
 def visits(office: Office) -> Visits:

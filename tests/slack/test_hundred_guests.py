@@ -18,6 +18,8 @@ from tests.actions.full_node import G, left, look, planned, told
 from tests.asking import NOON_US, PVE01, request
 from tests.slack.any_request import LANGUAGES, said
 
+pytestmark = pytest.mark.integration
+
 MANY = 100
 GUESTS = [G(100 + number, ("qemu", "lxc")[number % 3 == 2], number % 5 > 0, gib=0.25) for number in range(MANY)]
 PRINTED = "2026-01-01 12:00:00 migration active, transferred 128.0 MiB of 512.0 MiB VM-state, 112.0 MiB/s\n" * 300

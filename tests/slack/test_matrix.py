@@ -21,6 +21,8 @@ from tests.slack.office import OPS, Office
 from tests.slack.running import delivered
 from tests.slack.test_twice import press
 
+pytestmark = pytest.mark.integration
+
 ANN = "U0ANN"
 
 

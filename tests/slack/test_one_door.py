@@ -37,6 +37,8 @@ from tests.slack.office import Office
 from tests.slack.test_every_listener import RECORDED
 from tests.slack.test_twice import press
 
+pytestmark = pytest.mark.integration
+
 PAGES = ("wizard/chosen/name", "wizard/back/hosts")
 PRESSES = [*Deed, *(f"form/{kind}" for kind in KINDS), "again", "ask", "turn/1", "planted", FILL, *PAGES]
 INTERACTIONS = ("shortcut", "message_action", "block_suggestion", "dialog_submission", "thought_transfer")

@@ -31,6 +31,8 @@ from tests.slack.running import (
     whole_bot,
 )
 
+pytestmark = pytest.mark.integration
+
 
 def events(folder: Path, kind: Kind) -> int:
     engine = ready_engine(f"sqlite:///{folder}/pve-cluster-bot.db")

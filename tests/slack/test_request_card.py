@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -18,6 +19,8 @@ from bot.text import Language
 from bot.words import MARKS, NAMES
 from tests.asking import NOON_US
 from tests.slack.any_request import LANGUAGES, MANY, bare, requests, said, untold
+
+pytestmark = pytest.mark.integration
 
 
 def everything(drawn: Drawn) -> str:

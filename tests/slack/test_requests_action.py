@@ -19,6 +19,8 @@ from tests.slack.office import Office
 from tests.store.filed import filed
 from tests.test_help import shown
 
+pytestmark = pytest.mark.integration
+
 
 async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(office: Office, transport: str) -> None:
     async with office.open(transport):

@@ -19,6 +19,8 @@ from bot.store import SqlInbox
 from tests.demo.slack.running import sim, until
 from tests.slack.running import Held, app_on, over_socket, reception_on, types_at_once
 
+pytestmark = pytest.mark.integration
+
 # Far from what a busy machine needs for a loopback ping, and short enough for a test.
 PING_S = 0.5
 NEVER_S = 600.0

@@ -17,6 +17,8 @@ from bot.request import Move, State
 from tests.slack.office import Office, Seen
 from tests.slack.running import delivered
 
+pytestmark = pytest.mark.integration
+
 VOTE = "Your vote is counted"
 
 

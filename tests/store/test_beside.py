@@ -23,6 +23,8 @@ from bot.stretch import Stretch
 from tests.store.conftest import now_us
 from tests.store.test_ledger import without_guards
 
+pytestmark = pytest.mark.integration
+
 ROWS, AT_ONCE = 45, 10
 MORE = """INSERT INTO audit_event
 SELECT {}, 'forged', at_us, kind, actor, cluster, action, request_id, outcome, body, 'forged', 'forged'

@@ -19,6 +19,8 @@ from tests.store.conftest import now_us
 from tests.store.postgres import Server
 from tests.store.test_copying import copied, engine_of, server
 
+pytestmark = pytest.mark.integration
+
 __all__ = ["server"]
 
 

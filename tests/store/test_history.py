@@ -25,6 +25,8 @@ from bot.store.tables import audit_event, metadata
 from tests.store.conftest import now_us
 from tests.store.full import SIGNER, happen, prune
 
+pytestmark = pytest.mark.integration
+
 ROWS: dict[str, list[dict[str, Any]]] = json.loads(
     (Path(__file__).parent.parent / "data" / "store" / "history.json").read_text(encoding="ascii")
 )

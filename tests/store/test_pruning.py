@@ -35,6 +35,8 @@ from tests.store.filed import filed, moved
 from tests.store.full import SIGNER
 from tests.store.test_ledger import without_guards
 
+pytestmark = pytest.mark.integration
+
 TRUST = Trust(Keyring.of([SIGNER.public]))
 LATER_US = 1 << 60
 

@@ -15,6 +15,8 @@ from sqlalchemy import Engine
 from bot.store import Sole, Taken, open_engine
 from bot.store.engine import writing
 
+pytestmark = pytest.mark.integration
+
 HOLDS = """
 import sys
 from bot.store import Sole, open_engine

@@ -27,6 +27,8 @@ from tests.store.filed import APPROVED, filed, vote
 from tests.store.test_checkpoints import COPY, INTO
 from tests.store.test_ledger import COLUMNS, without_guards
 
+pytestmark = pytest.mark.integration
+
 SIGNER = Signer.of(Secret("01" * 32))
 KEYS = Keyring.of([SIGNER.public])
 # Not what anything is decided by: where it is drawn, which draft it is, when a timer rings, when it ended (its event knows).

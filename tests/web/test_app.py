@@ -14,6 +14,8 @@ import pytest
 from bot.web.health import PARTS
 from tests.demo.running import Demo, running_demo
 
+pytestmark = pytest.mark.integration
+
 SLASH = {"command": "/pve-cluster", "text": "status", "user_id": "U0ALICE", "team_id": "T0LOCAL", "channel_id": "C0OPS"}
 MARK = "do-not-log-me"
 FORM, JSON = "application/x-www-form-urlencoded", "application/json"

@@ -8,6 +8,8 @@ import pytest
 
 from tests.demo.slack.running import BUTTON, SECTION, Person, app_of, connected, sim
 
+pytestmark = pytest.mark.integration
+
 BOTH = pytest.mark.parametrize("transport", ["socket", "http"])
 ACTIONS = {"type": "actions", "block_id": "deed", "elements": [BUTTON]}
 WHY = {

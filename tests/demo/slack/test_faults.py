@@ -9,6 +9,8 @@ import pytest
 
 from tests.demo.slack.running import Person, app_of, call, connected, running_slack, sim, until
 
+pytestmark = pytest.mark.integration
+
 
 def switch(slack, name, *, on=True, **more):
     return sim(slack, "fault", {"name": name, "on": on, **more})

@@ -1,0 +1,51 @@
+"""Pytest plugin that assigns every test to one tier and lists the failures that may be retried.
+
+fast  needs only Python; `make test`
+ci    marked `integration`, `postgres` or `smoke`; `make ci`
+full  marked `lab`, `browser` or `peer`, unless also marked `smoke`; `make test-all`
+"""
+
+from pathlib import Path
+
+import pytest
+
+INTEGRATION_DIRECTORIES = {"chaos", "dispatch", "model", "pictures", "ssh"}
+# These check that a step never runs twice and a request is never lost: a single failure counts.
+NEVER_RETRIED = {"chaos", "model"}
+
+
+def pytest_addoption(parser):
+    parser.addoption("--tier", choices=("fast", "ci", "full"), help="run only the tests of this tier")
+    parser.addoption("--retry-list", type=Path, help="write the failed tests here, if all of them may be retried")
+
+
+def tier_of(markers):
+    if "smoke" in markers:
+        return "ci"
+    if markers & {"lab", "browser", "peer"}:
+        return "full"
+    return "ci" if markers & {"integration", "postgres"} else "fast"
+
+
+def pytest_itemcollected(item):
+    if item.path.parent.name in INTEGRATION_DIRECTORIES:
+        item.add_marker(pytest.mark.integration)
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    wanted, selected, deselected = config.getoption("tier"), [], []
+    for item in items:
+        markers = {marker.name for marker in item.iter_markers()}
+        if markers & {"lab", "browser"} and item.path.parent.name not in NEVER_RETRIED:
+            item.user_properties.append(("may_retry", True))
+        (selected if wanted in {None, tier_of(markers)} else deselected).append(item)
+    config.hook.pytest_deselected(items=deselected)
+    items[:] = selected
+
+
+def pytest_terminal_summary(terminalreporter, exitstatus, config):
+    failed = [*terminalreporter.getreports("failed"), *terminalreporter.getreports("error")]
+    may_retry = all(("may_retry", True) in getattr(report, "user_properties", ()) for report in failed)
+    if (path := config.getoption("retry_list")) and exitstatus == pytest.ExitCode.TESTS_FAILED and may_retry:
+        path.write_text("".join(f"{name}\n" for name in dict.fromkeys(report.nodeid for report in failed)))
