@@ -124,6 +124,11 @@ class Finding:
     blocks: bool = False
     ask: str = ""
 
+    @property
+    def code(self) -> str:
+        """The stable name of this kind of finding. Match on it, never on the wording."""
+        return self.text.code
+
 
 def no(text: Text, fix: Text | None = None, ask: str = "") -> Finding:
     """What forbids an action."""

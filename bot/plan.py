@@ -101,7 +101,9 @@ def _step(step: Step) -> Json:
 
 def _finding(found: Finding) -> Json:
     fix = _both(found.fix) if found.fix else None
-    return {"level": str(found.level), "text": _both(found.text), "fix": fix, "blocks": found.blocks}
+    # Plans stored without codes must serialize to the same bytes, or their hashes would change.
+    code: dict[str, Json] = {"code": found.code} if found.code else {}
+    return {"level": str(found.level), "text": _both(found.text), "fix": fix, "blocks": found.blocks, **code}
 
 
 def _votes(votes: Votes | None) -> Json:
@@ -130,4 +132,5 @@ def _step_of(step: dict[str, Any]) -> Step:
 
 def _finding_of(found: dict[str, Any]) -> Finding:
     fix = literal(**found["fix"]) if found["fix"] else None
-    return Finding(Level(found["level"]), literal(**found["text"]), fix, found["blocks"])
+    text = literal(**found["text"]).with_code(found.get("code", ""))
+    return Finding(Level(found["level"]), text, fix, found["blocks"])

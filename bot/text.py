@@ -21,12 +21,14 @@ class Text:
 
     `{n} {n:vote|votes}`: the word in the form that goes with the number. What is no whole number is shown to the tenth.
     *is_literal*: shown to the letter, for it may hold a line to copy; else French gets its no-break spaces here.
+    *code*: the stable name of the message, such as `ha.master-stale`. Every text that a finding states has one.
     """
 
     en: str
     fr: str
     values: Mapping[str, object] = field(default_factory=dict)
     is_literal: bool = field(default=False, kw_only=True)
+    code: str = field(default="", kw_only=True, compare=False)
 
     def __post_init__(self) -> None:
         if _names(self.en) != _names(self.fr):
@@ -35,6 +37,10 @@ class Text:
     def fill(self, **values: object) -> Text:
         """A value may be a `Text` itself: it is shown in the same language as the sentence."""
         return replace(self, values={**self.values, **values})
+
+    def with_code(self, code: str) -> Text:
+        """Return this text under *code*, for a text that is composed at run time or wraps another."""
+        return replace(self, code=code)
 
     def to(self, language: Language) -> str:
         template = self.fr if language == "fr" else self.en

@@ -55,6 +55,7 @@ def _show(lines: list[Section], *, as_json: bool) -> None:
         told: list[Json] = [
             {
                 "part": part,
+                "code": f.code,
                 "level": f.level.value,
                 "text": f.text.to(spoken),
                 "fix": f.fix.to(spoken) if f.fix else None,

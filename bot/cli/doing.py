@@ -122,7 +122,13 @@ def _json(done: Done, spoken: Language = "en") -> dict[str, Json]:
 
 def _finding(finding: Finding, spoken: Language) -> dict[str, Json]:
     fix = finding.fix.to(spoken) if finding.fix else None
-    return {"level": finding.level, "text": finding.text.to(spoken), "fix": fix, "ask": finding.ask}
+    return {
+        "code": finding.code,
+        "level": finding.level,
+        "text": finding.text.to(spoken),
+        "fix": fix,
+        "ask": finding.ask,
+    }
 
 
 IN_SLACK = Text(

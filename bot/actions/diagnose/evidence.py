@@ -16,7 +16,7 @@ def seen(finding: Finding, *evidence: Text) -> Finding:
     """*finding* with what was seen, and where."""
     if not evidence:
         return finding
-    return replace(finding, text=WITH.fill(what=finding.text, seen=joined(evidence, "\n")))
+    return replace(finding, text=WITH.fill(what=finding.text, seen=joined(evidence, "\n")).with_code(finding.code))
 
 
 def plainly(text: Text) -> Text:

@@ -112,7 +112,7 @@ def _headline(wrong: list[Finding]) -> Text:
 
 def _data(found: Finding) -> Json:
     fix = found.fix.to("en") if found.fix else None
-    return {"level": found.level.value, "text": found.text.to("en"), "fix": fix, "ask": found.ask}
+    return {"code": found.code, "level": found.level.value, "text": found.text.to("en"), "fix": fix, "ask": found.ask}
 
 
 NEXT = {
