@@ -27,6 +27,7 @@ def mute(views: Views, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
 
 
 IN_ERROR = Text(
+    code="ha.service-error",
     en="{sid} on {node} is in error: HA gave up, and does nothing with it any more",
     fr="{sid} sur {node} est en erreur : la HA a renoncé et n'y touche plus",
 )
@@ -37,6 +38,7 @@ CLEAR = Text(
     "disabled ; puis /pve-cluster ha set {sid} --state started",
 )
 MUTE = Text(
+    code="ha.lrm-stale",
     en="HA's part on {node} has written nothing for over a minute, and its watchdog is armed",
     fr="La HA sur {node} n'a rien écrit depuis plus d'une minute, et son watchdog est armé",
 )

@@ -62,6 +62,7 @@ def stays_disarmed(before: EachNode[Ha] | None, after: EachNode[Ha]) -> Iterator
 
 
 HA_UNKNOWN = Text(
+    code="ha.fencing-unknown",
     en="No node says whether HA is armed: if it is, nodes without quorum reset themselves",
     fr="Aucun nœud ne dit si la HA est armée : si oui, des nœuds sans quorum se réinitialisent",
 )
@@ -70,6 +71,7 @@ MAY_BE_ARMED = Text(
     fr="Personne ne dit si la HA est armée, donc elle n'est pas désarmée entre-temps. Pourquoi est-ce acceptable ?",
 )
 IS_DISARMED = Text(
+    code="ha.will-disarm",
     en="HA is armed ({nodes}): it is disarmed before the file changes, and armed again afterwards, however that ends",
     fr="La HA est armée ({nodes}) : elle est désarmée avant le changement, puis réarmée, quelle qu'en soit la fin",
 )
@@ -80,10 +82,11 @@ STAYS_ARMED = Text(
     "quelqu'un est en train de la désarmer. Pourquoi est-ce acceptable ?",
 )
 ARMED = Text(
+    code="ha.stays-armed",
     en="HA is armed: if this goes wrong, {nodes} reset themselves {seconds} s after the quorum is lost",
     fr="La HA est armée : si cela tourne mal, {nodes} se réinitialisent {seconds} s après la perte du quorum",
 )
-DISARMED = Text(en="HA is {state} now", fr="La HA est maintenant {state}")
+DISARMED = Text(code="ha.left-disarmed", en="HA is {state} now", fr="La HA est maintenant {state}")
 ARM = Text(
     en="If that stays so and nobody wants it: /pve-cluster ha arm",
     fr="Si cela reste ainsi sans que personne le veuille : /pve-cluster ha arm",

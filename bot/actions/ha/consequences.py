@@ -104,64 +104,83 @@ def arm(facts: Facts) -> Iterator[Finding]:
 
 
 FIRST = Text(
+    code="ha.arms-first-watchdog",
     en="It is the first that HA keeps running: from then on {node} resets itself {seconds} s after it has lost the quorum. The cluster "
     "survives {failures} before that",
     fr="C'est la première que la HA fait tourner : dès lors {node} se réinitialise {seconds} s après avoir perdu le quorum. Le cluster "
     "survit à {failures} avant cela",
 )
 ARMS = Text(
+    code="ha.arms-watchdog",
     en="From then on {node} too resets itself {seconds} s after it has lost the quorum; the cluster survives {failures} "
     "before that",
     fr="Dès lors {node} aussi se réinitialise {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "
     "avant cela",
 )
-STARTS = Text(en="HA starts {sid} on {node} if it does not run", fr="La HA démarre {sid} sur {node} s'il ne tourne pas")
+STARTS = Text(
+    code="ha.starts-guest",
+    en="HA starts {sid} on {node} if it does not run",
+    fr="La HA démarre {sid} sur {node} s'il ne tourne pas",
+)
 STOPS = Text(
+    code="ha.stops-guest",
     en="HA shuts {sid} down on {node}: it is away until somebody has it started again; HA still moves it if the node fails",
     fr="La HA arrête {sid} sur {node} : absent jusqu'à ce que quelqu'un le fasse redémarrer ; la HA le déplace encore si le nœud tombe",
 )
 LOCAL = Text(
+    code="ha.local-disks",
     en="{sid} has disks on {storages}, which no other node has: if {node} fails, HA can start it nowhere, unless they are replicated",
     fr="{sid} a des disques sur {storages}, qu'aucun autre nœud n'a : si {node} tombe, la HA ne peut le démarrer nulle part, sauf réplication",
 )
 DEVICES = Text(
+    code="ha.local-devices",
     en="{sid} uses devices of {node} ({devices}): HA can start it only where there are the same",
     fr="{sid} utilise des périphériques de {node} ({devices}) : la HA ne peut le démarrer que là où il y a les mêmes",
 )
 LOCKED = Text(
+    code="ha.guest-locked",
     en="{sid} is locked ({lock}): HA waits until that is over",
     fr="{sid} est verrouillé ({lock}) : la HA attend que cela finisse",
 )
 TOO_FEW = Text(
+    code="ha.too-few-nodes",
     en="With {count} nodes HA cannot rely on the quorum: it wants three at least",
     fr="Avec {count} nœuds la HA ne peut compter sur le quorum : il en faut trois au moins",
 )
 UNPROTECTED = Text(
+    code="ha.guest-unprotected",
     en="{sid} stays as it is, running or not; if its node fails, nobody starts it elsewhere",
     fr="{sid} reste en l'état, en marche ou non ; si son nœud tombe, personne ne le démarre ailleurs",
 )
 FORGETS = Text(
-    en="{sid} is also taken out of HA's rules: {rules}", fr="{sid} est aussi retiré des règles de la HA : {rules}"
+    code="ha.removed-from-rules",
+    en="{sid} is also taken out of HA's rules: {rules}",
+    fr="{sid} est aussi retiré des règles de la HA : {rules}",
 )
 RELEASES = Text(
+    code="ha.releases-watchdog",
     en="It is the last that HA has on {node}: ten minutes later its watchdog is let go",
     fr="C'est le dernier que la HA ait sur {node} : dix minutes après, son watchdog est lâché",
 )
 NOTHING_RECOVERED = Text(
+    code="ha.disables-recovery",
     en="While HA is disarmed, nothing is recovered: {services}",
     fr="Tant que la HA est désarmée, rien n'est récupéré : {services}",
 )
 KEEPS = Text(
+    code="ha.watchdog-kept",
     en="In maintenance, and with services still there: {nodes}. In mode `ignore` the watchdog stays armed there; in mode `freeze`, which is "
     "the usual one, it does not",
     fr="En maintenance, et avec encore des services : {nodes}. En mode `ignore` le watchdog y reste armé ; en mode `freeze`, le mode "
     "habituel, non",
 )
 ARM_AGAIN = Text(
+    code="ha.disarm-persists",
     en="It stays so, also over reboots, until somebody arms it again; the bot reminds of it",
     fr="Cela reste ainsi, même après un redémarrage, jusqu'à ce que quelqu'un la réarme ; le bot le rappelle",
 )
 RESETS = Text(
+    code="ha.enables-fencing",
     en="From then on nodes with services reset themselves {seconds} s after they have lost the quorum; the cluster survives {failures} "
     "before that",
     fr="Dès lors les nœuds ayant des services se réinitialisent {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "

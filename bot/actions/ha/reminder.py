@@ -23,6 +23,7 @@ def remind(_args: Disarming, facts: Facts) -> Report | None:
 of = Lasting(of=lambda _args: "ha disarm", remind=remind)
 STILL = Text(en="HA is still {state}", fr="La HA est encore {state}")
 NOTHING = Text(
+    code="ha.still-disarmed",
     en="No guest is started elsewhere when its node fails",
     fr="Aucune machine n'est redémarrée ailleurs si son nœud tombe",
 )

@@ -35,6 +35,7 @@ def disarmed(facts: Facts) -> Iterator[Finding]:
 
 
 DISARMED = Text(
+    code="ha.disarmed",
     en="HA is {state}: it neither recovers nor moves anything until it is armed again",
     fr="La HA est {state} : elle ne récupère ni ne déplace rien tant qu'elle n'est pas réarmée",
 )

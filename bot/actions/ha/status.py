@@ -80,17 +80,22 @@ LOOKS_AFTER = Text(
     fr="La HA s'occupe de {guests} ; {master} décide ; watchdogs armés sur {armed}",
 )
 NO_QUORUM = Text(
+    code="ha.no-quorum",
     en="There is no quorum: HA does nothing, and {nodes} reset themselves {seconds} s after they lost it",
     fr="Il n'y a pas de quorum : la HA ne fait rien, et {nodes} se réinitialisent {seconds} s après l'avoir perdu",
 )
 IS_DISABLED = Text(
+    code="ha.service-disabled",
     en="{sid} is disabled: HA stopped it, and does not recover it",
     fr="{sid} est désactivé : la HA l'a arrêté et ne le récupère pas",
 )
 NO_GUEST = Text(
+    code="ha.guest-missing",
     en="HA is to look after {sid}, and there is no such guest",
     fr="La HA doit s'occuper de {sid}, et cette machine n'existe pas",
 )
 IN_MAINTENANCE = Text(
-    en="{node} is in maintenance: HA places nothing there", fr="{node} est en maintenance : la HA n'y place rien"
+    code="ha.node-in-maintenance",
+    en="{node} is in maintenance: HA places nothing there",
+    fr="{node} est en maintenance : la HA n'y place rien",
 )

@@ -108,12 +108,17 @@ KEEPS_SOME = Text(
     en="HA is disarmed, but its watchdog is still armed on {nodes}",
     fr="La HA est désarmée, mais son watchdog est encore armé sur {nodes}",
 )
-UNTIL = Text(en="It stays so until somebody arms it again", fr="Cela reste ainsi jusqu'à ce que quelqu'un la réarme")
+UNTIL = Text(
+    code="ha.rearm-needed",
+    en="It stays so until somebody arms it again",
+    fr="Cela reste ainsi jusqu'à ce que quelqu'un la réarme",
+)
 DISARMS = Text(en="HA is on its way to being disarmed", fr="La HA est en train d'être désarmée")
 STILL_ARMED = Text(en="HA is still armed", fr="La HA est encore armée")
 IS_ARMED = Text(en="HA is armed", fr="La HA est armée")
 STILL_DISARMED = Text(en="HA is still disarmed", fr="La HA est encore désarmée")
 MAYBE = Text(
+    code="ha.request-may-apply",
     en="HA does what it was told, also when the command broke off after that: what it is told now is below",
     fr="La HA fait ce qu'on lui a dit, même si la commande s'est interrompue après : ce qu'elle sait est ci-dessous",
 )

@@ -66,6 +66,7 @@ BRING_BACK = Text(
     fr="Ramenez un autre nœud, ou sortez-le de sa maintenance : /pve-cluster maintenance",
 )
 OTHERS_IN = Text(
+    code="maintenance.other-nodes",
     en="In maintenance already: {nodes}. Only {left} would take services",
     fr="Déjà en maintenance : {nodes}. Seuls {left} prendraient des services",
 )

@@ -45,22 +45,27 @@ BY_ITSELF = Text(
     fr="La HA en déplace les services parce qu'il s'arrête (politique `migrate`) : cela finit de soi-même à son retour",
 )
 OFF = Text(
+    code="maintenance.leave-deferred",
     en="{node} is not in the ring: it is taken out as soon as it is back, and nothing moves before",
     fr="{node} n'est pas dans l'anneau : il en sort dès son retour, et rien ne bouge avant",
 )
 DISARMED = Text(
+    code="maintenance.return-deferred",
     en="HA is {state}: nothing moves back before it is armed again",
     fr="La HA est {state} : rien ne revient avant qu'elle soit réarmée",
 )
 BACK = Text(
+    code="maintenance.services-return",
     en="HA moves these back to {node} by itself: {services}",
     fr="La HA ramène elle-même ceux-ci sur {node} : {services}",
 )
 NOTHING_BACK = Text(
+    code="maintenance.nothing-returns",
     en="HA has nothing that it moved away from there: nothing moves back, but it may be chosen again",
     fr="La HA n'a rien qu'elle en ait déplacé : rien ne revient, mais il peut de nouveau être choisi",
 )
 DOWNTIME = Text(
+    code="maintenance.return-restarts-containers",
     en="Containers are shut down, moved and started again: {services}",
     fr="Les conteneurs sont arrêtés, déplacés et redémarrés : {services}",
 )

@@ -112,25 +112,32 @@ def described(guest: Resource) -> str:
 
 GUESTS_EN, GUESTS_FR = ("guest", "guests"), ("machine", "machines")
 NO_SERVICES = Text(
+    code="maintenance.no-services",
     en="HA has no services here at all: maintenance would move nothing",
     fr="La HA n'a aucun service ici : la maintenance ne déplacerait rien",
 )
 NOTHING_MOVES = Text(
-    en="HA has nothing on {node} that it would move", fr="La HA n'a rien sur {node} qu'elle déplacerait"
+    code="maintenance.nothing-moves",
+    en="HA has nothing on {node} that it would move",
+    fr="La HA n'a rien sur {node} qu'elle déplacerait",
 )
 MOVES = Text(
+    code="maintenance.services-move",
     en="HA moves these away by itself, and back when the maintenance ends: {services}; to {others}",
     fr="La HA déplace elle-même ceux-ci, et les ramène à la fin de la maintenance : {services} ; vers {others}",
 )
 DOWNTIME = Text(
+    code="maintenance.restarts-containers",
     en="Containers cannot move while they run: each is shut down, moved and started again, both ways: {services}",
     fr="Les conteneurs ne se déplacent pas en marche : chacun est arrêté, déplacé et redémarré, à l'aller et au retour : {services}",
 )
 STAY = Text(
+    code="maintenance.running-guests-stay",
     en="These run on {node}, and HA does not move them: {guests}",
     fr="Celles-ci tournent sur {node}, et la HA ne les déplace pas : {guests}",
 )
 IDLE = Text(
+    code="maintenance.stopped-guests-stay",
     en="{guests} on {node} stay as they are: stopped, or templates",
     fr="{guests} sur {node} restent : arrêtées, ou modèles",
 )
@@ -139,6 +146,7 @@ EVACUATE = Text(
     fr="Ce que la HA ne déplace pas : /pve-cluster evacuate {node}, ou à la main, ou arrêter avant le nœud",
 )
 STUCK = Text(
+    code="maintenance.services-pinned",
     en="HA's rules leave these no other node, so they stay on {node} and run: {services}",
     fr="Les règles de la HA ne laissent aucun autre nœud à ceux-ci, qui restent et tournent sur {node} : {services}",
 )
@@ -147,6 +155,7 @@ RULES = Text(
     fr="Élargissez la règle ou le groupe entre-temps, ou arrêtez-les : ha-manager rules list (groupconfig avant Proxmox VE 9)",
 )
 DEVICES = Text(
+    code="maintenance.local-devices",
     en="These have something of their node itself, and may not move while they run: {services}",
     fr="Ceux-ci ont quelque chose du nœud lui-même, et peuvent ne pas se déplacer en marche : {services}",
 )
@@ -155,21 +164,27 @@ BY_HAND = Text(
     fr="La HA essaie, et les laisse là en cas d'échec : arrêtez-les, ou mappez le périphérique sur d'autres nœuds",
 )
 LOCAL_DISKS = Text(
+    code="maintenance.local-disks",
     en="These have disks that only their node has, which are copied over the network: that takes long: {services}",
     fr="Ceux-ci ont des disques que seul leur nœud a, copiés par le réseau : cela prend du temps : {services}",
 )
 TIES_UNKNOWN = Text(
+    code="maintenance.preconditions-unknown",
     en="Whether disks or devices tie these to their node is not known: {services} ({why})",
     fr="On ne sait pas si des disques ou périphériques lient ceux-ci à leur nœud : {services} ({why})",
 )
 MEMORY_UNKNOWN = Text(
-    en="How much memory is free is not known of {nodes}", fr="La mémoire libre n'est pas connue de {nodes}"
+    code="maintenance.memory-unknown",
+    en="How much memory is free is not known of {nodes}",
+    fr="La mémoire libre n'est pas connue de {nodes}",
 )
 TOO_LARGE = Text(
+    code="maintenance.guest-too-large",
     en="No node that may take them has that much memory free: {services}",
     fr="Aucun nœud possible n'a autant de mémoire libre : {services}",
 )
 TOO_LITTLE = Text(
+    code="maintenance.memory-insufficient",
     en="What moves may take {needed} GiB of memory, and {others} together have {free} GiB free: HA does not look at that",
     fr="Ce qui se déplace peut prendre {needed} Gio de mémoire, et {others} en ont ensemble {free} de libres : la HA n'y regarde pas",
 )
@@ -177,14 +192,17 @@ MAKE_ROOM = Text(
     en="Shut guests down that can wait, here or there", fr="Arrêtez des machines qui peuvent attendre, ici ou là"
 )
 ENOUGH = Text(
+    code="maintenance.memory-sufficient",
     en="What moves may take {needed} GiB of memory; {others} together have {free} GiB free",
     fr="Ce qui se déplace peut prendre {needed} Gio de mémoire ; {others} en ont ensemble {free} de libres",
 )
 KEEPS = Text(
+    code="maintenance.quorum-kept",
     en="Maintenance costs no vote. If {node} is then switched off: {now} → {after} {after:vote|votes}, {needed} needed, {failures}",
     fr="La maintenance ne coûte pas de voix. Si {node} est ensuite éteint : {now} → {after} voix, il en faut {needed}, {failures}",
 )
 LOSES = Text(
+    code="maintenance.quorum-at-risk",
     en="If {node} is then switched off, the quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
     fr="Si {node} est ensuite éteint, le quorum est perdu : {now} → {after} voix, il en faut {needed}",
 )
@@ -193,6 +211,7 @@ NOT_OFF = Text(
     fr="Ramenez d'autres nœuds avant de l'éteindre : /pve-cluster status",
 )
 UNTIL = Text(
+    code="maintenance.persists",
     en="It lasts, also over a reboot of {node}, until somebody ends it: you will be reminded in this thread",
     fr="Elle dure, même après un redémarrage de {node}, jusqu'à ce que quelqu'un y mette fin : un rappel viendra dans ce fil",
 )

@@ -21,4 +21,4 @@ __all__ = [
     "NO_VIEW",
     "TOO_OLD",
 ]
-NOT_IN = Text(en="{node} is not in maintenance", fr="{node} n'est pas en maintenance")
+NOT_IN = Text(code="maintenance.not-enabled", en="{node} is not in maintenance", fr="{node} n'est pas en maintenance")

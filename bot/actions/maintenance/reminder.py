@@ -36,7 +36,10 @@ STILL = Text(
     fr="{node}, de {cluster}, est encore en maintenance : la HA n'y place rien",
 )
 AWAY = Text(
+    code="maintenance.services-away",
     en="Away from {node} meanwhile, and back when it ends: {services}",
     fr="Hors de {node} entre-temps, et de retour à la fin : {services}",
 )
-END = Text(en="If the work there is done, end it:", fr="Si le travail y est fini, mettez-y fin :")
+END = Text(
+    code="maintenance.reminder", en="If the work there is done, end it:", fr="Si le travail y est fini, mettez-y fin :"
+)

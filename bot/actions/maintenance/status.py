@@ -68,18 +68,23 @@ NOT_SEEN = Text(
 NONE = Text(en="No node is in maintenance", fr="Aucun nœud n'est en maintenance")
 SOME = Text(en="In maintenance: {nodes}", fr="En maintenance : {nodes}")
 IN = Text(
+    code="maintenance.enabled",
     en="{node} is in maintenance {since}. HA moves back when it ends: {services}",
     fr="{node} est en maintenance {since}. La HA ramène à la fin : {services}",
 )
 IN_EMPTY = Text(
+    code="maintenance.enabled-nothing-returns",
     en="{node} is in maintenance {since}. HA has nothing to move back{services}",
     fr="{node} est en maintenance {since}. La HA n'a rien à ramener{services}",
 )
 BY_ITSELF = Text(
+    code="maintenance.node-shutting-down",
     en="{node} moves its services away {since} because it shuts down, or is about to leave: nobody asked for maintenance",
     fr="{node} déplace ses services {since} parce qu'il s'arrête, ou en sort : personne n'a demandé de maintenance",
 )
 SINCE = Text(en="since {moment}", fr="depuis {moment}")
 SINCE_UNKNOWN = Text(en="(no log says since when)", fr="(aucun journal ne dit depuis quand)")
 TO_END = Text(en="To take it out again:", fr="Pour l'en sortir :")
-DISARMED = Text(en="HA is {state}: it moves nothing", fr="La HA est {state} : elle ne déplace rien")
+DISARMED = Text(
+    code="maintenance.ha-disarmed", en="HA is {state}: it moves nothing", fr="La HA est {state} : elle ne déplace rien"
+)

@@ -122,22 +122,29 @@ ON_ITS_WAY = Text(
     fr="La HA est prévenue, et {node} n'est pas encore en maintenance",
 )
 NOT_IN = Text(en="{node} is not in maintenance", fr="{node} n'est pas en maintenance")
-MOVED = Text(en="Moved: {services}", fr="Déplacés : {services}")
-STILL = Text(en="HA has yet to move: {services}", fr="La HA doit encore déplacer : {services}")
+MOVED = Text(code="maintenance.services-moved", en="Moved: {services}", fr="Déplacés : {services}")
+STILL = Text(
+    code="maintenance.migration-pending",
+    en="HA has yet to move: {services}",
+    fr="La HA doit encore déplacer : {services}",
+)
 LOOK_TASKS = Text(
     en="It tries again by itself. Why it takes long: the tasks of {node} in the web interface, or journalctl -u pve-ha-lrm there",
     fr="Elle réessaie d'elle-même. Pourquoi c'est long : les tâches de {node} dans l'interface web, ou journalctl -u pve-ha-lrm là-bas",
 )
 GOES_ON = Text(
+    code="maintenance.continues",
     en="HA was told and goes on by itself: {node} stays in maintenance until that is ended",
     fr="La HA est prévenue et continue d'elle-même : {node} reste en maintenance jusqu'à ce qu'on y mette fin",
 )
 BACK_OUT = Text(en="To take it back:", fr="Pour revenir en arrière :")
 UNTOUCHED = Text(
+    code="maintenance.not-requested",
     en="HA was not told: nothing has moved, and {node} may be asked for again",
     fr="La HA n'a pas été prévenue : rien n'a bougé, et on peut redemander {node}",
 )
 STILL_IN = Text(
+    code="maintenance.still-enabled",
     en="HA was not told that it is over: {node} is still in maintenance; asking again is safe",
     fr="La HA n'a pas été prévenue de la fin : {node} est encore en maintenance ; redemander est sans danger",
 )
@@ -158,8 +165,10 @@ NOT_BACK = Text(
     en="{node} is out of maintenance, and not everything is back there",
     fr="{node} n'est plus en maintenance, et tout n'y est pas revenu",
 )
-BACK = Text(en="Back: {services}", fr="Revenus : {services}")
-AWAY = Text(en="Not back on {node}: {services}", fr="Pas revenus sur {node} : {services}")
+BACK = Text(code="maintenance.services-returned", en="Back: {services}", fr="Revenus : {services}")
+AWAY = Text(
+    code="maintenance.return-pending", en="Not back on {node}: {services}", fr="Pas revenus sur {node} : {services}"
+)
 LOOK_RULES = Text(
     en="HA moves them when it can, unless a rule or somebody placed them anew meanwhile: /pve-cluster ha status",
     fr="La HA les déplace dès qu'elle peut, sauf si une règle ou quelqu'un les a placés autrement : /pve-cluster ha status",

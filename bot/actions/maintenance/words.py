@@ -27,10 +27,12 @@ ARM = Text(
 )
 ITS_MANAGERS = Text(en="how HA's part on each node is", fr="où en est la HA sur chaque nœud")
 MASTER = Text(
+    code="maintenance.ha-master",
     en="HA's manager decides on {node}; when that node goes off, another takes over within two minutes",
     fr="Le gestionnaire de la HA décide sur {node} ; si ce nœud s'éteint, un autre prend le relais en deux minutes",
 )
 MUTE = Text(
+    code="maintenance.lrm-stale",
     en="HA's part on {nodes} has written nothing for over a minute: it does not run there, or the clocks differ",
     fr="La HA sur {nodes} n'a rien écrit depuis plus d'une minute : elle n'y tourne pas, ou les horloges diffèrent",
 )
