@@ -47,10 +47,12 @@ CLEANUP = Text(
     fr="S'il a été retiré avant, ce qu'il en reste : /pve-cluster remove {node} --cleanup",
 )
 HARMLESS = Text(
+    code="remove.kill-error-expected",
     en="`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless: it only says that the node is off",
     fr="`Could not kill node (error = CS_ERR_NOT_EXIST)` dans la sortie est sans gravité : le nœud est éteint, rien d'autre",
 )
 LEAVES = Text(
+    code="remove.leftovers-expected",
     en="It leaves /etc/pve/nodes/{node} and the node's keys; the report says what, and --cleanup takes it away",
     fr="Cela laisse /etc/pve/nodes/{node} et les clés du nœud ; le rapport le dit, et --cleanup l'enlève",
 )

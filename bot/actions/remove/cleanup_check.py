@@ -125,10 +125,12 @@ WHICH_STORAGES = Text(en="what the storages name", fr="ce que nomment les stocka
 WHICH_FOLDERS = Text(en="what lies in /etc/pve/nodes", fr="ce qu'il y a dans /etc/pve/nodes")
 WHICH_KEYS = Text(en="which keys the cluster knows", fr="quelles clés le cluster connaît")
 LONELY_RULE = Text(
+    code="remove.cleanup-rule-kept",
     en="The HA rule {rule} is for {node} alone: it is not touched",
     fr="La règle HA {rule} est pour {node} seul : elle reste telle quelle",
 )
 HA_FORGETS = Text(
+    code="remove.ha-still-lists-node",
     en="HA still lists {node}; it forgets a removed node by itself after a while",
     fr="La HA liste encore {node} ; elle oublie d'elle-même un nœud retiré au bout d'un moment",
 )

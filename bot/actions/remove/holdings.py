@@ -187,9 +187,19 @@ WHICH_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
 WHICH_DAEMONS = Text(en="where Ceph's daemons are", fr="où sont les démons de Ceph")
 WHO_CHANGES = Text(en="whether corosync.conf is being changed", fr="si corosync.conf est en train d'être modifié")
 TO_COPY = Text(en="To type on a member: {command}", fr="À taper sur un membre : {command}")
-IN_RULE = Text(en="The HA rule {rule} names {node}", fr="La règle HA {rule} nomme {node}")
-IN_STORAGE = Text(en="The storage {storage} names {node}", fr="Le stockage {storage} nomme {node}")
-ONLY_IN_STORAGE = Text(en="The storage {storage} is for {node} alone", fr="Le stockage {storage} est pour {node} seul")
+IN_RULE = Text(
+    code="remove.referenced-by-rule", en="The HA rule {rule} names {node}", fr="La règle HA {rule} nomme {node}"
+)
+IN_STORAGE = Text(
+    code="remove.referenced-by-storage",
+    en="The storage {storage} names {node}",
+    fr="Le stockage {storage} nomme {node}",
+)
+ONLY_IN_STORAGE = Text(
+    code="remove.only-node-of-storage",
+    en="The storage {storage} is for {node} alone",
+    fr="Le stockage {storage} est pour {node} seul",
+)
 REMOVE_STORAGE = Text(
     en="Nobody else can use it; when nothing of it is needed any more: pvesm remove {storage}",
     fr="Personne d'autre ne peut l'utiliser ; quand plus rien n'en sert : pvesm remove {storage}",

@@ -48,6 +48,7 @@ def consequences(removal: Removal) -> list[Finding]:
 
 
 WITHOUT_QUORUM = Text(
+    code="remove.quorum-interrupted",
     en="Most nodes are gone: without {node} in the list the quorum is lost for some seconds, until the same step has set the "
     "expected votes to {n}",
     fr="La plupart des nœuds manquent : sans {node} dans la liste, le quorum est perdu quelques secondes, jusqu'à ce que la même "
@@ -58,6 +59,7 @@ BY_HAND = Text(
     fr="Si elle s'arrête entre les deux, aussitôt sur {executor} : pvecm expected {n}",
 )
 RESET = Text(
+    code="remove.watchdog-armed",
     en="HA is armed on {nodes}: should the quorum stay away for {seconds} s, they reset themselves",
     fr="La HA est armée sur {nodes} : si le quorum reste perdu {seconds} s, ils se réinitialisent",
 )

@@ -112,10 +112,12 @@ NAMELESS = Text(
 )
 NOWHERE = Text(en="no address of it is known", fr="aucune de ses adresses n'est connue")
 SILENT = Text(
+    code="remove.node-unreachable",
     en="{node} does not answer the bot: {why}. Nor does anything answer {members} at {addresses} (ping, TCP 22 and 8006)",
     fr="{node} ne répond pas au bot : {why}. Rien ne répond non plus à {members} sur {addresses} (ping, TCP 22 et 8006)",
 )
 NEVER_AGAIN = Text(
+    code="remove.node-must-stay-off",
     en="{node} must never start again on this network as it is: its old corosync.conf can stop the cluster, and guests that start "
     "with it start a second time",
     fr="{node} ne doit jamais redémarrer tel quel sur ce réseau : son ancien corosync.conf peut figer le cluster, et les machines "

@@ -143,6 +143,7 @@ WITHOUT_QUORUM = Text(
     fr="{node} est retiré, mais il n'y a pas de quorum : {votes} sur {expected} attendues, il en faut {needed}",
 )
 CONFIG = Text(
+    code="remove.node-still-configured",
     en="Leave {node} in config.toml until it is reset or reinstalled: for 30 days the bot watches whether it comes back",
     fr="Laissez {node} dans config.toml tant qu'il n'est pas séparé ou réinstallé : pendant 30 jours, le bot surveille s'il revient",
 )
@@ -155,6 +156,7 @@ CLEAN = Text(en="Nothing is left of {node}", fr="Il ne reste rien de {node}")
 NOT_ALL = Text(en="Something is still left of {node}", fr="Il reste encore quelque chose de {node}")
 CAME_BACK = Text(en="{node} was removed, and answers again", fr="{node} a été retiré, et répond à nouveau")
 DANGER = Text(
+    code="remove.node-returned",
     en="It still has its old corosync.conf and its old guests: `pvecm expected 1` there would start them a second time",
     fr="Il a encore son ancien corosync.conf et ses anciennes machines : `pvecm expected 1` là-bas les démarrerait une 2e fois",
 )

@@ -51,18 +51,23 @@ def _guests(count: int) -> Text:
 
 
 FOLDER = Text(
-    en="{folder} is still there, with {guests}: {entries}", fr="{folder} est encore là, avec {guests} : {entries}"
+    code="remove.leftover-directory",
+    en="{folder} is still there, with {guests}: {entries}",
+    fr="{folder} est encore là, avec {guests} : {entries}",
 )
 REMOVE_IT = Text(
     en="With --cleanup it is archived first. By hand, when no guest is left in it: rm -r {folder}",
     fr="Avec --cleanup, il est d'abord archivé. À la main, quand il ne contient plus de machine : rm -r {folder}",
 )
 KEY = Text(
-    en="{file} still has the key of {node} (lines: {count})", fr="{file} a encore la clé de {node} (lignes : {count})"
+    code="remove.leftover-key",
+    en="{file} still has the key of {node} (lines: {count})",
+    fr="{file} a encore la clé de {node} (lignes : {count})",
 )
 DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
 DROP_HOST = Text(en="By hand: ssh-keygen -R {node} -f {file}", fr="À la main : ssh-keygen -R {node} -f {file}")
 JOB = Text(
+    code="remove.leftover-replication-job",
     en="The replication job {job} still goes to or from {node}",
     fr="La tâche de réplication {job} va encore vers {node} ou en vient",
 )

@@ -176,9 +176,12 @@ FINISH = Text(
     en="Ask who prepares it, or remove it: rm {path}", fr="Demandez qui le prépare, ou supprimez-le : rm {path}"
 )
 SURVIVES_NONE = Text(
-    en="After it the cluster survives no further failure", fr="Ensuite le cluster ne supportera plus aucune panne"
+    code="remove.no-failure-margin",
+    en="After it the cluster survives no further failure",
+    fr="Ensuite le cluster ne supportera plus aucune panne",
 )
 DEVICE = Text(
+    code="remove.qdevice-configured",
     en="There is a QDevice ({host}). The documented order, QDevice first, does not work with a dead node: "
     "`pvecm qdevice remove` wants all nodes online. So the node goes first",
     fr="Il y a un QDevice ({host}). L'ordre documenté, QDevice d'abord, ne marche pas avec un nœud mort : "

@@ -154,9 +154,12 @@ FEWER_KEYS = Text(
     fr="{node} est autonome, mais seulement {keys} clés y donnent accès ; avant, {before}",
 )
 LISTED = Text(
-    en="The others still list {node} and expect its vote", fr="Les autres listent encore {node} et attendent sa voix"
+    code="reset.removal-pending",
+    en="The others still list {node} and expect its vote",
+    fr="Les autres listent encore {node} et attendent sa voix",
 )
 FIRST_QUORUM = Text(
+    code="reset.removal-needs-quorum",
     en="That needs quorum, which they do not have: /pve-cluster expected",
     fr="Il y faut le quorum, qu'ils n'ont pas : /pve-cluster expected",
 )

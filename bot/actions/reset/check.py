@@ -111,21 +111,28 @@ def _consequences(node: NodeName, facts: Facts) -> list[Finding]:
 
 
 NO_SUCH_NODE = Text(
-    en="This cluster has no node “{node}”: it has {known}", fr="Ce cluster n'a pas de nœud « {node} » : il a {known}"
+    code="reset.unknown-node",
+    en="This cluster has no node “{node}”: it has {known}",
+    fr="Ce cluster n'a pas de nœud « {node} » : il a {known}",
 )
-SILENT = Text(en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+SILENT = Text(code="reset.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
 CONSOLE = Text(
     en="Repair the bot's way to {node} first: all of this runs on it",
     fr="Réparez d'abord l'accès du bot à {node} : tout se passe sur lui",
 )
 ALREADY = Text(
-    en="{node} is in no cluster: there is nothing to separate", fr="{node} n'est dans aucun cluster : rien à séparer"
+    code="reset.already-standalone",
+    en="{node} is in no cluster: there is nothing to separate",
+    fr="{node} n'est dans aucun cluster : rien à séparer",
 )
 OTHER_HOST = Text(
-    en="The host that answers as {node} is named {host}", fr="L'hôte qui répond comme {node} s'appelle {host}"
+    code="reset.hostname-mismatch",
+    en="The host that answers as {node} is named {host}",
+    fr="L'hôte qui répond comme {node} s'appelle {host}",
 )
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 HALF_WAY = Text(
+    code="reset.partly-separated",
     en="{node} has no /etc/corosync/corosync.conf any more, but does not stand alone either",
     fr="{node} n'a plus de /etc/corosync/corosync.conf, mais n'est pas autonome non plus",
 )
@@ -134,10 +141,11 @@ BY_HAND = Text(
     fr="Terminez à la main ce qui a été commencé : docs/actions.md, « reset »",
 )
 OTHER_CLUSTER = Text(
+    code="reset.cluster-mismatch",
     en="{node} belongs to the cluster {own}, the others to {rest}",
     fr="{node} appartient au cluster {own}, les autres à {rest}",
 )
-GUESTS = Text(en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
+GUESTS = Text(code="reset.has-guests", en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
 MOVE_AWAY = Text(
     en="/pve-cluster evacuate {node} while it is in the ring with quorum, or stop them and move their files to another node in /etc/pve. If that was done while this node was cut "
     "off, its own copy is out of date: only a person at its console may decide",
@@ -145,6 +153,7 @@ MOVE_AWAY = Text(
     "ce nœud était coupé, sa copie est périmée : seule une personne à sa console peut en décider",
 )
 NO_PMXCFS = Text(
+    code="reset.pmxcfs-not-mounted",
     en="/etc/pve is not mounted on {node}, so nobody knows whether it has guests",
     fr="/etc/pve n'est pas monté sur {node} : personne ne sait s'il a des machines",
 )
@@ -152,22 +161,33 @@ START_PMXCFS = Text(
     en="On {node}: systemctl start pve-cluster, then ask again",
     fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
 )
-SHARED = Text(en="{node} has shared storage mounted: {mounts}", fr="{node} a du stockage partagé monté : {mounts}")
+SHARED = Text(
+    code="reset.shared-storage-mounted",
+    en="{node} has shared storage mounted: {mounts}",
+    fr="{node} a du stockage partagé monté : {mounts}",
+)
 DETACH = Text(
     en="Two clusters on one storage destroy each other's disks. Leave {node} out of that storage's nodes, then unmount it there",
     fr="Deux clusters sur un même stockage détruisent leurs disques. Excluez {node} des nœuds de ce stockage, puis démontez-le",
 )
-SERVICES = Text(en="HA has services on {node}: {services}", fr="La HA a des services sur {node} : {services}")
+SERVICES = Text(
+    code="reset.has-ha-services",
+    en="HA has services on {node}: {services}",
+    fr="La HA a des services sur {node} : {services}",
+)
 MOVE_SERVICES = Text(
     en="Move them first, /pve-cluster maintenance enter {node} while it is in the ring; removing them from HA would lose their protection",
     fr="Déplacez-les d'abord, /pve-cluster maintenance enter {node} tant qu'il est dans l'anneau ; les retirer de la HA leur ôterait sa protection",
 )
 ENDS = Text(
+    code="reset.last-node",
     en="{node} is all there is of the cluster {cluster}, which ends with this",
     fr="{node} est tout le cluster {cluster}, qui prend fin avec ceci",
 )
 HEALTHY = Text(
-    en="{node} is a healthy member of a quorate ring", fr="{node} est un membre sain d'un anneau qui a le quorum"
+    code="reset.quorate-member",
+    en="{node} is a healthy member of a quorate ring",
+    fr="{node} est un membre sain d'un anneau qui a le quorum",
 )
 USE_REMOVE = Text(
     en="To take it out for good: power it off, then /pve-cluster remove {node}. "
@@ -175,6 +195,7 @@ USE_REMOVE = Text(
     fr="Pour le retirer : éteignez-le, puis /pve-cluster remove {node}. Ceci est pour un nœud bloqué ou déjà retiré",
 )
 IN_RING = Text(
+    code="reset.inquorate-member",
     en="{node} is in a ring with {count} more, without quorum: its vote counts for getting it back",
     fr="{node} est dans un anneau avec {count} autres, sans quorum : sa voix compte pour le retrouver",
 )
@@ -182,35 +203,44 @@ RESTORE = Text(
     en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
 )
 LOSES = Text(
+    code="reset.would-lose-quorum",
     en="Without {node} the rest loses the quorum: {left} would be left of {needed} needed",
     fr="Sans {node} le reste perd le quorum : il resterait {left} sur les {needed} nécessaires",
 )
-NOT_KNOWN = Text(en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}")
+NOT_KNOWN = Text(
+    code="reset.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+)
 WHICH_GUESTS = Text(en="which guests it has", fr="quelles machines il a")
 WHAT_IS_MOUNTED = Text(en="what is mounted there", fr="ce qui y est monté")
 WHICH_SERVICES = Text(en="which HA services are there", fr="quels services HA y sont")
 ITS_RING = Text(en="whether its corosync is in a ring", fr="si son corosync est dans un anneau")
 BACKUP = Text(
+    code="reset.backup",
     en="/etc/pve, /etc/corosync and the database are copied on the node first; the output says where",
     fr="/etc/pve, /etc/corosync et la base sont d'abord copiés sur le nœud ; la sortie dit où",
 )
 LEFT_OVER = Text(
+    code="reset.cluster-data-deleted",
     en="Its copy of the other nodes' guests and of HA's list goes too: its own HA would take them over",
     fr="Sa copie des machines des autres nœuds et de la liste de la HA part aussi : sa propre HA les reprendrait",
 )
 STORAGES = Text(
+    code="reset.storage-config-kept",
     en="{node} keeps its storage.cfg: take shared storages out of it before guests are created there",
     fr="{node} garde son storage.cfg : ôtez-en les stockages partagés avant d'y créer des machines",
 )
 NOBODY_ELSE = Text(
+    code="reset.cluster-unreachable",
     en="No other node says how the rest of the cluster is: {node} may be the last one that has its /etc/pve",
     fr="Aucun autre nœud ne dit comment va le reste du cluster : {node} est peut-être le dernier à avoir son /etc/pve",
 )
 REST_WITHOUT_QUORUM = Text(
+    code="reset.cluster-not-quorate",
     en="The rest has no quorum, which is needed to remove {node} afterwards",
     fr="Le reste n'a pas de quorum, qu'il faut pour retirer {node} ensuite",
 )
 STILL_LISTED = Text(
+    code="reset.still-listed",
     en="The rest still lists {node} and its vote: afterwards power it off, and /pve-cluster remove {node}",
     fr="Le reste liste encore {node} et sa voix : ensuite éteignez-le, et /pve-cluster remove {node}",
 )
