@@ -45,6 +45,7 @@ def votes_of(device: Device) -> Text:
 
 
 ODD_WITH = Text(
+    code="qdevice.odd-node-count",
     en="{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
     fr="{nodes} nœuds est un nombre impair : le QDevice ({votes}) devient presque un point unique de panne",
 )
@@ -53,17 +54,24 @@ REMOVE_IT = Text(
     fr="Sans lui un cluster impair est plus sûr : /pve-cluster qdevice remove ; ou ajoutez un nœud",
 )
 UNSAID = Text(
+    code="qdevice.daemon-unknown",
     en="{node} did not say how its QDevice daemon is: {why}",
     fr="{node} n'a pas dit l'état de son démon QDevice : {why}",
 )
 INSIDE = Text(
+    code="qdevice.host-in-cluster",
     en="The QDevice host {host} is the node {node}: its vote fails together with that node",
     fr="L'hôte du QDevice {host} est le nœud {node} : sa voix tombe avec ce nœud",
 )
 MOVE_OUT = Text(en="Move qnetd to a machine outside the cluster", fr="Déplacez qnetd sur une machine hors du cluster")
-NO_PACKAGE = Text(en="{node} lacks the package corosync-qdevice", fr="Il manque à {node} le paquet corosync-qdevice")
+NO_PACKAGE = Text(
+    code="qdevice.package-missing",
+    en="{node} lacks the package corosync-qdevice",
+    fr="Il manque à {node} le paquet corosync-qdevice",
+)
 INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
 DAEMON_OFF = Text(
+    code="qdevice.daemon-stopped",
     en="corosync-qdevice does not run on {node}: that node does not count the vote",
     fr="corosync-qdevice ne tourne pas sur {node} : ce nœud ne compte pas cette voix",
 )
@@ -71,6 +79,7 @@ START = Text(
     en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
 )
 UNCONNECTED = Text(
+    code="qdevice.disconnected",
     en="{node} has no connection to qnetd on {host} ({state})",
     fr="{node} n'a pas de connexion à qnetd sur {host} ({state})",
 )

@@ -110,34 +110,45 @@ def _consequences(facts: Facts) -> list[Finding]:
     return [*found, Finding(Level.NOTE, CLIMBS)]
 
 
-STANDALONE = Text(en="Not in a cluster: there are no votes", fr="Pas de cluster : il n'y a pas de voix")
+STANDALONE = Text(
+    code="expected.standalone", en="Not in a cluster: there are no votes", fr="Pas de cluster : il n'y a pas de voix"
+)
 NO_VIEW = Text(
+    code="expected.no-quorum-status",
     en="No node could say how the votes stand: start corosync on one",
     fr="Aucun nœud n'a pu dire où en sont les voix : démarrez corosync sur l'un d'eux",
 )
 TOO_LOW = Text(
+    code="expected.too-low",
     en="corosync refuses {n}: it is below the {votes} votes that are present",
     fr="corosync refuse {n} : c'est moins que les {votes} voix présentes",
 )
 TOO_HIGH = Text(
+    code="expected.too-high",
     en="corosync refuses {n}: that needs {needed} votes, {votes} {votes:is|are} present, and the quorum would be lost",
     fr="corosync refuse {n} : il faudrait {needed} voix, {votes} {votes:est présente|sont présentes}, et le quorum serait perdu",
 )
 USELESS = Text(
+    code="expected.no-effect",
     en="{n} would change nothing: that needs {needed} votes, and {votes} {votes:is|are} present",
     fr="{n} ne changerait rien : il faudrait {needed} voix, et {votes} {votes:est présente|sont présentes}",
 )
 TRY = Text(en="To restore quorum: expected {n}", fr="Pour rétablir le quorum : expected {n}")
-ALREADY = Text(en="The expected votes are {n} already", fr="Les voix attendues sont déjà {n}")
+ALREADY = Text(
+    code="expected.already-set", en="The expected votes are {n} already", fr="Les voix attendues sont déjà {n}"
+)
 RAISES = Text(
+    code="expected.raise-while-quorate",
     en="There is quorum with {votes} of {expected} votes; expecting {n} adds no vote, it only makes the next failure fatal",
     fr="Il y a quorum avec {votes} voix sur {expected} ; en attendre {n} n'ajoute aucune voix et rend la panne suivante fatale",
 )
 LOWERS = Text(
+    code="expected.lower-while-quorate",
     en="There is quorum with {votes} of {expected} votes: lowering it to {n} only removes what guards against a split",
     fr="Il y a quorum avec {votes} voix sur {expected} : l'abaisser à {n} ne fait qu'ôter la protection contre la scission",
 )
 NO_FILE = Text(
+    code="expected.conf-unreadable",
     en="{node} has no readable /etc/pve/corosync.conf, so nobody can say which nodes are missing",
     fr="{node} n'a pas de /etc/pve/corosync.conf lisible : personne ne peut dire quels nœuds manquent",
 )
@@ -146,6 +157,7 @@ START_PMXCFS = Text(
     fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
 )
 NOT_TRIED = Text(
+    code="expected.node-not-configured",
     en="{node} is missing, and the bot was not told of it: it could not try whether it lives",
     fr="{node} manque, et le bot ne le connaît pas : il n'a pas pu essayer s'il vit",
 )
@@ -154,6 +166,7 @@ CONFIGURE = Text(
     fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
 )
 OTHER_CLUSTER = Text(
+    code="expected.cluster-name-mismatch",
     en="{node} belongs to the cluster {own}, and another node that is configured here to {other}",
     fr="{node} appartient au cluster {own}, et un autre nœud configuré ici à {other}",
 )
@@ -161,25 +174,31 @@ CHECK_CONFIG = Text(
     en="Check the nodes of this cluster in config.toml", fr="Vérifiez les nœuds de ce cluster dans config.toml"
 )
 STALE = Text(
+    code="expected.conf-outdated",
     en="{nodes} has version {version} of corosync.conf, this side only {own}: there was quorum without this side since",
     fr="{nodes} a la version {version} de corosync.conf, ce côté seulement {own} : il y a eu quorum sans ce côté depuis",
 )
 DISAGREE = Text(
-    en="The nodes of this side do not see the same ring", fr="Les nœuds de ce côté ne voient pas le même anneau"
+    code="expected.ring-mismatch",
+    en="The nodes of this side do not see the same ring",
+    fr="Les nœuds de ce côté ne voient pas le même anneau",
 )
 ASK_AGAIN = Text(
     en="That lasts seconds after a loss: ask again. If it stays: /pve-cluster links status",
     fr="Cela dure quelques secondes après une perte : redemandez. Si cela dure : /pve-cluster links status",
 )
 OTHER_SIDE = Text(
+    code="expected.other-partition",
     en="{node} is alive: its corosync runs in another partition. Two sides would have quorum at once",
     fr="{node} est vivant : son corosync tourne dans une autre partition. Deux côtés auraient le quorum en même temps",
 )
 QUORATE_BY_API = Text(
+    code="expected.node-quorate-api",
     en="{node} is alive and has quorum, says its API on port 8006",
     fr="{node} est vivant et a le quorum, dit son API sur le port 8006",
 )
 QUORATE_BY_FILES = Text(
+    code="expected.node-quorate-pmxcfs",
     en="{node} is alive: its /etc/pve says that it has quorum",
     fr="{node} est vivant : son /etc/pve dit qu'il a le quorum",
 )
@@ -187,10 +206,12 @@ LINKS = Text(
     en="Repair the links instead: /pve-cluster links status", fr="Réparez plutôt les liens : /pve-cluster links status"
 )
 UNCLEAR = Text(
+    code="expected.corosync-state-unknown",
     en="{node} is up, and does not say whether its corosync runs: it may have quorum on another side",
     fr="{node} est allumé et ne dit pas si son corosync tourne : il a peut-être le quorum d'un autre côté",
 )
 ONLY_API = Text(
+    code="expected.node-api-only",
     en="{node} does not answer over SSH, but its API does: it is not off, and nothing can keep it from coming back meanwhile",
     fr="{node} ne répond pas en SSH, mais son API répond : il n'est pas éteint, et rien ne peut l'empêcher de revenir entre-temps",
 )
@@ -199,10 +220,12 @@ POWER_OFF = Text(
     fr="Éteignez {node}, ou réparez son SSH et arrêtez son corosync",
 )
 STOPPED = Text(
+    code="expected.corosync-stopped",
     en="{node} is up with corosync stopped; {running} of its {total} guests run there",
     fr="{node} est allumé, corosync arrêté ; {running} de ses {total} machines y tournent",
 )
 STOPPED_UNKNOWN = Text(
+    code="expected.corosync-stopped-guests-unknown",
     en="{node} is up with corosync stopped; how many of its guests run there is unknown",
     fr="{node} est allumé, corosync arrêté ; on ne sait pas combien de ses machines y tournent",
 )
@@ -210,25 +233,35 @@ KEPT_STOPPED = Text(
     en="Its corosync is kept from starting while this runs; repair it afterwards",
     fr="Son corosync est empêché de démarrer pendant l'opération ; réparez-le ensuite",
 )
-SILENT = Text(en="{node} does not answer over SSH: {why}", fr="{node} ne répond pas en SSH : {why}")
+SILENT = Text(
+    code="expected.node-unreachable",
+    en="{node} does not answer over SSH: {why}",
+    fr="{node} ne répond pas en SSH : {why}",
+)
 SILENT_TOO = Text(
-    en="{node} does not answer. SSH: {why}. API: {api}", fr="{node} ne répond pas. SSH : {why}. API : {api}"
+    code="expected.node-and-api-unreachable",
+    en="{node} does not answer. SSH: {why}. API: {api}",
+    fr="{node} ne répond pas. SSH : {why}. API : {api}",
 )
 DANGER = Text(
+    code="expected.split-brain-risk",
     en="If one of these still runs, guests start twice and destroy their disks: {nodes}",
     fr="Si l'un d'eux tourne encore, des machines démarrent en double et détruisent leurs disques : {nodes}",
 )
 DEVICE = Text(
+    code="expected.qdevice-not-voting",
     en="The QDevice on {host} gives no vote here: either it is away too, or it votes for the nodes that do not answer",
     fr="Le QDevice sur {host} ne vote pas ici : soit il est absent aussi, soit il vote pour les nœuds qui ne répondent pas",
 )
 WATCHDOG = Text(
+    code="expected.ha-armed",
     en="HA is armed: {nodes} reset themselves {seconds} s after the quorum is lost, and HA restarts their services elsewhere "
     "once there is quorum",
     fr="La HA est armée : {nodes} se réinitialisent {seconds} s après la perte du quorum, et la HA relance leurs services "
     "ailleurs dès qu'il y a quorum",
 )
 CLIMBS = Text(
+    code="expected.temporary",
     en="The number is not kept: it climbs again as nodes come back, and a reload of corosync.conf recomputes it",
     fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",
 )

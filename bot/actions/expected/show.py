@@ -148,10 +148,12 @@ TOO_HIGH = Text(en="refused: it would end the quorum", fr="refusé : le quorum s
 YES = Text(en="yes", fr="oui")
 NO = Text(en="no", fr="non")
 RAISING = Text(
+    code="expected.raising-reduces-margin",
     en="A higher number only makes the cluster more fragile: more votes are needed, none is added",
     fr="Un nombre plus grand ne fait que fragiliser : il faut plus de voix, aucune ne s'ajoute",
 )
 STILL_ALIVE = Text(
+    code="expected.missing-node-running",
     en="{node} is missing from the ring but answers the bot: it is not off, and its guests may be running",
     fr="{node} manque à l'anneau mais répond au bot : il n'est pas éteint, ses machines tournent peut-être",
 )
@@ -160,6 +162,7 @@ POWER_OFF = Text(
     fr="Réparez son corosync (/pve-cluster corosync log {node}), ou éteignez-le",
 )
 LAST_RESORT = Text(
+    code="expected.last-resort",
     en="Lowering the expected votes while a missing node still runs starts guests twice and destroys their disks",
     fr="Baisser les voix attendues quand un nœud absent tourne encore démarre des machines en double et détruit leurs disques",
 )
@@ -168,6 +171,7 @@ PROVE_OFF = Text(
     fr="Assurez-vous d'abord que ceux-ci sont éteints : {nodes}",
 )
 NOT_LASTING = Text(
+    code="expected.not-persistent",
     en="The number is not kept: it climbs again as nodes return, and a reload of corosync.conf recomputes it",
     fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",
 )

@@ -39,6 +39,7 @@ def of_apt(host: NodeName, package: str, trial: AptTrial) -> Iterator[Finding]:
 
 
 BUSY = Text(
+    code="qdevice.apt-busy",
     en="Another apt or dpkg runs on {host}; it is waited for, {seconds} s at most",
     fr="Un autre apt ou dpkg tourne sur {host} ; il est attendu, {seconds} s au plus",
 )

@@ -51,4 +51,6 @@ def _to_install(host: NodeName, package: str, trial: AptTrial) -> Iterator[Findi
         yield Finding(Level.NOTE, COMES.fill(host=host, packages=", ".join(trial.fresh)))
 
 
-COMES = Text(en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}")
+COMES = Text(
+    code="qdevice.packages-to-install", en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}"
+)

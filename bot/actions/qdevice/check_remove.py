@@ -50,18 +50,22 @@ def _margin(standing: Standing) -> Iterator[Finding]:
 
 
 BROKEN = Text(
+    code="qdevice.remove-not-working",
     en="The QDevice on {host} does not work on {nodes}, and its vote is expected all the same",
     fr="Le QDevice sur {host} ne marche pas sur {nodes}, et sa voix est attendue quand même",
 )
 SLOW = Text(
+    code="qdevice.remove-slow",
     en="The output may stand still for 90 s a node, while systemd waits for corosync-qdevice to stop (seen)",
     fr="La sortie peut s'arrêter 90 s par nœud, pendant que systemd attend l'arrêt de corosync-qdevice (observé)",
 )
 TRACES = Text(
+    code="qdevice.remove-leftovers",
     en="No QDevice is configured; of a setup that broke off {node} still has {paths}: that is taken away",
     fr="Aucun QDevice n'est configuré ; d'une installation interrompue {node} a encore {paths} : c'est enlevé",
 )
 SURVIVES_NONE = Text(
+    code="qdevice.remove-no-margin",
     en="Without it the cluster survives no failure: with {nodes} nodes each of them is then needed",
     fr="Sans lui le cluster ne supporte aucune panne : avec {nodes} nœuds, chacun est alors nécessaire",
 )

@@ -43,6 +43,7 @@ def _others(standing: Standing, host: NodeName) -> Iterator[Finding]:
 
 
 NOT_THERE = Text(
+    code="qdevice.qnetd-not-installed",
     en="No qnetd is installed on {host}: nothing is removed there",
     fr="Aucun qnetd n'est installé sur {host} : rien n'y est enlevé",
 )

@@ -151,6 +151,7 @@ _REFUSED: dict[Way, Text] = {
     Way.OTHER: refusals.NOT_REACHED,
 }
 ELSEWHERE = Text(
+    code="qdevice.host-must-be-external",
     en="{address} must be no guest of this cluster, which nobody can tell by an address: its vote would fall with the node it runs on",
     fr="{address} ne doit pas être un invité de ce cluster, ce qu'une adresse ne dit pas : sa voix tomberait avec le nœud qui le porte",
 )
@@ -159,14 +160,17 @@ CLEARED = Text(
     fr="--force : c'est d'abord enlevé, sur chaque nœud qui en a",
 )
 SIGNED_BEFORE = Text(
+    code="qdevice.cert-replaced",
     en="qnetd on {host} has signed a certificate for a cluster named {cluster} before; it is replaced",
     fr="qnetd sur {host} a déjà signé un certificat pour un cluster nommé {cluster} ; il est remplacé",
 )
 HARMLESS = Text(
+    code="qdevice.nssdb-message",
     en="“Certificate database … already exists. Delete it to initialize new db” in the output is harmless: qnetd keeps its own",
     fr="« Certificate database … already exists. Delete it to initialize new db » dans la sortie est sans gravité : qnetd garde la sienne",
 )
 UNUSED = Text(
+    code="qdevice.network-option-unused",
     en="pvecm does nothing with --network; the bot itself looked whether all addresses lie there",
     fr="pvecm ne fait rien de --network ; le bot a vérifié lui-même que toutes les adresses y sont",
 )

@@ -141,14 +141,17 @@ NOT_CONFIGURED = Text(en="No QDevice is configured", fr="Aucun QDevice n'est con
 STANDALONE = Text(en="Not in a cluster, so there is no QDevice", fr="Pas de cluster, donc pas de QDevice")
 NO_FILE = Text(en="No node could say whether there is a QDevice", fr="Aucun nœud n'a pu dire s'il y a un QDevice")
 TWO_NODES = Text(
+    code="qdevice.recommended",
     en="Two nodes lose quorum as soon as one stops: a QDevice outside the cluster is recommended",
     fr="Deux nœuds perdent le quorum dès que l'un s'arrête : un QDevice hors du cluster est recommandé",
 )
 EVEN = Text(
+    code="qdevice.would-add-margin",
     en="With {nodes} nodes a QDevice would let one more fail",
     fr="Avec {nodes} nœuds, un QDevice permettrait une panne de plus",
 )
 ODD = Text(
+    code="qdevice.not-recommended",
     en="With {nodes} nodes, an odd number, a QDevice is not advised",
     fr="Avec {nodes} nœuds, nombre impair, un QDevice est déconseillé",
 )

@@ -19,11 +19,13 @@ def why_not(host: NodeName, package: str, trial: AptTrial | None) -> Iterator[Fi
 
 
 HELD = Text(
+    code="qdevice.apt-lock-timeout",
     en="Another apt or dpkg runs on {host}: {said}. It was waited for, {seconds} s",
     fr="Un autre apt ou dpkg tourne sur {host} : {said}. Il a été attendu, {seconds} s",
 )
 LET_END = Text(en="When it is done, the same again", fr="Quand il aura fini, la même chose")
 NOT_FETCHED = Text(
+    code="qdevice.apt-fetch-failed",
     en="dpkg on {host} is whole, and apt knows what to do: it could not fetch or unpack something. The output of the step says "
     "what (a proxy, a repository, an index that is too old, a full disk)",
     fr="dpkg sur {host} est en ordre, et apt sait quoi faire : il n'a pas pu télécharger ou déballer quelque chose. La sortie de "

@@ -63,9 +63,16 @@ def _half(host: NodeName, package: str, now: Standing) -> Iterator[Finding]:
         yield Finding(Level.BAD, HALF.fill(host=host, package=package), words.CONFIGURE_ALL.fill(host=host))
 
 
-UNSAID = Text(en="{host} does not say whether it has {package} now", fr="{host} ne dit pas s'il a {package} maintenant")
-LACKS = Text(en="{host} still lacks {package}", fr="Il manque toujours {package} à {host}")
+UNSAID = Text(
+    code="qdevice.install-unknown",
+    en="{host} does not say whether it has {package} now",
+    fr="{host} ne dit pas s'il a {package} maintenant",
+)
+LACKS = Text(
+    code="qdevice.install-failed", en="{host} still lacks {package}", fr="Il manque toujours {package} à {host}"
+)
 HAS = Text(
+    code="qdevice.package-installed",
     en="{host} has {package} now: it stays, and does nothing by itself",
     fr="{host} a {package} maintenant : il reste, et ne fait rien de lui-même",
 )
@@ -74,25 +81,29 @@ TAKE_AWAY = Text(
     fr="Pour l'enlever, sur {host} : apt-get remove {package}",
 )
 HALF = Text(
+    code="qdevice.package-half-installed",
     en="{package} on {host} is only half installed: its own setup did not succeed",
     fr="{package} sur {host} n'est installé qu'à moitié : sa propre configuration n'a pas réussi",
 )
 RUNS = Text(
+    code="qdevice.qnetd-started",
     en="qnetd runs on {host} now, and serves nobody yet",
     fr="qnetd tourne maintenant sur {host}, et ne sert encore personne",
 )
-OFF = Text(en="qnetd does not run on {host}", fr="qnetd ne tourne pas sur {host}")
+OFF = Text(code="qdevice.qnetd-not-started", en="qnetd does not run on {host}", fr="qnetd ne tourne pas sur {host}")
 SEE_UNIT = Text(
     en="On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd",
     fr="Sur {host} : journalctl -u corosync-qnetd ; systemctl enable --now corosync-qnetd",
 )
 KEEPS = Text(
+    code="qdevice.root-login-kept",
     en="Root of a node can go on logging in to {address} as root: pvecm needed it, and corosync does not. To take its key out of "
     "/root/.ssh/authorized_keys there is yours to decide",
     fr="Le root d'un nœud peut continuer à se connecter en root sur {address} : pvecm en avait besoin, corosync non. À vous de "
     "décider s'il faut y enlever sa clé de /root/.ssh/authorized_keys",
 )
 STILL_LET_IN = Text(
+    code="qdevice.temporary-login-active",
     en="root of {node} can still log in to {host}; if by the line “{tag}” of its authorized_keys, {hours} h at most. Lines of "
     "known_hosts on {node} with the same words are true and do no harm",
     fr="root de {node} peut encore se connecter à {host} ; si c'est par la ligne « {tag} » de son authorized_keys, {hours} h au plus. "
@@ -103,12 +114,14 @@ TAKE_BACK = Text(
     fr="Pour y mettre fin maintenant, sur {host} : sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
 )
 MAYBE_LET_IN = Text(
+    code="qdevice.temporary-login-unknown",
     en="Nobody can tell whether root of {node} can still log in to {host}; if so, by the line “{tag}” of its authorized_keys, and "
     "{hours} h at most",
     fr="Personne ne peut dire si root de {node} peut encore se connecter à {host} ; si oui, par la ligne « {tag} » de son "
     "authorized_keys, et {hours} h au plus",
 )
 NOT_LET_IN = Text(
+    code="qdevice.temporary-login-removed",
     en="root of {node} cannot log in to {host} any more; lines “{tag}” of its known_hosts may be there, are true and do no harm",
     fr="root de {node} ne peut plus se connecter à {host} ; des lignes « {tag} » peuvent rester dans son known_hosts, vraies et "
     "sans danger",

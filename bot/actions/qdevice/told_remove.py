@@ -89,6 +89,7 @@ UNSEEN = Text(
     en="No node can say whether the QDevice is removed", fr="Aucun nœud ne peut dire si le QDevice est retiré"
 )
 STAYS = Text(
+    code="qdevice.host-files-kept",
     en="What stays on {host}: root's key of a node in /root/.ssh/authorized_keys, and the certificate of {cluster} in "
     "/etc/corosync/qnetd/nssdb. Take them out there if nothing else needs them",
     fr="Ce qui reste sur {host} : la clé de root d'un nœud dans /root/.ssh/authorized_keys, et le certificat de {cluster} dans "
@@ -110,16 +111,24 @@ STILL_THERE = Text(
     en="The QDevice on {host} is still configured: {present} of {expected} votes, {needed} needed",
     fr="Le QDevice sur {host} est toujours configuré : {present} voix sur {expected}, il en faut {needed}",
 )
-HAS = Text(en="{node} has {paths}", fr="{node} a {paths}")
-RUNS = Text(en="corosync-qdevice still runs on {node}", fr="corosync-qdevice tourne encore sur {node}")
+HAS = Text(code="qdevice.remove-files-left", en="{node} has {paths}", fr="{node} a {paths}")
+RUNS = Text(
+    code="qdevice.daemon-still-running",
+    en="corosync-qdevice still runs on {node}",
+    fr="corosync-qdevice tourne encore sur {node}",
+)
 EXPECTS = Text(
+    code="qdevice.votes-still-expected",
     en="{node} still counts with a QDevice: it expects {expected} votes",
     fr="{node} compte encore avec un QDevice : il attend {expected} voix",
 )
 UNSAID = Text(
-    en="{node} does not say whether anything is left there", fr="{node} ne dit pas s'il en reste quelque chose"
+    code="qdevice.remove-state-unknown",
+    en="{node} does not say whether anything is left there",
+    fr="{node} ne dit pas s'il en reste quelque chose",
 )
 LOCK = Text(
+    code="qdevice.remove-lock-held",
     en="A change right after this can fail with “got lock request timeout”: the lock of a pvecm that died ends after 120 s",
     fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'un pvecm mort finit en 120 s",
 )

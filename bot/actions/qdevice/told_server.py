@@ -50,13 +50,19 @@ def _why(now: Standing) -> Iterator[Finding]:
         yield Finding(Level.WARNING, OTHERS.fill(host=host, clusters=", ".join(others)), words.WITHOUT_SERVER)
 
 
-UNSEEN = Text(en="Nobody can tell whether {host} still has qnetd", fr="Personne ne peut dire si {host} a encore qnetd")
+UNSEEN = Text(
+    code="qdevice.qnetd-unknown",
+    en="Nobody can tell whether {host} still has qnetd",
+    fr="Personne ne peut dire si {host} a encore qnetd",
+)
 GONE = Text(
+    code="qdevice.qnetd-removed",
     en="{host} has no corosync-qnetd any more; /etc/corosync/qnetd with its own authority stays",
     fr="{host} n'a plus corosync-qnetd ; /etc/corosync/qnetd, avec sa propre autorité, reste",
 )
-RUNS = Text(en="qnetd still runs on {host}", fr="qnetd tourne encore sur {host}")
+RUNS = Text(code="qdevice.qnetd-still-running", en="qnetd still runs on {host}", fr="qnetd tourne encore sur {host}")
 STOPPED = Text(
+    code="qdevice.qnetd-still-installed",
     en="qnetd on {host} is stopped and its package is still there",
     fr="qnetd sur {host} est arrêté, son paquet y est encore",
 )
@@ -65,8 +71,12 @@ START = Text(
     fr="Pour le retrouver, sur {host} : systemctl enable --now corosync-qnetd",
 )
 OTHERS = Text(
-    en="Others need it by now, or may: {clusters}", fr="D'autres en ont maintenant besoin, ou peut-être : {clusters}"
+    code="qdevice.qnetd-in-use",
+    en="Others need it by now, or may: {clusters}",
+    fr="D'autres en ont maintenant besoin, ou peut-être : {clusters}",
 )
 UNFINISHED = Text(
-    en="dpkg on {host} has something to finish: {said}", fr="dpkg sur {host} a quelque chose à finir : {said}"
+    code="qdevice.qnetd-dpkg-interrupted",
+    en="dpkg on {host} has something to finish: {said}",
+    fr="dpkg sur {host} a quelque chose à finir : {said}",
 )

@@ -202,35 +202,51 @@ LEFT = {
     State.UNSEEN: UNSEEN,
 }
 OLD_FILE = Text(
-    en="{node} still has a corosync.conf without the QDevice", fr="{node} a encore un corosync.conf sans le QDevice"
+    code="qdevice.setup-conf-outdated",
+    en="{node} still has a corosync.conf without the QDevice",
+    fr="{node} a encore un corosync.conf sans le QDevice",
 )
-UNSAID = Text(en="{node} does not say whether it is connected", fr="{node} ne dit pas s'il est connecté")
-DAEMON_OFF = Text(en="corosync-qdevice does not run on {node}", fr="corosync-qdevice ne tourne pas sur {node}")
+UNSAID = Text(
+    code="qdevice.setup-state-unknown",
+    en="{node} does not say whether it is connected",
+    fr="{node} ne dit pas s'il est connecté",
+)
+DAEMON_OFF = Text(
+    code="qdevice.setup-daemon-stopped",
+    en="corosync-qdevice does not run on {node}",
+    fr="corosync-qdevice ne tourne pas sur {node}",
+)
 START = Text(
     en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
 )
 UNCONNECTED = Text(
+    code="qdevice.setup-disconnected",
     en="corosync-qdevice on {node} has no connection to qnetd ({state})",
     fr="corosync-qdevice sur {node} n'a pas de connexion à qnetd ({state})",
 )
 NO_VOTE = Text(
+    code="qdevice.setup-no-vote",
     en="{node} is connected to qnetd, but counts no vote of it",
     fr="{node} est connecté à qnetd, mais ne compte pas sa voix",
 )
 NOT_THERE = Text(
+    code="qdevice.setup-cluster-not-listed",
     en="qnetd on {host} does not list {cluster} among the clusters that are connected",
     fr="qnetd sur {host} ne liste pas {cluster} parmi les clusters connectés",
 )
-HAS = Text(en="{node} has {paths}", fr="{node} a {paths}")
+HAS = Text(code="qdevice.setup-files-left", en="{node} has {paths}", fr="{node} a {paths}")
 STILL_QUORATE = Text(
+    code="qdevice.setup-quorum-kept",
     en="There is quorum all the same: {present} of {expected} votes, {needed} needed",
     fr="Il y a quand même le quorum : {present} voix sur {expected}, il en faut {needed}",
 )
 QUORUM_LOST = Text(
+    code="qdevice.setup-quorum-lost",
     en="There is no quorum now: {present} of {expected} votes, {needed} needed",
     fr="Il n'y a plus de quorum : {present} voix sur {expected}, il en faut {needed}",
 )
 LOCK = Text(
+    code="qdevice.setup-lock-held",
     en="A change right after this can fail with “got lock request timeout”: the lock of a pvecm that died ends after 120 s",
     fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'un pvecm mort finit en 120 s",
 )
