@@ -195,7 +195,7 @@ def _answered(begun: Conditions, answer: Any) -> Conditions:
             begun,
             runs=bool(int(known.get("running") or 0)),
             allowed=None if allowed is None else frozenset(map(NodeName, allowed)),
-            forbidden={NodeName(name): _why(why) for name, why in (known.get("not_allowed_nodes") or {}).items()},
+            forbidden=_forbidden(known.get("not_allowed_nodes") or {}),
             disks=tuple(map(_local_disk, known["local_disks"])) if begun.kind == QEMU else begun.disks,
             devices=_devices(known),
         )
@@ -217,6 +217,11 @@ def _devices(known: Mapping[str, Any]) -> tuple[str, ...]:
     stuck = set(mapped) - live if int(known.get("running") or 0) else set()
     own = [name for name in known.get("local_resources") or () if name not in mapped]
     return tuple(sorted({*own, *stuck}))
+
+
+def _forbidden(by_node: Mapping[str, Any]) -> dict[NodeName, str]:
+    """A VM's answer has an entry for every other node; an empty one is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
+    return {NodeName(name): _why(reasons) for name, reasons in by_node.items() if any((reasons or {}).values())}
 
 
 def _why(told: Mapping[str, Any] | None) -> str:

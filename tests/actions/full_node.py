@@ -63,7 +63,9 @@ class G:
 
     @property
     def told(self) -> str:
-        own = {"running": int(self.runs), "local_disks": [], "local_resources": []} if self.kind == "qemu" else {}
+        others = {node: {} for node in THREE.nodes if node != self.node}
+        of_vm = {"running": int(self.runs), "not_allowed_nodes": others, "local_disks": [], "local_resources": []}
+        own = of_vm if self.kind == "qemu" else {}
         said = f"+{self.refuses}\n" if self.refuses else f"+{json.dumps(own | dict(self.answer))}\n"
         lines = "".join(f"|{line}\n" for line in self.file.splitlines())
         return f"guest {self.kind} {self.id} {255 if self.refuses else 0}\n{said}{lines}"
@@ -166,7 +168,7 @@ def blocking(facts: Facts, line: str = LINE) -> list[str]:
 
 
 def finding(facts: Facts, text: Text, line: str = LINE) -> Finding:
-    return next(found for found in check(facts, line) if found.text.en == text.en)
+    return next(found for found in check(facts, line) if found.code == text.code)
 
 
 def told(before: Facts, after: Facts, line: str = LINE) -> Report:

@@ -51,11 +51,13 @@ LEAVE_SOME = Text(
     fr="Arrêtez des machines là-bas ou ici, donnez plus de cibles avec --to, ou laissez-en avec --keep",
 )
 HEADROOM = Text(
+    code="evacuate.target-capacity",
     en="{target} gets {guests} and has {left} of {memory} left (its guests were promised {promised}, and {given} CPUs of {cpus})",
     fr="{target} reçoit {guests} et il lui reste {left} sur {memory} (ses machines se sont vu promettre {promised}, et {given} CPU "
     "sur {cpus})",
 )
 OVERCOMMITTED = Text(
+    code="evacuate.memory-overcommitted",
     en="{target} gets {guests}, and its guests were then promised {promised} of {memory}: it does if they do not all take it "
     "({left} left by what they take now; {given} CPUs of {cpus})",
     fr="{target} reçoit {guests}, et ses machines se seront vu promettre {promised} sur {memory} : cela tient si toutes ne prennent "

@@ -123,14 +123,14 @@ def _without_place(plan: Spread) -> Iterator[_Stuck]:
 
 def _grouped(stuck: list[_Stuck]) -> Iterator[tuple[Text, list[_Stuck]]]:
     """By what is in the way, so that a hundred guests make a few sentences."""
-    for text in dict.fromkeys(one[0].en for one in stuck):
-        found = [one for one in stuck if one[0].en == text]
+    for code in dict.fromkeys(one[0].code for one in stuck):
+        found = [one for one in stuck if one[0].code == code]
         yield found[0][0], found
 
 
 def _stuck(evac: Evacuation, text: Text, found: list[_Stuck]) -> Finding:
     named = [DETAIL.fill(guest=same(guest.named), why=why) if why else same(guest.named) for _, guest, why in found]
-    return no(text.fill(node=evac.node, guests=_in_a_row(named)), FIXES[text.en].fill(node=evac.node))
+    return no(text.fill(node=evac.node, guests=_in_a_row(named)), FIXES[text.code].fill(node=evac.node))
 
 
 def _in_a_row(texts: Sequence[Text], *, en: str = ", ", fr: str = ", ") -> Text:
@@ -161,6 +161,7 @@ WAIT = Text(en="That is normal for about 10 s after a start", fr="C'est normal e
 LEAVE = Text(en="/pve-cluster maintenance leave {target}", fr="/pve-cluster maintenance leave {target}")
 START_ONE = Text(en="Bring another node online first", fr="Remettez d'abord un autre nœud en ligne")
 OTHERS = Text(
+    code="evacuate.partial-possible",
     en="All others on {node} can be moved, if these stay there",
     fr="Toutes les autres de {node} peuvent partir, si celles-ci restent",
 )
@@ -175,56 +176,56 @@ WHICH_RULES = Text(en="what HA's rules say", fr="ce que disent les règles HA")
 WHICH_STORAGES = Text(en="which storages are where", fr="quels stockages sont où")
 WHICH_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
 FIXES = {
-    refusals.LOCKED.en: Text(
+    refusals.LOCKED.code: Text(
         en="Wait for its end. Of a task that has died the lock stays: on the node, when nothing works on it any more, qm unlock ID "
         "or pct unlock ID",
         fr="Attendez la fin. D'une tâche morte le verrou reste : sur le nœud, quand plus rien n'y travaille, qm unlock ID ou pct "
         "unlock ID",
     ),
-    refusals.CANNOT_TELL.en: Text(
+    refusals.CANNOT_TELL.code: Text(
         en="Ask it on the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)",
         fr="Demandez-le sur le nœud : pvesh get /nodes/NŒUD/qemu/ID/migrate (conteneurs : lxc)",
     ),
-    refusals.STATE_UNKNOWN.en: Text(
+    refusals.STATE_UNKNOWN.code: Text(
         en="On the node: systemctl status pvestatd", fr="Sur le nœud : systemctl status pvestatd"
     ),
-    refusals.DEVICES.en: Text(
+    refusals.DEVICES.code: Text(
         en="Take the devices out, map them to one of each node, or stop the guest there and let it stay",
         fr="Retirez ces périphériques, associez-les à un par nœud, ou arrêtez la machine et laissez-la",
     ),
-    refusals.MOUNTS.en: Text(
+    refusals.MOUNTS.code: Text(
         en="Take the mounts out, or mark them shared=1 if every node has them",
         fr="Retirez ces montages, ou marquez-les shared=1 si chaque nœud les possède",
     ),
-    refusals.LOCAL_CDROM.en: Text(
+    refusals.LOCAL_CDROM.code: Text(
         en="Eject it: qm set ID --ide2 none,media=cdrom (the drive that names the image)",
         fr="Éjectez-la : qm set ID --ide2 none,media=cdrom (le lecteur qui nomme l'image)",
     ),
-    refusals.SNAPSHOTS.en: Text(
+    refusals.SNAPSHOTS.code: Text(
         en="Stop it if the storage takes them along (ZFS, Btrfs, qcow2), move the disks to a shared storage, or delete the snapshots",
         fr="Arrêtez-la si le stockage les emmène (ZFS, Btrfs, qcow2), déplacez les disques sur un stockage partagé, ou supprimez les "
         "instantanés",
     ),
-    refusals.CLONES.en: Text(
+    refusals.CLONES.code: Text(
         en="Make it a full clone, or move its disks to a shared storage",
         fr="Faites-en un clone complet, ou déplacez ses disques sur un stockage partagé",
     ),
-    refusals.HA_DISARMED.en: Text(en="Arm it again: /pve-cluster ha arm", fr="Réarmez-la : /pve-cluster ha arm"),
-    refusals.HA_ERROR.en: Text(
+    refusals.HA_DISARMED.code: Text(en="Arm it again: /pve-cluster ha arm", fr="Réarmez-la : /pve-cluster ha arm"),
+    refusals.HA_ERROR.code: Text(
         en="Look at it first: /pve-cluster ha status", fr="Regardez d'abord : /pve-cluster ha status"
     ),
-    refusals.HA_MOVES.en: Text(
+    refusals.HA_MOVES.code: Text(
         en="Wait until it is done, then ask again", fr="Attendez que ce soit fini, puis redemandez"
     ),
-    refusals.KEPT_TOGETHER.en: Text(
+    refusals.KEPT_TOGETHER.code: Text(
         en="Keep all of them or none, or disable the rule meanwhile: ha-manager rules set resource-affinity RULE --disable 1",
         fr="Gardez-les toutes ou aucune, ou désactivez la règle entre-temps : ha-manager rules set resource-affinity RÈGLE --disable 1",
     ),
-    refusals.HA_BRINGS_BACK.en: Text(
+    refusals.HA_BRINGS_BACK.code: Text(
         en="/pve-cluster maintenance enter {node}: HA then moves them itself, and keeps them away",
         fr="/pve-cluster maintenance enter {node} : la HA les déplace alors elle-même, et les tient à l'écart",
     ),
-    refusals.NO_PLACE.en: Text(
+    refusals.NO_PLACE.code: Text(
         en="Give other targets with --to, or let them stay with --keep",
         fr="Donnez d'autres cibles avec --to, ou laissez-les avec --keep",
     ),

@@ -56,31 +56,38 @@ def maintenance(evac: Evacuation) -> Iterator[Finding]:
 
 
 STAYS = Text(
+    code="evacuate.guests-remain",
     en="These stay on {node}, and go down with it: {guests}",
     fr="Celles-ci restent sur {node}, et s'arrêtent avec lui : {guests}",
 )
 NOT_ALL = Text(
+    code="evacuate.guest-limit",
     en="{count} guests are more than one request can show: this one moves {most}; ask again for the others when it is done",
     fr="{count} machines, c'est plus qu'une demande ne peut en montrer : celle-ci en déplace {most} ; redemandez ensuite pour les "
     "autres",
 )
 DOWNTIME = Text(
+    code="evacuate.container-restart",
     en="Containers cannot move while they run. These stop here and start there, and are down meanwhile: {guests}",
     fr="Un conteneur ne se déplace pas sans arrêt. Ceux-ci s'arrêtent ici et démarrent là-bas, hors service entre-temps : {guests}",
 )
 WANTS = Text(
+    code="evacuate.device-required",
     en="These start there only if that node has such a device too: {guests}",
     fr="Ceux-ci n'y démarrent que si ce nœud a aussi un tel périphérique : {guests}",
 )
 STOPPED = Text(
+    code="evacuate.offline-migration",
     en="These are stopped, and are moved as they are: {guests}",
     fr="Celles-ci sont arrêtées, et déplacées telles quelles : {guests}",
 )
 COPIES = Text(
+    code="evacuate.disks-copied",
     en="Their disks are on local storages and are copied over the network, {size} in all: {guests}",
     fr="Leurs disques sont sur des stockages locaux et sont copiés par le réseau, {size} en tout : {guests}",
 )
 TO_OLDER = Text(
+    code="evacuate.older-target",
     en="These go to an older Proxmox VE than that of {node} while they run. That may fail, and then ends it there: {guests}",
     fr="Celles-ci vont en marche vers un Proxmox VE plus ancien que celui de {node}. Cela peut échouer, et tout s'arrête là : {guests}",
 )
@@ -89,14 +96,17 @@ UPGRADE = Text(
     fr="Mettez d'abord ces nœuds à jour, ou arrêtez ces machines, qui partent alors à l'arrêt",
 )
 TURNS = Text(
+    code="evacuate.replication-reversed",
     en="These are replicated: they go where their copy is, and are then replicated to {node}: {guests}",
     fr="Celles-ci sont répliquées : elles vont là où est leur copie, puis se répliquent vers {node} : {guests}",
 )
 BY_HA = Text(
+    code="evacuate.ha-managed",
     en="HA looks after these: it moves them itself, and each step waits until it has: {guests}",
     fr="La HA s'occupe de celles-ci : elle les déplace elle-même, et chaque étape l'attend : {guests}",
 )
 NOT_IN_MAINTENANCE = Text(
+    code="evacuate.not-in-maintenance",
     en="{node} is not in maintenance: HA and people may start guests there again",
     fr="{node} n'est pas en maintenance : la HA ou quelqu'un peut y redémarrer des machines",
 )

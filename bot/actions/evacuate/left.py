@@ -95,11 +95,19 @@ ALL = Text(
     en="Step {number} did not end well, but all have left {node}: {moved}",
     fr="L'étape {number} a mal fini, mais toutes ont quitté {node} : {moved}",
 )
-AS_BEFORE = Text(en="{guest} is on {node} as before", fr="{guest} est sur {node} comme avant")
+AS_BEFORE = Text(
+    code="evacuate.guest-unchanged", en="{guest} is on {node} as before", fr="{guest} est sur {node} comme avant"
+)
 WHY = Text(en="The output of the step says why", fr="La sortie de l'étape dit pourquoi")
-MOVED_ALL_THE_SAME = Text(en="{guest} is on {target} all the same", fr="{guest} est malgré tout sur {target}")
+MOVED_ALL_THE_SAME = Text(
+    code="evacuate.migrated-with-errors",
+    en="{guest} is on {target} all the same",
+    fr="{guest} est malgré tout sur {target}",
+)
 LOCKED = Text(
-    en="{guest} has kept the lock “{lock}” of its migration", fr="{guest} a gardé le verrou « {lock} » de sa migration"
+    code="evacuate.leftover-lock",
+    en="{guest} has kept the lock “{lock}” of its migration",
+    fr="{guest} a gardé le verrou « {lock} » de sa migration",
 )
 UNLOCK = Text(
     en="When no migration of it runs any more, on its node: {tool} unlock {id}; a copy of its disks may lie on the target",
@@ -107,10 +115,13 @@ UNLOCK = Text(
     "cible",
 )
 DOWN = Text(
-    en="{guest} ran before, and is down on {node} now", fr="{guest} tournait, et est arrêtée sur {node} maintenant"
+    code="evacuate.guest-down",
+    en="{guest} ran before, and is down on {node} now",
+    fr="{guest} tournait, et est arrêtée sur {node} maintenant",
 )
 START = Text(en="There: {command}", fr="Là-bas : {command}")
 MAY_STILL = Text(
+    code="evacuate.ha-migration-pending",
     en="HA may still move {guest} by itself: its order was given, and is not taken back",
     fr="La HA peut encore déplacer {guest} d'elle-même : l'ordre est donné, et n'est pas repris",
 )

@@ -73,7 +73,15 @@ def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
 
 def _conditions(host: Host, guest: _Guest) -> str:
     others = [node for node in host.now.last_seen(host.node) if node != guest.node]
-    of_vm = {"allowed_nodes": others, "not_allowed_nodes": {}, "local_disks": [], "local_resources": []}
+    of_vm = {
+        "allowed_nodes": others,
+        "not_allowed_nodes": {node: {} for node in others},
+        "local_disks": [],
+        "local_resources": [],
+        "mapped-resource-info": {},
+        "mapped-resources": [],
+        "has-dbus-vmstate": 1,
+    }
     of_container = {"allowed-nodes": others, "not-allowed-nodes": {}}
     answer = {"running": int(guest.runs), **(of_vm if guest.kind == QEMU else of_container)}
     return f"guest {guest.kind} {guest.id} 0\n+{json.dumps(answer)}\n"

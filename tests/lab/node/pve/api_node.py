@@ -45,18 +45,16 @@ def _migration(kind: str, vmid: str):
             "running": running,
             "allowed-nodes": targets,
             "not-allowed-nodes": {},
-            "dependent-ha-resources": [],
         }
     snapshots = disks.in_snapshots(guest)
     return {
         "running": running,
         "allowed_nodes": targets,
-        "not_allowed_nodes": {},
+        "not_allowed_nodes": {name: {} for name in targets},
         "local_disks": [_disk(drive, disk, snapshots) for drive, disk in disks.local_disks(guest).items()],
         "local_resources": disks.local_resources(guest),
         "mapped-resource-info": {},
         "mapped-resources": [],
-        "dependent-ha-resources": [],
         "has-dbus-vmstate": 1,
     }
 
@@ -68,7 +66,11 @@ def _disk(drive: str, disk: dict[str, str], snapshots: set[str]):
         "size": disks.bytes_of(disk.get("size", "")),
         "cdrom": int(disks.is_cdrom(disk)),
         "shared": 0,
+        "is_attached": 1,
+        "is_cloudinit": int("cloudinit" in disk["volid"]),
+        "is_tpmstate": int(drive == "tpmstate0"),
         "is_unused": 0,
+        "is_vmstate": 0,
         "replicate": 1,
     }
     return told | ({"referenced_in_snapshot": {"before": 1}} if disk["volid"] in snapshots else {})
