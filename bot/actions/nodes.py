@@ -189,7 +189,7 @@ DIFFER = Text(
     fr="{answered} nœuds sur {nodes} ont répondu et diffèrent",
 )
 NOBODY = Text(en="No node answered", fr="Aucun nœud n'a répondu")
-DIFFERENT = Text(en="{what} differs: {views}", fr="{what} diffère : {views}")
+DIFFERENT = Text(code="nodes.versions-differ", en="{what} differs: {views}", fr="{what} diffère : {views}")
 PVE = Text(en="The Proxmox VE version", fr="La version de Proxmox VE")
 COROSYNC = Text(en="The corosync version", fr="La version de corosync")
 CONFIG = Text(en="The config version", fr="La version de la configuration")
@@ -200,6 +200,7 @@ NO_RELOAD = Text(
 )
 SEE_STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
 CLOCK_OFF = Text(
+    code="nodes.clock-offset",
     en="The clock of {node} is off by {offset} against the bot's",
     fr="L'horloge de {node} a un écart de {offset} avec celle du bot",
 )
@@ -207,13 +208,15 @@ SYNC = Text(
     en="On {node}: chronyc tracking, then repair the time source",
     fr="Sur {node} : chronyc tracking, puis réparez la source de temps",
 )
-RESTARTED = Text(en="{node} started only {since} ago", fr="{node} a démarré il y a seulement {since}")
+RESTARTED = Text(
+    code="nodes.recently-booted", en="{node} started only {since} ago", fr="{node} a démarré il y a seulement {since}"
+)
 SEE_LOG = Text(
     en="If nobody restarted it, a watchdog may have: /pve-cluster corosync log {node}",
     fr="Si personne ne l'a redémarré, c'est peut-être un chien de garde : /pve-cluster corosync log {node}",
 )
-SILENT = Text(en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
-UNSAID = Text(en="{node} left something unsaid: {why}", fr="{node} n'a pas tout dit : {why}")
+SILENT = Text(code="nodes.no-answer", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+UNSAID = Text(code="nodes.read-failed", en="{node} left something unsaid: {why}", fr="{node} n'a pas tout dit : {why}")
 UNKNOWN = Text(en="unknown", fr="inconnu")
 COLUMNS = (
     Text(en="Node", fr="Nœud"),

@@ -48,12 +48,17 @@ def _unread(node: NodeName, login: Login, one: Needed, exit_: int, why: str) -> 
     return Finding(Level.BAD, NOT_READ.fill(**said), TRY.fill(host=login.host, user=login.user))
 
 
-NOT_RUN = Text(en="{node}: {commands} cannot be run. {why}", fr="{node} : {commands} ne peut pas tourner. {why}")
+NOT_RUN = Text(
+    code="check.read-refused",
+    en="{node}: {commands} cannot be run. {why}",
+    fr="{node} : {commands} ne peut pas tourner. {why}",
+)
 ALLOW = Text(
     en="If sudo refused, add to sudoers on {host} (visudo):\n     {lines}",
     fr="Si sudo a refusé, ajoutez à sudoers sur {host} (visudo) :\n     {lines}",
 )
 MISSING = Text(
+    code="check.program-missing",
     en="{node} has no {program}, which is needed for: {actions}",
     fr="{node} n'a pas {program}, nécessaire pour : {actions}",
 )
@@ -62,6 +67,7 @@ INSTALL = Text(
     fr="Installez le paquet de {program} sur {host}, ou mettez-le là où {user} le trouve (PATH)",
 )
 NOT_READ = Text(
+    code="check.output-unreadable",
     en="{node}: what `{command}` answered cannot be read ({why}), which is needed for: {actions}",
     fr="{node} : la réponse de `{command}` est illisible ({why}), nécessaire pour : {actions}",
 )

@@ -55,10 +55,12 @@ def sides(views: Views) -> dict[str, str]:
 
 
 BLOCKED = Text(
+    code="quorum.blocked",
     en="/etc/pve is read-only and nothing can be started or changed; running guests go on, unless HA is armed",
     fr="/etc/pve est en lecture seule, rien ne démarre ni ne change ; les machines continuent, sauf si la HA est armée",
 )
 BLOCKED_THERE = Text(
+    code="quorum.blocked-on-reachable-nodes",
     en="Without quorum on {heard}: there /etc/pve is read-only and nothing can be started or changed; running guests go "
     "on, unless HA is armed",
     fr="Sans quorum sur {heard} : /etc/pve y est en lecture seule, rien n'y démarre ni n'y change ; les machines "
@@ -72,16 +74,25 @@ SEE_EXPECTED = Text(
     en="Bring missing nodes back first. The arithmetic: /pve-cluster expected",
     fr="Ramenez d'abord les nœuds absents. Le calcul : /pve-cluster expected",
 )
-NO_MARGIN = Text(en="One more failure ends the quorum", fr="Une panne de plus et le quorum est perdu")
+NO_MARGIN = Text(
+    code="quorum.no-margin", en="One more failure ends the quorum", fr="Une panne de plus et le quorum est perdu"
+)
 BRING_BACK = Text(en="Stop no node now, and bring missing ones back", fr="N'arrêtez aucun nœud, et ramenez les absents")
 ONE_MORE_VOTE = Text(
     en="All nodes are there: a vote from outside, or one more node, gives it a margin: /pve-cluster help qdevice",
     fr="Tous les nœuds sont là : une voix extérieure, ou un nœud de plus, lui donne une marge : /pve-cluster help qdevice",
 )
-OFFLINE = Text(en="{node} is offline: it is not in the ring", fr="{node} est hors ligne : il n'est pas dans l'anneau")
+OFFLINE = Text(
+    code="node.offline",
+    en="{node} is offline: it is not in the ring",
+    fr="{node} est hors ligne : il n'est pas dans l'anneau",
+)
 POWER = Text(en="See whether {node} has power and network", fr="Voyez si {node} a du courant et du réseau")
-QDEVICE_MUTE = Text(en="The QDevice gives no vote", fr="Le QDevice ne donne pas sa voix")
+QDEVICE_MUTE = Text(
+    code="quorum.qdevice-vote-missing", en="The QDevice gives no vote", fr="Le QDevice ne donne pas sa voix"
+)
 STUCK = Text(
+    code="quorum.qdevice-votes-expected",
     en="No number of expected votes brings the quorum back: the QDevice's are expected too, though it gives none. {needed} needed, "
     "{votes} present",
     fr="Aucun nombre de voix attendues ne rétablit le quorum : celles du QDevice sont attendues aussi, même s'il ne vote pas. "

@@ -11,4 +11,4 @@ def silent(node: NodeName, why: Text) -> Finding:
     return Finding(Level.WARNING, NO_ANSWER.fill(node=node, why=why))
 
 
-NO_ANSWER = Text(en="{node}: no answer. {why}", fr="{node} : pas de réponse. {why}")
+NO_ANSWER = Text(code="node.no-answer", en="{node}: no answer. {why}", fr="{node} : pas de réponse. {why}")

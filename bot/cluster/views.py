@@ -217,8 +217,9 @@ def _strangers(views: Views) -> list[Finding]:
 
 
 _ORDER = (Level.BAD, Level.WARNING, Level.UNKNOWN, Level.NOTE, Level.GOOD)
-SILENT = Text(en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+SILENT = Text(code="node.unreachable", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
 MEMBER_SILENT = Text(
+    code="node.member-unreachable",
     en="{node} is in the ring, but gave the bot no answer: {why}",
     fr="{node} est dans l'anneau, mais n'a pas répondu au bot : {why}",
 )
@@ -226,15 +227,19 @@ LOOK_THERE = Text(
     en="What is said of it here is what the other nodes say", fr="Ce qui en est dit ici vient des autres nœuds"
 )
 COROSYNC_STOPPED = Text(
-    en="{node} answers, but corosync does not run there", fr="{node} répond, mais corosync n'y tourne pas"
+    code="corosync.stopped",
+    en="{node} answers, but corosync does not run there",
+    fr="{node} répond, mais corosync n'y tourne pas",
 )
 READ_LOG = Text(en="See why: /pve-cluster corosync log {node}", fr="Voir pourquoi : /pve-cluster corosync log {node}")
 OTHER_PARTITION = Text(
+    code="quorum.other-partition",
     en="{node} runs corosync in another partition: the two sides do not see each other",
     fr="{node} fait tourner corosync dans une autre partition : les deux côtés ne se voient pas",
 )
 LOOK_LINKS = Text(en="See the links: /pve-cluster links status", fr="Voir les liens : /pve-cluster links status")
 SPLIT_BRAIN = Text(
+    code="quorum.split-brain",
     en="Two partitions are quorate at once: guests may run twice on the same disks",
     fr="Deux partitions ont le quorum en même temps : des machines peuvent tourner deux fois sur les mêmes disques",
 )
@@ -243,6 +248,7 @@ STOP_GUESTS = Text(
     fr="Choisissez un côté, arrêtez les machines de l'autre, puis éteignez-le",
 )
 NO_PMXCFS = Text(
+    code="pmxcfs.not-mounted",
     en="The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there",
     fr="Le système de fichiers du cluster (pmxcfs) ne tourne pas sur {node} : /etc/pve y est vide",
 )
@@ -251,6 +257,7 @@ START_PMXCFS = Text(
     fr="Sur {node} : systemctl status pve-cluster, puis démarrez-le",
 )
 READ_ONLY = Text(
+    code="pmxcfs.read-only",
     en="/etc/pve is read-only on {node}, although corosync is quorate",
     fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
 )
@@ -259,7 +266,9 @@ WAIT_FOR_PMXCFS = Text(
     fr="C'est normal environ 10 s après un démarrage ; si cela dure : systemctl restart pve-cluster sur {node}",
 )
 DISAGREE = Text(
-    en="The nodes do not agree on {what}: {views}", fr="Les nœuds ne disent pas la même chose ; {what} : {views}"
+    code="quorum.nodes-disagree",
+    en="The nodes do not agree on {what}: {views}",
+    fr="Les nœuds ne disent pas la même chose ; {what} : {views}",
 )
 QUORATE = Text(en="whether there is quorum", fr="le quorum")
 EXPECTED = Text(en="the expected votes", fr="les voix attendues")
@@ -275,6 +284,7 @@ OLD_VERSION = Text(
     fr="Un nœud au fichier plus ancien ne doit pas redémarrer corosync avant que le fichier soit le même partout",
 )
 NOT_CONFIGURED = Text(
+    code="node.not-configured",
     en="{node} belongs to the cluster, but the bot was not told of it",
     fr="{node} appartient au cluster, mais le bot ne le connaît pas",
 )
@@ -283,6 +293,7 @@ CONFIGURE = Text(
     fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
 )
 NOT_IN_CLUSTER = Text(
+    code="node.not-a-member",
     en="{node} is configured here, but is not a node of {cluster}",
     fr="{node} est configuré ici, mais n'est pas un nœud de {cluster}",
 )

@@ -32,16 +32,23 @@ def obstacles(login: Login, output: Output) -> Iterator[Text]:
 
 
 NOT_SAID = Text(
+    code="ssh.capability-unknown",
     en="{host} does not say whether it can run changes: “{said}”",
     fr="{host} ne dit pas s'il peut exécuter : « {said} »",
 )
-NO_PROGRAM = Text(en="{host} has no {what}", fr="{host} n'a pas {what}")
-NO_FOLDER = Text(en="{what} on {host} cannot be written", fr="{what} sur {host} n'est pas accessible en écriture")
+NO_PROGRAM = Text(code="ssh.program-missing", en="{host} has no {what}", fr="{host} n'a pas {what}")
+NO_FOLDER = Text(
+    code="ssh.directory-not-writable",
+    en="{what} on {host} cannot be written",
+    fr="{what} sur {host} n'est pas accessible en écriture",
+)
 AHEAD = Text(
+    code="ssh.clock-ahead",
     en="The clock of {host} is {seconds} s ahead of this machine's: it may refuse a change as too late",
     fr="L'horloge de {host} avance de {seconds} s sur celle d'ici : il peut refuser un changement comme trop tardif",
 )
 BEHIND = Text(
+    code="ssh.clock-behind",
     en="The clock of {host} is {seconds} s behind this machine's: it may start a change that was given up",
     fr="L'horloge de {host} retarde de {seconds} s sur celle d'ici : il peut lancer un changement déjà abandonné",
 )

@@ -134,12 +134,14 @@ def _hash_matches(pattern: str, name: str) -> bool:
 
 
 UNKNOWN = Text(
+    code="ssh.host-key-unknown",
     en="The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
     "Compare it on the node's console (`ssh-keygen -lf /etc/ssh/…pub`), then accept it with: `{accept}`",
     fr="La clé d'hôte de {host} port {port} est inconnue, donc rien n'a été envoyé. Il présente {offered} ({type}). "
     "Comparez-la sur la console du nœud (`ssh-keygen -lf /etc/ssh/…pub`), puis acceptez-la par : `{accept}`",
 )
 CHANGED = Text(
+    code="ssh.host-key-changed",
     en="The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered {offered} "
     "({type}). Someone may be in between: compare it on the node's console, and only if it is the node's own, "
     "remove the old key and accept the new one with: `{accept}`",
@@ -148,6 +150,7 @@ CHANGED = Text(
     "la sienne, retirez l'ancienne clé et acceptez la nouvelle par : `{accept}`",
 )
 REVOKED = Text(
+    code="ssh.host-key-revoked",
     en="The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
     "Give the node a new host key, then accept that one, for example with: `{accept}`",
     fr="La clé d'hôte {offered} ({type}) de {host} port {port} est marquée @revoked dans {known_hosts}, donc rien n'a "

@@ -92,10 +92,12 @@ def _ask(call: Call, handshake: Handshake, now_us: Callable[[], int]) -> tuple[s
 
 
 NO_UID = Text(
+    code="ssh.uid-unreadable",
     en="{host} answers “{said}” to `id -u` for {user}: give that user an ordinary shell without output of its own",
     fr="{host} répond « {said} » à `id -u` pour {user} : donnez à cet utilisateur un shell ordinaire, muet au départ",
 )
 NOT_ROOT = Text(
+    code="ssh.not-root",
     en="{user} on {host} is not root and sudo is off: set sudo = true, or log in as root",
     fr="{user} sur {host} n'est pas root et sudo est désactivé : mettez sudo = true, ou connectez-vous en root",
 )

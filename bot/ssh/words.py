@@ -32,80 +32,100 @@ def not_connected(error: OSError, login: Login) -> Unreachable:
 
 KNOWN_HOSTS_FILE = Text(en="your known_hosts file", fr="votre fichier known_hosts")
 NO_SUCH_HOST = Text(
+    code="ssh.host-unresolved",
     en="The name {host} does not resolve: correct the node's host in the configuration, or the DNS",
     fr="Le nom {host} n'est pas résolu : corrigez l'hôte du nœud dans la configuration, ou le DNS",
 )
 REFUSED = Text(
+    code="ssh.connection-refused",
     en="{host} refuses connections on port {port}: check that sshd runs there, and the port",
     fr="{host} refuse les connexions sur le port {port} : vérifiez que sshd y tourne, et le port",
 )
 TIMED_OUT = Text(
+    code="ssh.connect-timeout",
     en="{host} port {port} did not answer within {limit} s: check that the node is on, and the firewall",
     fr="{host} port {port} n'a pas répondu en {limit} s : vérifiez que le nœud est allumé, et le pare-feu",
 )
 NO_ROUTE = Text(
+    code="ssh.no-route",
     en="There is no route to {host}: check that the node is on, and the network between",
     fr="Aucune route vers {host} : vérifiez que le nœud est allumé, et le réseau entre les deux",
 )
 NOT_CONNECTED = Text(
-    en="No connection to {host} port {port}: {error}", fr="Pas de connexion à {host} port {port} : {error}"
+    code="ssh.connect-failed",
+    en="No connection to {host} port {port}: {error}",
+    fr="Pas de connexion à {host} port {port} : {error}",
 )
 SILENT = Text(
+    code="ssh.handshake-timeout",
     en="{host} port {port} took the connection but the SSH handshake did not end within {limit} s: "
     "look at sshd and the load on the node",
     fr="{host} port {port} a accepté la connexion mais l'échange SSH n'a pas abouti en {limit} s : "
     "regardez sshd et la charge du nœud",
 )
 NOT_SSH = Text(
+    code="ssh.protocol-error",
     en="{host} port {port} does not speak SSH as expected ({error}): check the port, and sshd's log on the node",
     fr="{host} port {port} ne parle pas SSH comme attendu ({error}) : vérifiez le port, et le journal de sshd",
 )
 LOGIN_REFUSED = Text(
+    code="ssh.login-refused",
     en="{host} refuses the login of {user} with the key {key}: add its public half to {user}'s authorized_keys there",
     fr="{host} refuse la connexion de {user} avec la clé {key} : "
     "ajoutez sa moitié publique à authorized_keys de {user} sur place",
 )
 LOGIN_TOO_SLOW = Text(
+    code="ssh.login-timeout",
     en="{host} did not decide on the login of {user} within {limit} s: look at sshd and PAM on the node",
     fr="{host} n'a pas tranché la connexion de {user} en {limit} s : regardez sshd et PAM sur le nœud",
 )
 KEY_UNUSABLE = Text(
+    code="ssh.key-unusable",
     en="The SSH key {key} cannot be used ({error}): name a readable private key without passphrase",
     fr="La clé SSH {key} est inutilisable ({error}) : indiquez une clé privée lisible, sans phrase de passe",
 )
 KNOWN_HOSTS_UNREADABLE = Text(
+    code="ssh.known-hosts-unreadable",
     en="The file {known_hosts} cannot be read ({error}): correct its path or its rights",
     fr="Le fichier {known_hosts} est illisible ({error}) : corrigez son chemin ou ses droits",
 )
 SUDO_REFUSED = Text(
+    code="ssh.sudo-refused",
     en="sudo on {host} refuses {user}: “{error}”. Allow it without a password in sudoers(5)",
     fr="sudo sur {host} refuse {user} : « {error} ». Autorisez-le sans mot de passe dans sudoers(5)",
 )
 LOST = Text(
+    code="ssh.connection-lost",
     en="The connection to {host} was lost while it was being asked: ask again, and look at the node if it recurs",
     fr="La connexion à {host} a été perdue pendant la question : redemandez, et regardez le nœud si cela se répète",
 )
 NO_SESSION = Text(
+    code="ssh.session-refused",
     en="{host} refuses to open another session: raise MaxSessions in its sshd_config, or look at its log",
     fr="{host} refuse d'ouvrir une session de plus : augmentez MaxSessions dans son sshd_config, ou voyez son journal",
 )
 TOO_LATE = Text(
+    code="ssh.command-timeout",
     en="`{command}` did not finish within {limit} s on {host}: look at the load and the storage of the node",
     fr="`{command}` ne s'est pas terminée en {limit} s sur {host} : regardez la charge et le stockage du nœud",
 )
 SIGNALLED = Text(
+    code="ssh.command-killed",
     en="`{command}` was ended on {host} before it could say how it went: look at the node's journal",
     fr="`{command}` a été interrompue sur {host} sans pouvoir dire son résultat : regardez le journal du nœud",
 )
 CLOSED = Text(
+    code="ssh.shutting-down",
     en="{host} was not asked: the bot is stopping; ask again when it is back",
     fr="{host} n'a pas été interrogé : le bot s'arrête ; redemandez à son retour",
 )
 NOT_CONFIGURED = Text(
+    code="ssh.node-not-configured",
     en="{node} was not asked: it is no longer among the nodes of the configuration",
     fr="{node} n'a pas été interrogé : il n'est plus parmi les nœuds de la configuration",
 )
 OTHER_HOST = Text(
+    code="ssh.host-key-not-approved",
     en="{host} shows the host key {offered}, approved was {expected}: nothing was sent",
     fr="{host} présente la clé d'hôte {offered}, {expected} était approuvée : rien n'a été envoyé",
 )

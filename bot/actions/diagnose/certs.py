@@ -57,6 +57,7 @@ def _names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Findin
 
 
 NOTHING = Text(
+    code="cert.not-served",
     en="{node} shows no certificate on port 8006: its web interface and its API do not answer",
     fr="{node} ne montre aucun certificat sur le port 8006 : son interface web et son API ne répondent pas",
 )
@@ -66,6 +67,7 @@ START = Text(
 )
 SAID = Text(en="{node}, at its own address: {why}", fr="{node}, à sa propre adresse : {why}")
 OTHER = Text(
+    code="cert.served-differs",
     en="{node} shows another certificate than its files have: pveproxy was not reloaded since the last renewal",
     fr="{node} montre un autre certificat que celui de ses fichiers : pveproxy n'a pas été rechargé depuis le renouvellement",
 )
@@ -75,6 +77,7 @@ RELOAD = Text(
 )
 BOTH = Text(en="{node}: shown {shown}; {file} is {own}", fr="{node} : montré {shown} ; {file} est {own}")
 EARLY = Text(
+    code="cert.not-yet-valid",
     en="{node}: {file} is valid only in {minutes} min, by the bot's clock: it was made on a clock that was ahead",
     fr="{node} : {file} n'est valable que dans {minutes} min, à l'heure du bot : il fut créé sur une horloge en avance",
 )
@@ -83,6 +86,7 @@ CLOCKS = Text(
     fr="Comparez les horloges : sur {node}, timedatectl et chronyc tracking",
 )
 MISSING = Text(
+    code="cert.name-missing",
     en="{node}: pve-ssl.pem does not name {missing}: name or address changed since it was signed",
     fr="{node} : pve-ssl.pem ne nomme pas {missing} : le nom ou l'adresse ont changé depuis sa signature",
 )

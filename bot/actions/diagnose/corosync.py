@@ -129,6 +129,7 @@ def _mending(facts: Facts, text: str | None) -> str:
 
 
 STOPPED = Text(
+    code="corosync.not-running",
     en="corosync does not run on {node}: it has no quorum and takes no part in the cluster",
     fr="corosync ne tourne pas sur {node} : il n'a pas de quorum et ne participe pas au cluster",
 )
@@ -147,6 +148,7 @@ FILE_FIRST = Text(
     fr="Corrigez d'abord /etc/corosync/corosync.conf sur {node}, ligne {line} : {what}",
 )
 NO_PMXCFS = Text(
+    code="pmxcfs.down",
     en="The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there, and so are guests and keys",
     fr="Le système de fichiers du cluster (pmxcfs) ne tourne pas sur {node} : /etc/pve y est vide, donc ni machines ni clés",
 )
@@ -155,6 +157,10 @@ BY_SYSTEMD = Text(
     fr="{node} : systemd dit de {unit} {load}, {active} (résultat {result}, dernière sortie {status})",
 )
 LINE = Text(en="{node}, {at}: “{line}”: {meaning}", fr="{node}, {at} : « {line} » : {meaning}")
-FLAW = Text(en="corosync.conf on {nodes}, line {line}: {what}", fr="corosync.conf sur {nodes}, ligne {line} : {what}")
-LOGGED = Text(en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
+FLAW = Text(
+    code="conf.flaw-on-nodes",
+    en="corosync.conf on {nodes}, line {line}: {what}",
+    fr="corosync.conf sur {nodes}, ligne {line} : {what}",
+)
+LOGGED = Text(code="corosync.log-summary", en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
 TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")

@@ -131,10 +131,12 @@ WHY = Text(
     fr="pmxcfs prend l'adresse du nœud de son nom quand il démarre, une jonction aussi",
 )
 AHEAD = Text(
+    code="node.clock-ahead",
     en="The clock of {node} is {seconds} s ahead of the bot's: certificates, tickets and joins go by it",
     fr="L'horloge de {node} avance de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
 )
 BEHIND = Text(
+    code="node.clock-behind",
     en="The clock of {node} is {seconds} s behind the bot's: certificates, tickets and joins go by it",
     fr="L'horloge de {node} retarde de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
 )
@@ -143,6 +145,7 @@ CLOCK_FIX = Text(
     fr="Sur {node} : chronyc tracking ; systemctl restart chrony",
 )
 ONE_LINK = Text(
+    code="ha.single-link",
     en="HA is armed on {nodes} and corosync has one link only: {seconds} s without that network and they all reset themselves",
     fr="La HA est armée sur {nodes} et corosync n'a qu'un lien : {seconds} s sans ce réseau et tous se réinitialisent",
 )
@@ -151,10 +154,12 @@ ONE_LINK_FIX = Text(
     fr="Donnez à corosync un second lien sur un autre réseau : /pve-cluster help links",
 )
 DISARMED = Text(
+    code="ha.left-disarmed",
     en="HA is {state}: it neither recovers nor moves anything, and no node resets itself, until it is armed again",
     fr="La HA est {state} : elle ne récupère ni ne déplace rien, et aucun nœud ne se réinitialise, tant qu'elle n'est pas réarmée",
 )
 IN_MAINTENANCE = Text(
+    code="ha.left-in-maintenance",
     en="{node} is in maintenance: HA places nothing there until somebody ends it",
     fr="{node} est en maintenance : la HA n'y place rien avant que quelqu'un y mette fin",
 )
@@ -162,14 +167,17 @@ GUARDS = Text(en="{node}: {written}; HA runs {sids} there", fr="{node} : {writte
 WRITTEN = Text(en="lrm_status written {ago} s ago", fr="lrm_status écrit il y a {ago} s")
 NEVER = Text(en="no lrm_status at all", fr="aucun lrm_status")
 GHOST = Text(
+    code="node.leftover-directory",
     en="/etc/pve/nodes/{name} is of no node of this cluster: a removed node's folder stays, and the web interface shows it",
     fr="/etc/pve/nodes/{name} n'est d'aucun nœud de ce cluster : le dossier d'un nœud retiré reste, et l'interface web le montre",
 )
 NOWHERE = Text(
+    code="node.leftover-replication",
     en="Replication goes to {name}, which is no node of this cluster: {jobs}. The web interface cannot remove that",
     fr="La réplication va vers {name}, qui n'est pas un nœud de ce cluster : {jobs}. L'interface web ne peut pas l'ôter",
 )
 OLD_COROSYNC = Text(
+    code="corosync.outdated-with-ha",
     en="With this corosync a node that comes back with an old corosync.conf can hang /etc/pve on all, and HA is armed: {shown}",
     fr="Avec ce corosync, un nœud qui revient avec un vieux corosync.conf peut bloquer /etc/pve partout, et la HA est armée : {shown}",
 )

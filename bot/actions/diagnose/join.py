@@ -70,10 +70,12 @@ NOTHING = Text(
     en="Nothing that was seen keeps {node} from joining", fr="Rien de ce qui a été vu n'empêche {node} de joindre"
 )
 MEMBER = Text(
+    code="diagnose.already-member",
     en="{node} is a member of {cluster} already, in its ring and with quorum",
     fr="{node} est déjà membre de {cluster}, dans son anneau et avec quorum",
 )
 HALF = Text(
+    code="diagnose.join-incomplete",
     en="{cluster} lists {node} as a member, but it is not in its ring with quorum ({why}): a join that broke half-way, or its "
     "corosync is down",
     fr="{cluster} liste {node} comme membre, mais il n'est pas dans son anneau avec quorum ({why}) : jonction interrompue, ou "

@@ -86,6 +86,7 @@ def _device(facts: Facts, best: View) -> Iterator[Finding]:
 
 RINGS = Text(en="votes (and who is in the ring) on {rings}", fr="voix (et membres de l'anneau) sur {rings}")
 NO_QUORUM = Text(
+    code="quorum.lost",
     en="No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, nothing starts or changes",
     fr="Pas de quorum sur {nodes} : {votes} voix sur {expected}, il en faut {needed}. /etc/pve y est en lecture seule, rien ne démarre ni ne change",
 )
@@ -100,6 +101,7 @@ ONLY_IF_OFF = Text(
     fr="{find_out}. Ramenez-les ; seulement s'ils sont éteints et le restent : /pve-cluster expected {n}",
 )
 ARMED = Text(
+    code="ha.armed-without-quorum",
     en="HA is armed on {nodes}: {seconds} s without quorum and they reset themselves",
     fr="La HA est armée sur {nodes} : après {seconds} s sans quorum ils se réinitialisent",
 )

@@ -127,4 +127,4 @@ NOBODY = Text(
     fr="Aucun nœud n'a répondu : rien ne peut être dit de ce cluster",
 )
 AND_MORE = Text(en="{first} ({more})", fr="{first} ({more})")
-UNSAID = Text(en="Unknown of {node}: {why}", fr="Inconnu de {node} : {why}")
+UNSAID = Text(code="diagnose.read-failed", en="Unknown of {node}: {why}", fr="Inconnu de {node} : {why}")
