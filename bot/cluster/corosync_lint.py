@@ -33,7 +33,7 @@ def lint(text: str, local: NodeName | None = None) -> tuple[Flaw, ...]:
     try:
         root, flaws = _judged(text)
     except BadCorosyncConf as bad:
-        return (Flaw("syntax", bad.line, Level.BAD, bad.why, SYNTAX_FIX),)
+        return (Flaw("syntax", bad.line, Level.BAD, bad.why.with_code("conf.syntax-error"), SYNTAX_FIX),)
     found = [*flaws, *(_local_node(root, local) if local else ())]
     return tuple(sorted(found, key=lambda flaw: (_ORDER.index(flaw.level), flaw.line)))
 
@@ -61,6 +61,7 @@ SYNTAX_FIX = Text(
     fr="Corrigez cette ligne : telle quelle, corosync refuse tout le fichier",
 )
 NOT_LISTED = Text(
+    code="conf.local-node-missing",
     en="the file lies on {node} but does not list it: corosync does not start there",
     fr="le fichier est sur {node} mais ne le liste pas : corosync n'y démarre pas",
 )

@@ -108,15 +108,21 @@ def _family(value: str) -> int | None:
 
 
 MISSING = Text(
+    code="conf.link-address-missing",
     en="{name} has no address on link {links}, which other nodes have: corosync refuses the file",
     fr="{name} n'a pas d'adresse sur le lien {links}, que d'autres nœuds ont : corosync refuse le fichier",
 )
 MISSING_FIX = Text(
     en="Give every node a `ringN_addr` for every link", fr="Donnez à chaque nœud un `ringN_addr` pour chaque lien"
 )
-TOO_HIGH = Text(en="there is no link {link}: 7 is the last", fr="il n'y a pas de lien {link} : 7 est le dernier")
+TOO_HIGH = Text(
+    code="conf.link-number-too-high",
+    en="there is no link {link}: 7 is the last",
+    fr="il n'y a pas de lien {link} : 7 est le dernier",
+)
 TOO_HIGH_FIX = Text(en="Use ring0_addr to ring7_addr", fr="Utilisez ring0_addr à ring7_addr")
 ONE_LINK = Text(
+    code="conf.single-link",
     en="there is one link only: if its network fails, the cluster falls apart, and with HA its nodes reset",
     fr="il n'y a qu'un lien : si son réseau tombe, le cluster se défait, et avec HA ses nœuds redémarrent",
 )
@@ -125,11 +131,13 @@ ONE_LINK_FIX = Text(
     fr="Ajoutez `ring1_addr` à chaque nœud et `interface {{ linknumber: 1 }}` à totem ; c'est appliqué à chaud, sans redémarrage",
 )
 MIXED = Text(
+    code="conf.mixed-address-families",
     en="link {link} mixes IPv4 and IPv6: corosync refuses the file",
     fr="le lien {link} mêle IPv4 et IPv6 : corosync refuse le fichier",
 )
 MIXED_FIX = Text(en="Use one family on each link", fr="Utilisez une seule famille par lien")
 NO_INTERFACE = Text(
+    code="conf.interface-missing",
     en="link {link} has no interface section: Proxmox VE then refuses every later join",
     fr="le lien {link} n'a pas de section interface : Proxmox VE refuse alors tout ajout de nœud",
 )
@@ -137,16 +145,19 @@ NO_INTERFACE_FIX = Text(
     en="Add `interface {{ linknumber: {link} }}` to totem", fr="Ajoutez `interface {{ linknumber: {link} }}` à totem"
 )
 NO_NUMBER = Text(
+    code="conf.linknumber-missing",
     en="an interface section has no `linknumber`: corosync takes it for link 0",
     fr="une section interface n'a pas de `linknumber` : corosync la prend pour le lien 0",
 )
 NO_NUMBER_FIX = Text(en="Write its `linknumber`", fr="Écrivez son `linknumber`")
 SAME_NUMBER = Text(
+    code="conf.duplicate-linknumber",
     en="link {link} already has an interface section in line {line}",
     fr="le lien {link} a déjà une section interface ligne {line}",
 )
 SAME_NUMBER_FIX = Text(en="Merge the two sections", fr="Réunissez les deux sections")
 UNUSED = Text(
+    code="conf.unused-interface",
     en="there is an interface section for link {link}, on which no node has an address",
     fr="une section interface existe pour le lien {link}, où aucun nœud n'a d'adresse",
 )
@@ -155,6 +166,7 @@ UNUSED_FIX = Text(
     fr="Ajoutez `ring{link}_addr` à chaque nœud ou supprimez la section",
 )
 LONE_PRIORITY = Text(
+    code="conf.priority-on-single-link",
     en="a priority means nothing with one link (with several, the higher number wins)",
     fr="une priorité ne signifie rien avec un seul lien (avec plusieurs, le plus grand nombre l'emporte)",
 )

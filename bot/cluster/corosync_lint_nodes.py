@@ -117,6 +117,7 @@ def _reaches_nobody(value: str) -> bool:
 
 
 NO_NODES = Text(
+    code="conf.no-nodes",
     en="the file lists no node: corosync refuses to start",
     fr="le fichier ne liste aucun nœud : corosync refuse de démarrer",
 )
@@ -124,15 +125,19 @@ NO_NODES_FIX = Text(
     en="List every node in `nodelist {{ node {{ … }} }}`", fr="Listez chaque nœud dans `nodelist {{ node {{ … }} }}`"
 )
 NO_NAME = Text(
+    code="conf.node-name-missing",
     en="a node has no `name`: Proxmox VE cannot tell which one it is, and with several links corosync refuses to start",
     fr="un nœud n'a pas de `name` : Proxmox VE ne sait pas lequel c'est, et avec plusieurs liens corosync refuse de démarrer",
 )
-BAD_NAME = Text(en="“{name}” is no name of a node", fr="« {name} » n'est pas un nom de nœud")
+BAD_NAME = Text(
+    code="conf.node-name-invalid", en="“{name}” is no name of a node", fr="« {name} » n'est pas un nom de nœud"
+)
 NAME_FIX = Text(
     en="Write the node's own host name, without a domain, once per node",
     fr="Écrivez le nom d'hôte du nœud, sans domaine, une fois par nœud",
 )
 NO_ID = Text(
+    code="conf.nodeid-missing",
     en="node {name} has no `nodeid`: corosync refuses to start",
     fr="le nœud {name} n'a pas de `nodeid` : corosync refuse de démarrer",
 )
@@ -141,15 +146,26 @@ ID_FIX = Text(
     fr="Donnez à chaque nœud un numéro à lui, 1 ou plus ; n'en changez jamais sur un cluster en marche",
 )
 SAME_NAME = Text(
-    en="the name “{value}” is already given in line {line}", fr="le nom « {value} » est déjà donné ligne {line}"
+    code="conf.duplicate-node-name",
+    en="the name “{value}” is already given in line {line}",
+    fr="le nom « {value} » est déjà donné ligne {line}",
 )
-SAME_ID = Text(en="nodeid {value} is already given in line {line}", fr="le nodeid {value} est déjà donné ligne {line}")
-SAME_ADDRESS = Text(en="{address} is already an address of {node}", fr="{address} est déjà une adresse de {node}")
+SAME_ID = Text(
+    code="conf.duplicate-nodeid",
+    en="nodeid {value} is already given in line {line}",
+    fr="le nodeid {value} est déjà donné ligne {line}",
+)
+SAME_ADDRESS = Text(
+    code="conf.duplicate-address",
+    en="{address} is already an address of {node}",
+    fr="{address} est déjà une adresse de {node}",
+)
 OWN_ADDRESS = Text(
     en="Write the address that this node has on that link's network",
     fr="Écrivez l'adresse que ce nœud a sur le réseau de ce lien",
 )
 NOT_IP = Text(
+    code="conf.address-invalid",
     en="link {link}: “{value}” is no IP address; if a name cannot be resolved at start, corosync does not start",
     fr="lien {link} : « {value} » n'est pas une adresse IP ; si un nom ne se résout pas au démarrage, corosync ne démarre pas",
 )
@@ -157,8 +173,11 @@ IP_FIX = Text(
     en="Write the IP address; names depend on DNS and /etc/hosts of every node",
     fr="Écrivez l'adresse IP ; un nom dépend du DNS et du /etc/hosts de chaque nœud",
 )
-UNUSABLE = Text(en="{value} reaches no other node", fr="{value} n'atteint aucun autre nœud")
+UNUSABLE = Text(
+    code="conf.address-unusable", en="{value} reaches no other node", fr="{value} n'atteint aucun autre nœud"
+)
 VOTES = Text(
+    code="conf.node-votes",
     en="node {name} has {votes} votes instead of 1: the loss of one node then counts for more or for nothing",
     fr="le nœud {name} a {votes} voix au lieu d'une : la perte d'un nœud compte alors plus, ou pas du tout",
 )

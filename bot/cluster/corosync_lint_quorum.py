@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.action import Level
-from bot.cluster.corosync_conf import addresses, is_ip
+from bot.cluster.corosync_conf import addresses, default_device_votes, is_ip
 from bot.cluster.corosync_document import Section, Setting
 from bot.cluster.flaw import Flaw, Rule, line_of
 from bot.names import shortened
@@ -80,7 +80,7 @@ def device_votes(root: Section) -> Iterator[Flaw]:
         return
     right = {"ffsplit": "1", "lms": str(nodes - 1)}.get(algorithm.value)
     setting = device.setting("votes")
-    has = setting.value if setting else "1"
+    has = setting.value if setting else str(default_device_votes(root))
     if right is None:
         what = ALGORITHM.fill(name=shortened(algorithm.value))
         yield Flaw("device-votes", algorithm.line, Level.BAD, what, ALGORITHM_FIX)
@@ -117,6 +117,7 @@ def _on(setting: Setting | None) -> bool:
 
 
 NO_PROVIDER = Text(
+    code="conf.quorum-provider-missing",
     en="no quorum provider: without it nothing counts votes, and /etc/pve never becomes writable",
     fr="pas de fournisseur de quorum : sans lui rien ne compte les voix, et /etc/pve ne devient jamais modifiable",
 )
@@ -124,14 +125,17 @@ PROVIDER_FIX = Text(
     en="Write `provider: corosync_votequorum` in quorum", fr="Écrivez `provider: corosync_votequorum` dans quorum"
 )
 TWO_NODE_DEVICE = Text(
+    code="conf.two-node-with-qdevice",
     en="`two_node` cannot be used with a QDevice: each wants to decide the tie",
     fr="`two_node` ne va pas avec un QDevice : chacun veut trancher l'égalité",
 )
 TWO_NODE_COUNT = Text(
+    code="conf.two-node-wrong-count",
     en="`two_node` is on with {nodes}: it is for exactly two",
     fr="`two_node` est actif avec {nodes} : il est fait pour deux exactement",
 )
 TWO_NODE = Text(
+    code="conf.two-node",
     en="`two_node` lets each of two separated nodes go on alone: guests may run twice; Proxmox VE does not use it",
     fr="`two_node` laisse deux nœuds séparés continuer chacun seul : des machines peuvent tourner deux fois ; Proxmox VE ne l'utilise pas",
 )
@@ -140,11 +144,13 @@ TWO_NODE_FIX = Text(
     fr="Supprimez `two_node` et mettez en place un QDevice pour trancher",
 )
 FOREIGN = Text(
+    code="conf.unsupported-quorum-option",
     en="`{key}` changes how votes are counted, and Proxmox VE never uses it",
     fr="`{key}` change la façon de compter les voix, et Proxmox VE ne l'utilise jamais",
 )
 FOREIGN_FIX = Text(en="Remove `{key}`", fr="Supprimez `{key}`")
 EXPECTED = Text(
+    code="conf.expected-votes-set",
     en="`expected_votes` is set although the nodes are listed: it goes wrong with the next node added or removed",
     fr="`expected_votes` est fixé alors que les nœuds sont listés : il sera faux au prochain nœud ajouté ou retiré",
 )
@@ -152,6 +158,7 @@ EXPECTED_FIX = Text(
     en="Remove it: corosync adds up the votes of the list", fr="Supprimez-le : corosync additionne les voix de la liste"
 )
 ALONE = Text(
+    code="conf.two-nodes-without-qdevice",
     en="two nodes without a QDevice: when one stops, the other loses quorum",
     fr="deux nœuds sans QDevice : quand l'un s'arrête, l'autre perd le quorum",
 )
@@ -160,32 +167,45 @@ ALONE_FIX = Text(
     fr="Mettez en place un QDevice sur une machine hors du cluster",
 )
 NO_MODEL = Text(
+    code="conf.qdevice-model-missing",
     en="the quorum device has no `model`: its vote is expected but never cast",
     fr="le périphérique de quorum n'a pas de `model` : sa voix est attendue mais jamais donnée",
 )
 NO_MODEL_FIX = Text(
     en="Write `model: net` or remove the device section", fr="Écrivez `model: net` ou supprimez la section device"
 )
-NO_HOST = Text(en="the QDevice has no `host` in its net section", fr="le QDevice n'a pas de `host` dans sa section net")
+NO_HOST = Text(
+    code="conf.qdevice-host-missing",
+    en="the QDevice has no `host` in its net section",
+    fr="le QDevice n'a pas de `host` dans sa section net",
+)
 INSIDE = Text(
+    code="conf.qdevice-host-is-member",
     en="the QDevice's host {host} is a node of this cluster: it falls silent when it is needed",
     fr="l'hôte {host} du QDevice est un nœud de ce cluster : il se tait quand on a besoin de lui",
 )
 HOST_NAME = Text(
+    code="conf.qdevice-hostname",
     en="the QDevice's host “{host}” is a name: its vote then depends on DNS",
     fr="l'hôte « {host} » du QDevice est un nom : sa voix dépend alors du DNS",
 )
 HOST_FIX = Text(
     en="Write the IP address of a machine outside the cluster", fr="Écrivez l'adresse IP d'une machine hors du cluster"
 )
-ALGORITHM = Text(en="the QDevice has no algorithm “{name}”", fr="le QDevice n'a pas d'algorithme « {name} »")
+ALGORITHM = Text(
+    code="conf.qdevice-algorithm-invalid",
+    en="the QDevice has no algorithm “{name}”",
+    fr="le QDevice n'a pas d'algorithme « {name} »",
+)
 ALGORITHM_FIX = Text(en="Use ffsplit (even node count) or lms", fr="Utilisez ffsplit (nombre pair de nœuds) ou lms")
 DEVICE_VOTES = Text(
+    code="conf.qdevice-votes",
     en="with {algorithm} the QDevice has {right} here, not {has}",
     fr="avec {algorithm}, le QDevice a ici {right}, pas {has}",
 )
 DEVICE_VOTES_FIX = Text(en="Write `votes: {right}` in device", fr="Écrivez `votes: {right}` dans device")
 ODD = Text(
+    code="conf.qdevice-odd-nodes",
     en="a QDevice with {nodes}, an odd number, makes the cluster depend on it more than it helps",
     fr="un QDevice avec {nodes}, nombre impair, rend le cluster plus dépendant de lui qu'il n'aide",
 )

@@ -133,33 +133,44 @@ def _ms(setting: Setting) -> int:
 
 
 VERSION = Text(
+    code="conf.totem-version",
     en="totem's `version` is not 2: corosync refuses to start",
     fr="le `version` de totem n'est pas 2 : corosync refuse de démarrer",
 )
 VERSION_FIX = Text(en="Write `version: 2` in totem", fr="Écrivez `version: 2` dans totem")
 NO_CONFIG_VERSION = Text(
+    code="conf.config-version-missing",
     en="`config_version` is missing: nodes cannot tell which file is newer, and Proxmox VE ignores the change",
     fr="`config_version` manque : les nœuds ne savent pas quel fichier est le plus récent, et Proxmox VE ignore la modification",
 )
 CONFIG_VERSION = Text(
+    code="conf.config-version-invalid",
     en="`config_version` is no whole number above 0: corosync aborts or Proxmox VE ignores the file",
     fr="`config_version` n'est pas un entier supérieur à 0 : corosync s'arrête ou Proxmox VE ignore le fichier",
 )
 CONFIG_VERSION_FIX = Text(
     en="Set `config_version` to the current one plus 1", fr="Mettez dans `config_version` la version actuelle plus 1"
 )
-NO_NAME = Text(en="the cluster has no `cluster_name`", fr="le cluster n'a pas de `cluster_name`")
-LONG_NAME = Text(en="`cluster_name` is longer than 15 characters", fr="`cluster_name` dépasse 15 caractères")
+NO_NAME = Text(
+    code="conf.cluster-name-missing", en="the cluster has no `cluster_name`", fr="le cluster n'a pas de `cluster_name`"
+)
+LONG_NAME = Text(
+    code="conf.cluster-name-too-long",
+    en="`cluster_name` is longer than 15 characters",
+    fr="`cluster_name` dépasse 15 caractères",
+)
 NO_NAME_FIX = Text(
     en="Keep the name given at creation: it cannot be changed on a running cluster",
     fr="Gardez le nom donné à la création : il ne se change pas sur un cluster en marche",
 )
 SECAUTH = Text(
+    code="conf.secauth-off",
     en="cluster traffic is neither encrypted nor authenticated",
     fr="le trafic du cluster n'est ni chiffré ni authentifié",
 )
 SECAUTH_FIX = Text(en="Write `secauth: on` in totem", fr="Écrivez `secauth: on` dans totem")
 TRANSPORT = Text(
+    code="conf.legacy-transport",
     en="transport {name} has one link and no encryption; with `secauth: on` corosync refuses to start",
     fr="le transport {name} n'a qu'un lien et pas de chiffrement ; avec `secauth: on`, corosync refuse de démarrer",
 )
@@ -168,25 +179,33 @@ TRANSPORT_FIX = Text(
     fr="Supprimez la ligne : knet est le défaut et le seul que Proxmox VE prend en charge",
 )
 LINK_MODE = Text(
+    code="conf.link-mode",
     en="link mode {mode} is not the one Proxmox VE uses, and takes effect only after a restart of corosync",
     fr="le mode de lien {mode} n'est pas celui de Proxmox VE et ne prend effet qu'au redémarrage de corosync",
 )
 LINK_MODE_FIX = Text(en="Write `link_mode: passive`", fr="Écrivez `link_mode: passive`")
 UNLISTED = Text(
+    code="conf.unlisted-ips-allowed",
     en="with `block_unlisted_ips: no` a removed node that comes back is heard again",
     fr="avec `block_unlisted_ips: no`, un nœud retiré qui revient est de nouveau entendu",
 )
 UNLISTED_FIX = Text(en="Remove the line: yes is the default", fr="Supprimez la ligne : yes est le défaut")
 TOKEN = Text(
+    code="conf.token-out-of-range",
     en="token is {ms} ms: below 1000 a busy network tears the cluster apart, above 20000 a failure goes unnoticed too long",
     fr="token vaut {ms} ms : sous 1000 un réseau chargé disloque le cluster, au-dessus de 20000 une panne passe trop longtemps inaperçue",
 )
-TOKEN_ZERO = Text(en="`token: 0` means the default, 3000 ms", fr="`token: 0` signifie la valeur par défaut, 3000 ms")
+TOKEN_ZERO = Text(
+    code="conf.token-zero",
+    en="`token: 0` means the default, 3000 ms",
+    fr="`token: 0` signifie la valeur par défaut, 3000 ms",
+)
 TOKEN_FIX = Text(
     en="Remove the line (3000 ms is the default since corosync 3.1, not 1000) or choose 1000 to 20000 ms",
     fr="Supprimez la ligne (3000 ms est le défaut depuis corosync 3.1, pas 1000) ou choisissez de 1000 à 20000 ms",
 )
 CONSENSUS = Text(
+    code="conf.consensus-too-short",
     en="consensus is {ms} ms, below {least} = 1.2 × the effective token of {token} ms; corosync does not check it",
     fr="consensus vaut {ms} ms, moins que {least} = 1,2 × le token effectif de {token} ms ; corosync ne le vérifie pas",
 )
@@ -195,10 +214,12 @@ CONSENSUS_FIX = Text(
     fr="Supprimez `consensus`, corosync prend alors {least} ms de lui-même",
 )
 BELOW_JOIN = Text(
+    code="conf.consensus-below-join",
     en="join ({join} ms) is longer than consensus ({consensus} ms): corosync refuses to start",
     fr="join ({join} ms) dépasse consensus ({consensus} ms) : corosync refuse de démarrer",
 )
 WATCHDOG = Text(
+    code="conf.timeouts-near-watchdog",
     en="token {token} + consensus {consensus} = {total} ms to notice a failure, and the HA watchdog resets nodes at 60000",
     fr="token {token} + consensus {consensus} = {total} ms pour constater une panne, et le watchdog HA redémarre les nœuds à 60000",
 )
@@ -207,6 +228,7 @@ WATCHDOG_FIX = Text(
     fr="Mettez `token_coefficient: 125` (celui de Proxmox VE pour les nouveaux clusters) ou un token plus court",
 )
 CARGO = Text(
+    code="conf.unneeded-tuning",
     en="`{key}` is {value} instead of {default}: it is copied from old examples and cures no slow network",
     fr="`{key}` vaut {value} au lieu de {default} : recopié d'anciens exemples, il ne soigne aucun réseau lent",
 )
@@ -215,10 +237,12 @@ CARGO_FIX = Text(
     fr="Supprimez `{key}` ; si le réseau est lent, ne changez que `token`",
 )
 TOO_SHORT = Text(
+    code="conf.timeout-too-short",
     en="`{key}` is {ms} ms: corosync refuses less than {least}",
     fr="`{key}` vaut {ms} ms : corosync refuse moins de {least}",
 )
 TOO_MANY_RETRANSMITS = Text(
+    code="conf.too-many-retransmits",
     en="{n} retransmits within the token of {token} ms leave less than {least} ms for each: corosync refuses to start",
     fr="{n} retransmissions dans le token de {token} ms laissent moins de {least} ms à chacune : corosync refuse de démarrer",
 )

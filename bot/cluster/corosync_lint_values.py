@@ -99,6 +99,7 @@ def _nearest(name: str, known: frozenset[str] | list[str]) -> Text:
 
 
 NOT_A_NUMBER = Text(
+    code="conf.number-invalid",
     en="`{key}` is “{value}”, which is no number in its range",
     fr="`{key}` vaut « {value} », qui n'est pas un nombre dans sa plage",
 )
@@ -106,13 +107,15 @@ NUMBER_FIX = Text(
     en="Give `{key}` a whole number from {low} to {high}", fr="Donnez à `{key}` un entier de {low} à {high}"
 )
 NOT_A_WORD = Text(
+    code="conf.value-invalid",
     en="`{key}` cannot be “{value}”: corosync refuses it or silently takes something else",
     fr="`{key}` ne peut pas valoir « {value} » : corosync refuse ou prend autre chose sans le dire",
 )
 WORD_FIX = Text(en="Use one of: {allowed}", fr="Utilisez l'une de ces valeurs : {allowed}")
-EMPTY = Text(en="`{key}` has no value", fr="`{key}` n'a pas de valeur")
+EMPTY = Text(code="conf.value-empty", en="`{key}` has no value", fr="`{key}` n'a pas de valeur")
 EMPTY_FIX = Text(en="Give `{key}` a value or remove the line", fr="Donnez une valeur à `{key}` ou supprimez la ligne")
 TAIL_COMMENT = Text(
+    code="conf.comment-after-value",
     en="corosync takes the comment for a part of the value of `{key}`",
     fr="corosync prend le commentaire pour une partie de la valeur de `{key}`",
 )
@@ -121,25 +124,34 @@ TAIL_COMMENT_FIX = Text(
     fr="Mettez le commentaire sur sa propre ligne, commençant par #",
 )
 UNKNOWN_KEY = Text(
+    code="conf.unknown-key",
     en="corosync knows no key `{key}` here and ignores it without a word",
     fr="corosync ne connaît pas de clé `{key}` ici et l'ignore sans rien dire",
 )
 UNKNOWN_SECTION = Text(
-    en="corosync knows no section “{name}” here", fr="corosync ne connaît pas ici de section « {name} »"
+    code="conf.unknown-section",
+    en="corosync knows no section “{name}” here",
+    fr="corosync ne connaît pas ici de section « {name} »",
 )
 NEAREST = Text(en="Did you mean `{near}`?", fr="Vouliez-vous dire `{near}` ?")
 REMOVE = Text(en="Remove it", fr="Supprimez-la")
 OUTSIDE = Text(
+    code="conf.key-outside-section",
     en="`{key}` stands outside every section, where nothing reads it",
     fr="`{key}` est hors de toute section, où rien ne la lit",
 )
 OUTSIDE_FIX = Text(en="Move `{key}` into its section", fr="Déplacez `{key}` dans sa section")
 REPEATED = Text(
+    code="conf.duplicate-key",
     en="`{key}` is set again in line {last}: only that one counts",
     fr="`{key}` est redéfinie ligne {last} : seule celle-là compte",
 )
 REPEATED_FIX = Text(en="Keep one of the two lines", fr="Gardez une seule des deux lignes")
-LONG = Text(en="the line of `{key}` is too long for corosync", fr="la ligne de `{key}` est trop longue pour corosync")
+LONG = Text(
+    code="conf.line-too-long",
+    en="the line of `{key}` is too long for corosync",
+    fr="la ligne de `{key}` est trop longue pour corosync",
+)
 LONG_FIX = Text(en="Shorten it to {most} bytes", fr="Raccourcissez-la à {most} octets")
 
 RULES: tuple[Rule, ...] = (

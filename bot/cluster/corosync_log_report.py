@@ -80,7 +80,9 @@ def findings(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
             if each.level is not Level.NOTE:
                 times = counted(len(at_us), en=("time", "times"), fr=("fois", "fois"))
                 said = SEEN.fill(node=node, times=times, last=moment(max(at_us)), meaning=each.meaning)
-                yield Finding(each.level if _is_recent(log, at_us) else Level.NOTE, said, each.fix)
+                yield Finding(
+                    each.level if _is_recent(log, at_us) else Level.NOTE, said.with_code(each.meaning.code), each.fix
+                )
 
 
 def _is_recent(log: CorosyncLog, at_us: list[int]) -> bool:

@@ -46,6 +46,7 @@ KNOWN: tuple[Known, ...] = (
         r"config version \(\d+\) is different than my config version",
         Level.BAD,
         Text(
+            code="corosync.log-version-mismatch",
             en="this node has another config_version than the cluster, and corosync stopped itself",
             fr="ce nœud a un autre config_version que le cluster, et corosync s'est arrêté",
         ),
@@ -54,13 +55,14 @@ KNOWN: tuple[Known, ...] = (
     means(
         r"parse error in config|parser error",
         Level.BAD,
-        Text(en="corosync refused its file", fr="corosync a refusé son fichier"),
+        Text(code="corosync.log-parse-error", en="corosync refused its file", fr="corosync a refusé son fichier"),
         LINT,
     ),
     means(
         r"Killed by node \d+",
         Level.BAD,
         Text(
+            code="corosync.log-killed",
             en="another node killed this corosync: it was removed from the cluster while running",
             fr="un autre nœud a tué ce corosync : il a été retiré du cluster en marche",
         ),
@@ -69,13 +71,14 @@ KNOWN: tuple[Known, ...] = (
     means(
         r"exiting with status",
         Level.BAD,
-        Text(en="corosync ended with an error", fr="corosync s'est terminé en erreur"),
+        Text(code="corosync.log-error-exit", en="corosync ended with an error", fr="corosync s'est terminé en erreur"),
         LINT,
     ),
     means(
         r"Retransmit List",
         Level.WARNING,
         Text(
+            code="corosync.log-retransmits",
             en="messages were lost and sent again: the network loses packets or a node is overloaded",
             fr="des messages perdus ont été renvoyés : le réseau perd des paquets ou un nœud est surchargé",
         ),
@@ -85,6 +88,7 @@ KNOWN: tuple[Known, ...] = (
         r"Token has not been received|token was lost|processor failed, forming new configuration",
         Level.WARNING,
         Text(
+            code="corosync.log-token-timeout",
             en="the token did not come round in time: the network is slow or a node stopped",
             fr="le token n'est pas revenu à temps : le réseau est lent ou un nœud s'est arrêté",
         ),
@@ -94,6 +98,7 @@ KNOWN: tuple[Known, ...] = (
         r"not scheduled for",
         Level.WARNING,
         Text(
+            code="corosync.log-scheduling-pause",
             en="corosync did not get the processor in time: the node is overloaded or was paused",
             fr="corosync n'a pas eu le processeur à temps : le nœud est surchargé ou a été suspendu",
         ),
@@ -102,25 +107,38 @@ KNOWN: tuple[Known, ...] = (
     means(
         r"has no active links",
         Level.WARNING,
-        Text(en="a node could not be reached on any link", fr="un nœud était injoignable sur tous les liens"),
+        Text(
+            code="corosync.log-no-active-links",
+            en="a node could not be reached on any link",
+            fr="un nœud était injoignable sur tous les liens",
+        ),
         NETWORK,
     ),
     means(
         r"link: \d+ (?:\(.*\) )?is down",
         Level.WARNING,
-        Text(en="a link to another node went down", fr="un lien vers un autre nœud est tombé"),
+        Text(
+            code="corosync.log-link-down",
+            en="a link to another node went down",
+            fr="un lien vers un autre nœud est tombé",
+        ),
         NETWORK,
     ),
     means(
         r"Failed to receive the leave message",
         Level.WARNING,
-        Text(en="a node vanished without saying goodbye", fr="un nœud a disparu sans prévenir"),
+        Text(
+            code="corosync.log-member-lost",
+            en="a node vanished without saying goodbye",
+            fr="un nœud a disparu sans prévenir",
+        ),
         STATUS,
     ),
     means(
         r"cannot be changed at run-time",
         Level.WARNING,
         Text(
+            code="corosync.log-restart-required",
             en="a setting was changed that takes effect only after a restart of corosync",
             fr="un réglage modifié ne prendra effet qu'après un redémarrage de corosync",
         ),
@@ -129,19 +147,29 @@ KNOWN: tuple[Known, ...] = (
     means(
         r"link: \d+ (?:\(.*\) )?is up",
         Level.NOTE,
-        Text(en="a link to another node came up", fr="un lien vers un autre nœud est revenu"),
+        Text(
+            code="corosync.log-link-up", en="a link to another node came up", fr="un lien vers un autre nœud est revenu"
+        ),
         NETWORK,
     ),
     means(
         r"A new membership",
         Level.NOTE,
-        Text(en="the set of members changed", fr="l'ensemble des membres a changé"),
+        Text(
+            code="corosync.log-membership-changed",
+            en="the set of members changed",
+            fr="l'ensemble des membres a changé",
+        ),
         STATUS,
     ),
     means(
         r"Config reload requested",
         Level.NOTE,
-        Text(en="the file was reloaded on the whole cluster", fr="le fichier a été rechargé sur tout le cluster"),
+        Text(
+            code="corosync.log-reloaded",
+            en="the file was reloaded on the whole cluster",
+            fr="le fichier a été rechargé sur tout le cluster",
+        ),
         FILE,
     ),
 )

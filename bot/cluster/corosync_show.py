@@ -178,11 +178,14 @@ NOT_SAME = Text(
     en="corosync.conf version {version}: not everywhere the same, loaded or known",
     fr="corosync.conf version {version} : pas partout identique, chargé ou connu",
 )
-STOPPED = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+STOPPED = Text(
+    code="corosync.no-running-config", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
 STOPPED_FIX = Text(
     en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
 )
 NOT_LOADED = Text(
+    code="corosync.config-not-loaded",
     en="{node} runs with version {loaded} while its file says {disk}: the reload failed or was never done",
     fr="{node} tourne avec la version {loaded} alors que son fichier dit {disk} : le rechargement a échoué ou n'a pas eu lieu",
 )
@@ -190,7 +193,11 @@ NOT_LOADED_FIX = Text(
     en="Have every node load it: /pve-cluster corosync reload; before any restart check the file: /pve-cluster corosync lint",
     fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
 )
-TIMEOUTS_DIFFER = Text(en="{key} is not the same on all nodes: {shown}", fr="{key} n'est pas le même partout : {shown}")
+TIMEOUTS_DIFFER = Text(
+    code="corosync.timeouts-differ",
+    en="{key} is not the same on all nodes: {shown}",
+    fr="{key} n'est pas le même partout : {shown}",
+)
 TIMEOUTS_DIFFER_FIX = Text(
     en="Restart corosync on the differing node once all nodes are members",
     fr="Redémarrez corosync sur le nœud qui diffère, une fois tous les nœuds membres",

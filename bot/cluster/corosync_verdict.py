@@ -50,6 +50,7 @@ def table(flaws: Sequence[Flaw], title: Text | None = None) -> Table:
 
 def as_data(flaw: Flaw) -> dict[str, Json]:
     return {
+        "code": flaw.what.code,
         "rule": flaw.rule,
         "line": flaw.line,
         "level": flaw.level.value,

@@ -88,10 +88,12 @@ def _of(pair: Pair, text: Text) -> Text:
 
 
 DOWN = Text(
+    code="link.down",
     en="Link {link} between {a} and {b} is down; another link carries the traffic",
     fr="Le lien {link} entre {a} et {b} est coupé ; un autre porte le trafic",
 )
 CUT_OFF = Text(
+    code="link.down-no-fallback",
     en="Link {link} between {a} and {b} is down, and no other link connects the two",
     fr="Le lien {link} entre {a} et {b} est coupé, et aucun autre ne relie les deux",
 )
@@ -100,15 +102,21 @@ DOWN_FIX = Text(
     fr="Vérifiez câble, commutateur et pare-feu (UDP 5405 + numéro du lien), et si le nœud est allumé ; tester un port UDP avec nc ne prouve rien",
 )
 OFF = Text(
+    code="link.node-unreachable",
     en="No link reaches {node}, and it does not answer: {why}",
     fr="Aucun lien n'atteint {node}, et il ne répond pas : {why}",
 )
-ISOLATED = Text(en="No link connects {node} to any other node", fr="Aucun lien ne relie {node} à un autre nœud")
+ISOLATED = Text(
+    code="link.node-isolated",
+    en="No link connects {node} to any other node",
+    fr="Aucun lien ne relie {node} à un autre nœud",
+)
 LOST_FIX = Text(
     en="See whether {node} is on; if it is, check its cables, the switch and the firewall (UDP 5405 + link number)",
     fr="Voyez si {node} est allumé ; s'il l'est, vérifiez ses câbles, le commutateur et le pare-feu (UDP 5405 + numéro du lien)",
 )
 ONE_SIDED = Text(
+    code="link.one-way",
     en="Link {link} between {a} and {b} is up for one side only",
     fr="Le lien {link} entre {a} et {b} n'est établi que d'un côté",
 )
@@ -116,17 +124,22 @@ ONE_SIDED_FIX = Text(
     en="Check the firewall in both directions; look again in a few seconds, it may be changing",
     fr="Vérifiez le pare-feu dans les deux sens ; regardez de nouveau dans quelques secondes, cela change peut-être",
 )
-STOPPED = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+STOPPED = Text(
+    code="link.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
 STOPPED_FIX = Text(
     en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
 )
 DISAGREE = Text(
-    en="The nodes' files do not list the same links", fr="Les fichiers des nœuds ne listent pas les mêmes liens"
+    code="link.config-differs",
+    en="The nodes' files do not list the same links",
+    fr="Les fichiers des nœuds ne listent pas les mêmes liens",
 )
 DISAGREE_FIX = Text(
     en="Compare them with /pve-cluster corosync show", fr="Comparez-les avec /pve-cluster corosync show"
 )
 ONE_LINK = Text(
+    code="link.no-redundancy",
     en="There is one link only: if its network fails, quorum is lost, and with HA the nodes reset",
     fr="Il n'y a qu'un lien : si son réseau tombe, le quorum est perdu, et avec HA les nœuds redémarrent",
 )

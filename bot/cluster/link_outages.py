@@ -73,10 +73,12 @@ def _islands(pairs: tuple[Pair, ...]) -> list[Island]:
 
 
 EVERYWHERE = Text(
+    code="link.down-everywhere",
     en="Link {link} is down between all nodes; another link carries the traffic",
     fr="Le lien {link} est coupé entre tous les nœuds ; un autre porte le trafic",
 )
 EVERYWHERE_CUT = Text(
+    code="link.down-everywhere-no-fallback",
     en="Link {link} is down between all nodes, and no other link connects them all",
     fr="Le lien {link} est coupé entre tous les nœuds, et aucun autre ne les relie tous",
 )
@@ -85,10 +87,12 @@ EVERYWHERE_FIX = Text(
     fr="Vérifiez d'abord le commutateur de ce réseau, puis le pare-feu des nœuds (UDP 5405 + numéro du lien)",
 )
 OF_NODE = Text(
+    code="link.down-on-node",
     en="Link {link} of {node} is down to all other nodes; another link carries the traffic",
     fr="Le lien {link} de {node} est coupé vers tous les autres nœuds ; un autre porte le trafic",
 )
 OF_NODE_CUT = Text(
+    code="link.down-on-node-no-fallback",
     en="Link {link} of {node} is down to all other nodes, and no other link connects it to all of them",
     fr="Le lien {link} de {node} est coupé vers tous les autres nœuds, et aucun autre ne le relie à tous",
 )
@@ -97,10 +101,12 @@ OF_NODE_FIX = Text(
     fr="Vérifiez le câble de {node} sur ce réseau, son port du commutateur et son pare-feu (UDP 5405 + numéro du lien)",
 )
 PARTED = Text(
+    code="link.partitioned",
     en="Link {link} is cut between {nodes} and {others}; another link carries the traffic",
     fr="Le lien {link} est coupé entre {nodes} et {others} ; un autre porte le trafic",
 )
 PARTED_CUT = Text(
+    code="link.partitioned-no-fallback",
     en="Link {link} is cut between {nodes} and {others}, and no other link connects them all",
     fr="Le lien {link} est coupé entre {nodes} et {others}, et aucun autre ne les relie tous",
 )

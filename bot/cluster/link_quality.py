@@ -31,13 +31,13 @@ def findings(found: tuple[Pair, ...]) -> Iterator[Finding]:
     """Of what many connections of one link have in common, the worst."""
     alike: dict[tuple[int, str], list[Flaw]] = {}
     for flaw in flaws(found):
-        alike.setdefault((flaw.pair.link, flaw.finding.text.en), []).append(flaw)
+        alike.setdefault((flaw.pair.link, flaw.finding.code), []).append(flaw)
     for some in alike.values():
         if len(some) <= FEW:
             yield from (flaw.finding for flaw in some)
             continue
         worst = max(some, key=lambda flaw: flaw.size).finding
-        yield replace(worst, text=LIKE_MORE.fill(worst=worst.text, more=len(some) - 1))
+        yield replace(worst, text=LIKE_MORE.fill(worst=worst.text, more=len(some) - 1).with_code(worst.code))
 
 
 def _of(pair: Pair, usual_mtu: int) -> Iterator[Flaw]:
@@ -61,6 +61,7 @@ LIKE_MORE = Text(
     fr="{worst}. {more} autres connexions de ce lien sont dans ce cas, aucune pire",
 )
 SLOW = Text(
+    code="link.high-latency",
     en="Link {link} between {a} and {b} takes {ms} ms on average: 5 is the limit for a steady cluster",
     fr="Le lien {link} entre {a} et {b} met {ms} ms en moyenne : 5 est la limite d'un cluster stable",
 )
@@ -69,6 +70,7 @@ SLOW_FIX = Text(
     fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration",
 )
 SMALL_MTU = Text(
+    code="link.mtu-low",
     en="Link {link} between {a} and {b} carries only {mtu} bytes where the others carry {usual}",
     fr="Le lien {link} entre {a} et {b} ne passe que {mtu} octets là où les autres passent {usual}",
 )
@@ -77,6 +79,7 @@ MTU_FIX = Text(
     fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
 )
 FLAPS = Text(
+    code="link.flapping",
     en="Link {link} between {a} and {b} went down {times} since corosync started",
     fr="Le lien {link} entre {a} et {b} est tombé {times} depuis le démarrage de corosync",
 )

@@ -32,6 +32,7 @@ def _spreading(facts: Facts, node: NodeName, link: int) -> Mapping[str, str]:
 
 
 OVER_A_BOND = Text(
+    code="network.bond-load-balancing",
     en="Link {link} goes over a bond that spreads its packets on {nodes}: where one card in it fails with its light on, nodes see "
     "each other only in part, the ring does not form, and HA resets nodes that are well",
     fr="Le lien {link} passe par un bond qui répartit ses paquets sur {nodes} : si une de ses cartes tombe voyant allumé, les nœuds "

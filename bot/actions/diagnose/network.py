@@ -105,6 +105,7 @@ def _passes(facts: Facts, source: NodeName, to: str) -> bool:
 
 
 UDP_BLOCKED = Text(
+    code="network.udp-blocked",
     en="Link {link}: a ping passes between {node} and {others}, corosync's UDP {port} does not: a firewall is in the way",
     fr="Lien {link} : un ping passe entre {node} et {others}, l'UDP {port} de corosync non : un pare-feu le bloque",
 )

@@ -125,6 +125,7 @@ ONE_NETWORK = Text(
     fr="Donnez les adresses que les nœuds ont dans un même réseau",
 )
 RANK = Text(
+    code="links.added-as-fallback",
     en="Link {link} is a spare: of equal priority the lowest number carries the traffic",
     fr="Le lien {link} sert de secours : à priorité égale, le plus petit numéro porte le trafic",
 )

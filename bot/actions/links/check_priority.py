@@ -45,8 +45,9 @@ def _of_traffic(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Findin
         yield Finding(Level.WARNING, UNSTEADY.fill(link=carries), LOOK)
 
 
-PRIORITIES = Text(en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
+PRIORITIES = Text(code="links.priorities", en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
 OTHER_MODE = Text(
+    code="links.priority-ignored",
     en="link_mode of this cluster is {mode}: priorities count only with passive",
     fr="link_mode de ce cluster est {mode} : les priorités ne comptent qu'avec passive",
 )
@@ -55,6 +56,7 @@ PASSIVE = Text(
     fr="Cela vaut au prochain démarrage de corosync : /pve-cluster corosync set totem.link_mode=passive --at-restart",
 )
 UNSTEADY = Text(
+    code="links.preferred-link-down",
     en="Link {link}, which would carry the traffic, does not connect all nodes now: between those it takes another one",
     fr="Le lien {link}, qui porterait le trafic, ne relie pas tous les nœuds maintenant : entre ceux-là il en prend un autre",
 )

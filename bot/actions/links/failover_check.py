@@ -130,22 +130,27 @@ DISARM = Text(
     fr="Désarmez la HA le temps du test : /pve-cluster ha disarm ; ensuite : /pve-cluster ha arm",
 )
 ARMED = Text(
+    code="links.test-ha-armed",
     en="HA is armed on {nodes}: if more goes wrong than one node, they reset themselves {seconds} s after the quorum is lost",
     fr="La HA est armée sur {nodes} : s'il arrive pire que la perte d'un nœud, ils se réinitialisent {seconds} s après la perte du quorum",
 )
 DEVICE_DECIDES = Text(
+    code="links.test-depends-on-qdevice",
     en="If the test cuts {node} off, the QDevice decides which side keeps the quorum",
     fr="Si le test isole {node}, le QDevice décide quel côté garde le quorum",
 )
 CUTS = Text(
+    code="links.test-scope",
     en="Only UDP port {port} between {own} ({node}) and {others} is cut, both ways; SSH, storage, migration and guests on that network are not",
     fr="Seul le port UDP {port} entre {own} ({node}) et {others} est coupé, dans les deux sens ; pas SSH, le stockage, la migration ni les machines de ce réseau",
 )
 NO_TIME = Text(
+    code="links.test-not-timed",
     en="With link_mode {mode} several links carry at once: whether the others carry on is seen, and no time of a switch-over",
     fr="Avec link_mode {mode} plusieurs liens portent à la fois : on verra si les autres continuent, et aucune durée de bascule",
 )
 UNSEEN = Text(
+    code="links.test-peers-unknown",
     en="How the links look from {peers} is not known: nothing was heard from there",
     fr="On ne sait pas comment {peers} voit les liens : rien n'en est parvenu",
 )

@@ -3,8 +3,12 @@
 from bot.text import Text
 
 NO_SUCH_LINK = Text(
-    en="No link {unknown} to rank: the cluster has {links}", fr="Pas de lien {unknown} à classer : le cluster a {links}"
+    code="links.priority-unknown-link",
+    en="No link {unknown} to rank: the cluster has {links}",
+    fr="Pas de lien {unknown} à classer : le cluster a {links}",
 )
 RANKED_TWICE = Text(
-    en="Link {ranked} is given more than one priority", fr="Plus d'une priorité est donnée au lien {ranked}"
+    code="links.duplicate-priority",
+    en="Link {ranked} is given more than one priority",
+    fr="Plus d'une priorité est donnée au lien {ranked}",
 )

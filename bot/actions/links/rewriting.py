@@ -118,6 +118,7 @@ SPARE = Text(
 )
 UNDO = Text(en="/pve-cluster {back}; it goes the same way", fr="/pve-cluster {back} ; par le même chemin")
 TRAFFIC = Text(
+    code="links.active-link-changes",
     en="The traffic goes over link {before} now and will go over link {after}",
     fr="Le trafic passe par le lien {before} et passera par le lien {after}",
 )

@@ -94,6 +94,7 @@ QUORATE = Text(en="Quorum", fr="Quorum")
 MEMBERS = Text(en="Members", fr="Membres")
 YES = Text(en="yes", fr="oui")
 NOT_CONNECTED = Text(
+    code="links.not-connected",
     en="Link {link} is in force and does not connect {pairs}",
     fr="Le lien {link} est en vigueur et ne relie pas {pairs}",
 )

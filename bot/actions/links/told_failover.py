@@ -158,7 +158,9 @@ NOT_SEEN = Text(
     fr="La fin du test sur {node} ne peut y être lue maintenant ; la sortie de l'étape la dit",
 )
 MUTE = Text(
-    en="How these lived through it is not known: {nodes}", fr="On ne sait pas comment ceux-ci l'ont vécu : {nodes}"
+    code="links.test-result-unknown",
+    en="How these lived through it is not known: {nodes}",
+    fr="On ne sait pas comment ceux-ci l'ont vécu : {nodes}",
 )
 SECONDS = Text(en="{seconds} s", fr="{seconds} s")
 SWITCHED_AFTER = Text(en="Another link carried after", fr="Un autre lien portait après")
@@ -223,5 +225,9 @@ LOST = {
         fr="Un autre lien a porté, mais le lien {link} n'est pas revenu après la fin de la coupure. Plus rien n'est coupé",
     ),
 }
-NO_QUORUM_NOW = Text(en="There is no quorum now", fr="Il n'y a pas de quorum en ce moment")
-AWAY = Text(en="{node} is not in the ring now", fr="{node} n'est pas dans l'anneau en ce moment")
+NO_QUORUM_NOW = Text(
+    code="links.test-quorum-lost", en="There is no quorum now", fr="Il n'y a pas de quorum en ce moment"
+)
+AWAY = Text(
+    code="links.test-member-lost", en="{node} is not in the ring now", fr="{node} n'est pas dans l'anneau en ce moment"
+)
