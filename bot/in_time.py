@@ -40,6 +40,7 @@ def _finding(node: NodeName, own: Clock) -> Finding:
 
 
 AHEAD = Text(
+    code="node.clock-ahead-of-bot",
     en="The clock of {node} is {seconds} s ahead of the bot's: there every step would be too late, for {limit} s is what it has",
     fr="L'horloge de {node} avance de {seconds} s sur celle du bot : là, chaque étape arriverait trop tard, car elle a {limit} s",
 )

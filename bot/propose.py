@@ -106,6 +106,7 @@ def _differing(one: Mapping[str, Json], other: Mapping[str, Json]) -> list[str]:
 
 
 TAKEN_AS = Text(
+    code="request.option-renamed",
     en="{typed} was taken as {meant}: pvecm knows the old name no longer",
     fr="{typed} a été pris pour {meant} : pvecm ne connaît plus l'ancien nom",
 )

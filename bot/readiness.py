@@ -60,6 +60,7 @@ def _asked(why: Why) -> str | None:
 
 
 CLOCK_BEHIND = Text(
+    code="check.clock-behind",
     en="The machine's clock is {seconds} s behind the last event of the ledger",
     fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
 )

@@ -151,7 +151,9 @@ NO_SUCH = Text(
     fr="Il n'y a pas de demande {id}. Celles qui attendent : /pve-cluster requests",
 )
 NOT_SHOWN = Text(
-    en="Those of {cluster} are not shown to you. {why}", fr="Celles de {cluster} ne vous sont pas montrées. {why}"
+    code="request.cluster-hidden",
+    en="Those of {cluster} are not shown to you. {why}",
+    fr="Celles de {cluster} ne vous sont pas montrées. {why}",
 )
 OPEN_ONES = Text(en="Requests that are not over: {count}", fr="Demandes non terminées : {count}")
 HEADLINES: Mapping[str, Text] = {

@@ -122,6 +122,7 @@ PAIR = Text(en="{name}: {value}", fr="{name} : {value}")
 BUSIEST = Text(en="Busiest", fr="Au plus fort")
 AT = Text(en="{when} ({count})", fr="{when} ({count})")
 WITHOUT_BOT = Text(
+    code="audit.bot-events-excluded",
     en="Without what the bot did by itself ({count}): that is with who:bot",
     fr="Sans ce que le bot a fait de lui-même ({count}) : c'est avec qui:bot",
 )

@@ -87,22 +87,32 @@ UNDO = Text(
     fr="Le fichier peut être supprimé dans Slack ; ce que quelqu'un en a enregistré est dehors",
 )
 FOR_ALL = Text(
+    code="audit.export-to-channel",
     en="Everybody in the channel where it was asked for, and whoever joins it later, can have the file",
     fr="Tous ceux du canal où il fut demandé, et quiconque le rejoint plus tard, peuvent avoir le fichier",
 )
 FOR_YOU = Text(
-    en="The file goes to who asked for it, in a direct message", fr="Le fichier va à qui l'a demandé, en message direct"
+    code="audit.export-to-requester",
+    en="The file goes to who asked for it, in a direct message",
+    fr="Le fichier va à qui l'a demandé, en message direct",
 )
 VERIFIABLE = Text(
+    code="audit.export-signed",
     en="It is signed, and verify_audit.py comes with it: anybody can verify it with Python alone",
     fr="Il est signé, et verify_audit.py l'accompagne : chacun peut le vérifier avec Python seul",
 )
-PLAIN = Text(en="Only --format jsonl can be verified by others", fr="Seul --format jsonl est vérifiable par d'autres")
+PLAIN = Text(
+    code="audit.export-not-verifiable",
+    en="Only --format jsonl can be verified by others",
+    fr="Seul --format jsonl est vérifiable par d'autres",
+)
 TOO_MANY = Text(
+    code="audit.export-too-large",
     en="These are more than {most} events: too many for a chat. Narrow it with since: and until:",
     fr="Cela fait plus de {most} événements : trop pour une discussion. Réduisez avec since: et until:",
 )
 TAKES_LONG = Text(
+    code="audit.export-scan-limit",
     en="To find these, too much of the ledger must be looked through. Narrow it with since: and until:",
     fr="Pour les trouver, il faut parcourir trop du registre. Réduisez avec since: et until:",
 )
@@ -111,6 +121,7 @@ AT_SHELL = Text(
     fr="Le tout, sur le serveur du bot : `pve-cluster-bot audit export --config F --to FICHIER --format {format}{filters}`",
 )
 NOT_SIGNED = Text(
+    code="audit.export-no-signing-key",
     en="Nobody signs this ledger, so nobody could verify the file: [audit] of the configuration has no key",
     fr="Personne ne signe ce registre, donc personne ne pourrait vérifier le fichier : [audit] de la configuration n'a pas de clé",
 )

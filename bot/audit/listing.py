@@ -160,7 +160,7 @@ def _meaning(kind: str) -> Text:
 
 EVENTS = Text(en="Events: {count}, the newest first", fr="Événements : {count}, les plus récents d'abord")
 OLDER_ONES = Text(en="Events of {span}", fr="Événements de {span}")
-NOTHING = Text(en="Nothing like that happened", fr="Rien de tel ne s'est passé")
+NOTHING = Text(code="audit.no-events", en="Nothing like that happened", fr="Rien de tel ne s'est passé")
 EVENT = Text(en="Event {seq}: {kind}", fr="Événement {seq} : {kind}")
 MEANS = Text(en="{kind}: {meaning}", fr="{kind} : {meaning}")
 HERE = Text(en="local time", fr="heure locale")
@@ -181,12 +181,14 @@ PRINTED_BEFORE = Text(
     "{seq} --output",
 )
 ERASED = Text(
+    code="audit.output-erased",
     en="What it printed was erased: who did that, and why, is told by its request",
     fr="Ce qu'elle a affiché fut effacé : par qui, et pourquoi, sa demande le dit",
 )
 CHAIN = Text(en="In the ledger", fr="Dans le registre")
 AS_WRITTEN = Text(en="as it was written", fr="tel qu'il fut écrit")
 ALTERED = Text(
+    code="audit.event-altered",
     en="Event {seq} is not as it was written: {problem}",
     fr="L'événement {seq} n'est pas tel qu'il fut écrit : {problem}",
 )
@@ -199,9 +201,12 @@ OLDER = Text(en="Older", fr="Plus anciens")
 NEWER = Text(en="Newer", fr="Plus récents")
 FILTER = Text(en="Filter…", fr="Filtrer…")
 LOOKED_BACK = Text(
+    code="audit.scan-limit",
     en="Looked back to {time}: what is older is looked at with “Older”, or with since: and until:",
     fr="Recherché jusqu'au {time} : plus ancien, avec « Plus anciens », ou avec since: et until:",
 )
 NOT_SHOWN = Text(
-    en="Those of {cluster} are not shown to you. {why}", fr="Ceux de {cluster} ne vous sont pas montrés. {why}"
+    code="audit.cluster-hidden",
+    en="Those of {cluster} are not shown to you. {why}",
+    fr="Ceux de {cluster} ne vous sont pas montrés. {why}",
 )

@@ -167,18 +167,23 @@ def _still(probe: Probe) -> Iterator[Finding]:
         yield Finding(Level.WARNING, NO_CHANGES.fill(node=probe.node, why=why))
 
 
-READ = Text(en="{path} is in order", fr="{path} est en ordre")
-SECRET = Text(en="{key}: {why}", fr="{key} : {why}")
-SECRET_THERE = Text(en="{key}: {reference} holds a secret", fr="{key} : {reference} contient un secret")
+READ = Text(code="check.config-valid", en="{path} is in order", fr="{path} est en ordre")
+SECRET = Text(code="check.secret-unreadable", en="{key}: {why}", fr="{key} : {why}")
+SECRET_THERE = Text(
+    code="check.secret-found", en="{key}: {reference} holds a secret", fr="{key} : {reference} contient un secret"
+)
 DATABASE = Text(
+    code="check.database-ready",
     en="The database is at this version, guarded, and can be written",
     fr="La base de données est à la bonne version, protégée et accessible en écriture",
 )
 LEDGER = Text(
+    code="check.audit-log-intact",
     en="Every row of the ledger is as it was written, from 1 to {rows}",
     fr="Chaque ligne du registre est telle qu'elle fut écrite, de 1 à {rows}",
 )
 BROKEN = Text(
+    code="check.audit-log-altered",
     en="The ledger was changed behind the bot's back: {problem}; the {rows} rows before are as they were written",
     fr="Le registre a été modifié dans le dos du bot : {problem} ; les {rows} lignes d'avant sont telles qu'elles furent écrites",
 )
@@ -187,6 +192,7 @@ BROKEN_FIX = Text(
     fr="Gardez la base telle quelle, cherchez qui peut l'écrire, puis repartez d'une sauvegarde",
 )
 NOT_LEGIBLE = Text(
+    code="check.request-unreadable",
     en="Request {id}, {state} in the database, cannot be read ({why}). It never runs; if it was running, its cluster stays locked",
     fr="La demande {id}, {state} dans la base, est illisible ({why}). Elle n'est jamais exécutée ; si elle était en cours, "
     "son cluster reste verrouillé",
@@ -201,26 +207,31 @@ CLOCK_FIX = Text(
     fr="Voyez ce que timedatectl dit de son serveur de temps. D'ici là le bot compte à partir du registre, pour que chaque "
     "demande ait tout son temps",
 )
-NOT_REACHED = Text(en="{node}: {why}", fr="{node} : {why}")
+NOT_REACHED = Text(code="check.node-unreachable", en="{node}: {why}", fr="{node} : {why}")
 REACHED = Text(
+    code="check.node-ready",
     en="{node}: reached and logged in, host key {fingerprint} as known; asked all {count} questions of the actions",
     fr="{node} : joint, connexion acceptée, clé d'hôte {fingerprint}, celle attendue ; "
     "les {count} questions des actions sont posées",
 )
 REACHED_BESIDE = Text(
+    code="check.host-reachable",
     en="{node}: reached and logged in, host key {fingerprint} as known",
     fr="{node} : joint, connexion acceptée, clé d'hôte {fingerprint}, celle attendue",
 )
 GREETED = Text(
+    code="check.syslog-reachable",
     en="syslog.{name}: {host} answers over TLS, with a certificate that is trusted",
     fr="syslog.{name} : {host} répond en TLS, avec un certificat de confiance",
 )
-NOT_GREETED = Text(en="syslog.{name}: {why}", fr="syslog.{name} : {why}")
+NOT_GREETED = Text(code="check.syslog-unreachable", en="syslog.{name}: {why}", fr="syslog.{name} : {why}")
 NO_CHANGES = Text(
+    code="check.node-read-only",
     en="{node} can be read, but changes cannot be relied upon there. {why}",
     fr="{node} peut être lu, mais on ne peut y compter sur les changements. {why}",
 )
 SLOW = Text(
+    code="check.node-slow",
     en="{node}: a command that does nothing takes {milliseconds} ms",
     fr="{node} : une commande qui ne fait rien prend {milliseconds} ms",
 )

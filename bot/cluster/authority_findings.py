@@ -25,14 +25,17 @@ def ending(seen: Iterable[Certificates]) -> Iterator[Finding]:
 
 
 CA_BROKEN = Text(
+    code="cert.signing-ca-invalid",
     en="The cluster's CA is no certificate, and Proxmox VE leaves it as it is: {why}",
     fr="La CA du cluster n'est pas un certificat, et Proxmox VE la laisse telle quelle : {why}",
 )
 CA_ENDING = Text(
+    code="cert.signing-ca-expiring",
     en="The cluster's CA ends in {days}: with less than 14 days left Proxmox VE makes no certificate of it",
     fr="La CA du cluster expire dans {days} : à moins de 14 jours Proxmox VE n'en fait plus de certificat",
 )
 CA_EXPIRED = Text(
+    code="cert.signing-ca-expired",
     en="The cluster's CA expired {days} ago: Proxmox VE makes no certificate of it",
     fr="La CA du cluster a expiré il y a {days} : Proxmox VE n'en fait plus de certificat",
 )

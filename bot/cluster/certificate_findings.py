@@ -71,13 +71,23 @@ def days(n: int) -> Text:
     return counted(n, en=("day", "days"), fr=("jour", "jours"))
 
 
-EXPIRED = Text(en="{node}: {file} expired {days} ago", fr="{node} : {file} a expiré il y a {days}")
-ENDING = Text(en="{node}: {file} ends in {days}", fr="{node} : {file} expire dans {days}")
+EXPIRED = Text(code="cert.expired", en="{node}: {file} expired {days} ago", fr="{node} : {file} a expiré il y a {days}")
+ENDING = Text(code="cert.expiring", en="{node}: {file} ends in {days}", fr="{node} : {file} expire dans {days}")
 CA_EXPIRED = Text(
-    en="The cluster's CA ({file}) expired {days} ago", fr="La CA du cluster ({file}) a expiré il y a {days}"
+    code="cert.ca-expired",
+    en="The cluster's CA ({file}) expired {days} ago",
+    fr="La CA du cluster ({file}) a expiré il y a {days}",
 )
-CA_ENDING = Text(en="The cluster's CA ({file}) ends in {days}", fr="La CA du cluster ({file}) expire dans {days}")
-CA_BROKEN = Text(en="The cluster's CA is no certificate: {why}", fr="La CA du cluster n'est pas un certificat : {why}")
+CA_ENDING = Text(
+    code="cert.ca-expiring",
+    en="The cluster's CA ({file}) ends in {days}",
+    fr="La CA du cluster ({file}) expire dans {days}",
+)
+CA_BROKEN = Text(
+    code="cert.ca-invalid",
+    en="The cluster's CA is no certificate: {why}",
+    fr="La CA du cluster n'est pas un certificat : {why}",
+)
 OWN_FIX = Text(
     en="/pve-cluster certs renew --node {node}. It is renewed by itself 14 days before the end where pve-daily-update.timer runs",
     fr="/pve-cluster certs renew --node {node}. Il se renouvelle seul 14 jours avant la fin là où pve-daily-update.timer tourne",
@@ -101,17 +111,21 @@ CA_FIX = Text(
 )
 FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, OWN: OWN_FIX}
 NONE_SERVED = Text(
-    en="{node} has no certificate for its web server", fr="{node} n'a aucun certificat pour son serveur web"
+    code="cert.missing",
+    en="{node} has no certificate for its web server",
+    fr="{node} n'a aucun certificat pour son serveur web",
 )
 NONE_SERVED_FIX = Text(
     en="With quorum: /pve-cluster certs renew --node {node}", fr="Avec quorum : /pve-cluster certs renew --node {node}"
 )
 UNSIGNED = Text(
+    code="cert.not-signed-by-ca",
     en="{node}: pve-ssl.pem is not signed by the CA that the cluster has now",
     fr="{node} : pve-ssl.pem n'est pas signé par la CA actuelle du cluster",
 )
 UNSIGNED_FIX = Text(en="/pve-cluster certs renew --node {node}", fr="À faire : /pve-cluster certs renew --node {node}")
 DIFFERENT_CA = Text(
+    code="cert.ca-mismatch",
     en="The nodes do not have the same CA: they do not see the same /etc/pve",
     fr="Les nœuds n'ont pas la même CA : ils ne voient pas le même /etc/pve",
 )

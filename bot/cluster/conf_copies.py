@@ -73,6 +73,7 @@ def _shown(text: str) -> Text:
 
 VERSION = Text(en="version {version}", fr="version {version}")
 DIFFERENT_VIEWS = Text(
+    code="conf.nodes-differ",
     en="The nodes do not have the same /etc/pve/corosync.conf ({kinds})",
     fr="Les nœuds n'ont pas le même /etc/pve/corosync.conf ({kinds})",
 )
@@ -81,11 +82,13 @@ DIFFERENT_VIEWS_FIX = Text(
     fr="Regardez quels nœuds forment la partition avec quorum : /pve-cluster status. Redémarrer tel quel un nœud périmé peut nuire aux autres",
 )
 NO_SHARED = Text(
+    code="conf.shared-copy-missing",
     en="{node} has no /etc/pve/corosync.conf but a local one: pmxcfs does not run there",
     fr="{node} n'a pas de /etc/pve/corosync.conf mais une copie locale : pmxcfs n'y tourne pas",
 )
 START_PMXCFS = Text(en="Start pve-cluster on {node}", fr="Démarrez pve-cluster sur {node}")
 NO_LOCAL = Text(
+    code="conf.local-copy-missing",
     en="{node} has no /etc/corosync/corosync.conf: corosync cannot start there",
     fr="{node} n'a pas de /etc/corosync/corosync.conf : corosync ne peut pas y démarrer",
 )
@@ -94,6 +97,7 @@ NO_LOCAL_FIX = Text(
     fr="Redémarrez pve-cluster sur {node} : il réécrit le fichier",
 )
 DIFFERENT_COPIES = Text(
+    code="conf.copies-differ",
     en="{node}: /etc/pve has {shared}, /etc/corosync has {local}",
     fr="{node} : /etc/pve a la {shared}, /etc/corosync la {local}",
 )

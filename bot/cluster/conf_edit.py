@@ -73,18 +73,22 @@ def _is_word(part: str) -> bool:
 
 
 NOT_A_SETTING = Text(
+    code="conf.edit-not-a-setting",
     en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
     fr="« {setting} » n'est pas CLÉ=VALEUR, comme totem.token=5000 ou nodelist.node.pve01.ring1_addr=10.0.2.11",
 )
 NO_SECTION = Text(
+    code="conf.edit-section-missing",
     en="“{setting}”: the file has no section “{section}”",
     fr="« {setting} » : le fichier n'a pas de section « {section} »",
 )
 NO_VERSION = Text(
+    code="conf.edit-version-missing",
     en="The file has no config_version that could be raised, so nodes would ignore the change",
     fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
 )
 VERSION_IS_OURS = Text(
+    code="conf.edit-version-managed",
     en="config_version is raised by one with each change: leave it out",
     fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
 )

@@ -263,7 +263,7 @@ def unmade(facts: Facts, why: Refused | BadCorosyncConf) -> list[Finding]:
 
 UNREADABLE = "unreadable"
 LINE = Text(en="line {line}: {why}", fr="ligne {line} : {why}")
-DIFF = Text(en="What changes in the file:\n{lines}", fr="Ce qui change dans le fichier :\n{lines}")
+DIFF = Text(code="conf.diff", en="What changes in the file:\n{lines}", fr="Ce qui change dans le fichier :\n{lines}")
 WAIT = Text(
     en="Wait for it to end; what a killed one left is given up after two minutes",
     fr="Attendez qu'elle finisse ; ce qu'une commande tuée a laissé est abandonné après deux minutes",

@@ -6,6 +6,7 @@ from bot.text import Text
 
 # What forbids
 LOOPBACK = Text(
+    code="network.loopback-address",
     en="Link {link} would be {ip}, which no other host can reach",
     fr="Le lien {link} serait {ip}, que nul autre hôte ne peut atteindre",
 )
@@ -16,11 +17,13 @@ LOOPBACK_FIX = Text(
     "vraie adresse, et ôtez une ligne 127.0.1.1",
 )
 NOT_LOCAL = Text(
+    code="network.address-not-local",
     en="Link {link} would be {ip}, which is no address of {node}",
     fr="Le lien {link} serait {ip}, qui n'est pas une adresse de {node}",
 )
 NOT_LOCAL_FIX = Text(en="{node} has {known}", fr="{node} a {known}")
 TWICE = Text(
+    code="network.duplicate-address",
     en="Links {one} and {other} would both be {ip}",
     fr="Les liens {one} et {other} seraient tous deux {ip}",
 )
@@ -30,15 +33,18 @@ USE_ANOTHER = Text(
 )
 # What people judge
 ALIKE = Text(
+    code="network.shared-subnet",
     en="Links {one} and {other} are in one network: what fails takes both",
     fr="Les liens {one} et {other} sont dans le même réseau : une panne prend les deux",
 )
 DOWN = Text(
+    code="network.interface-down",
     en="Link {link} would be on {interface}, which is down on {node}",
     fr="Le lien {link} serait sur {interface}, qui est hors service sur {node}",
 )
 DOWN_FIX = Text(en="See its cable, and: ip link set {name} up", fr="Voyez son câble, et : ip link set {name} up")
 DEDICATED = Text(
+    code="network.no-dedicated-link",
     en="Corosync's traffic would go over link {link}, the management network, and only when that fails over link {other}, which "
     "has a network of its own",
     fr="Le trafic de corosync passerait par le lien {link}, le réseau de gestion, et seulement s'il tombe par le lien {other}, "
@@ -53,6 +59,7 @@ PREFERRED_FIX = Text(
     fr="Faites passer par le réseau dédié : /pve-cluster links priority {changes}",
 )
 NOWHERE = Text(
+    code="network.no-address-in-subnet",
     en="{node} has no address in the network of link {link}",
     fr="{node} n'a pas d'adresse dans le réseau du lien {link}",
 )
@@ -61,6 +68,7 @@ NOWHERE_FIX = Text(
     fr="Il lui en faut une pour rejoindre : les nœuds d'un cluster ont les mêmes liens",
 )
 MTU = Text(
+    code="network.interface-mtu-mismatch",
     en="The ends of link {link} do not have the same MTU: {mtus}",
     fr="Les bouts du lien {link} n'ont pas le même MTU : {mtus}",
 )
@@ -69,12 +77,18 @@ MTU_FIX = Text(
     fr="Mettez un seul MTU sur toutes les interfaces et tous les commutateurs de ce réseau",
 )
 NO_PING = Text(
+    code="network.ping-not-installed",
     en="{node} has no ping: latency and MTU of its links are unknown",
     fr="{node} n'a pas ping : latence et MTU de ses liens sont inconnus",
 )
 NO_PING_FIX = Text(en="On {node}: apt install iputils-ping", fr="Sur {node} : apt install iputils-ping")
-UNKNOWN_WAY = Text(en="{node} does not say whom it reaches: {why}", fr="{node} ne dit pas qui il atteint : {why}")
+UNKNOWN_WAY = Text(
+    code="network.reachability-unknown",
+    en="{node} does not say whom it reaches: {why}",
+    fr="{node} ne dit pas qui il atteint : {why}",
+)
 NO_ANSWER = Text(
+    code="network.ping-failed",
     en="On link {link}, {node} gets no answer from {target} ({ip})",
     fr="Sur le lien {link}, {node} n'a pas de réponse de {target} ({ip})",
 )
@@ -83,6 +97,7 @@ CHECK_WAY = Text(
     fr="Voyez câble, VLAN et pare-feu : ping et UDP {port} doivent passer dans les deux sens",
 )
 FRAGMENTS = Text(
+    code="network.path-mtu-low",
     en="On link {link}, small packets from {node} reach {target}, but none with {size} bytes, which the interfaces allow",
     fr="Sur le lien {link}, de petits paquets de {node} atteignent {target}, mais aucun de {size} octets, que les interfaces "
     "permettent",
@@ -92,10 +107,12 @@ FRAGMENTS_FIX = Text(
     fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
 )
 SLOW = Text(
+    code="network.latency-high",
     en="On link {link}, {target} is {ms} ms away from {node}: 5 is the limit for a steady cluster",
     fr="Sur le lien {link}, {target} est à {ms} ms de {node} : 5 est la limite d'un cluster stable",
 )
 TOO_SLOW = Text(
+    code="network.latency-too-high",
     en="On link {link}, {target} is {ms} ms away from {node}: above 10 a cluster of more than three hardly works",
     fr="Sur le lien {link}, {target} est à {ms} ms de {node} : au-delà de 10, un cluster de plus de trois ne marche guère",
 )
@@ -104,6 +121,7 @@ SLOW_FIX = Text(
     fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration, et sans longue distance entre les nœuds",
 )
 PORT = Text(
+    code="network.tcp-port-unreachable",
     en="From {node}, TCP {port} of {target} ({ip}) is {door}",
     fr="Depuis {node}, TCP {port} de {target} ({ip}) est {door}",
 )
@@ -114,6 +132,7 @@ PORT_FIX = Text(
     fr="Ouvrez TCP 22 et 8006 entre les nœuds : rejoindre demande 8006, migrations et consoles 22",
 )
 UDP = Text(
+    code="network.udp-not-checked",
     en="Whether UDP {ports} passes cannot be seen before corosync runs at both ends",
     fr="On ne peut voir si UDP {ports} passe avant que corosync tourne aux deux bouts",
 )

@@ -171,7 +171,9 @@ IN_PLACE = Text(
     fr="Le nouveau fichier est en place en version {version}, et personne n'a regardé s'il tient",
 )
 LATE = Text(
-    en="These do not run the version of the file: {nodes}", fr="Ceux-ci n'utilisent pas la version du fichier : {nodes}"
+    code="conf.edit-not-loaded",
+    en="These do not run the version of the file: {nodes}",
+    fr="Ceux-ci n'utilisent pas la version du fichier : {nodes}",
 )
 COPIES = Code(
     Text(

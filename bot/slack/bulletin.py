@@ -94,7 +94,9 @@ DIAGNOSE = Text(en="Diagnose", fr="Diagnostiquer")
 WRONG = Text(en="{cluster}: {what}", fr="{cluster} : {what}")
 OVER = Text(en="{cluster}: well again after {minutes} min", fr="{cluster} : rétabli après {minutes} min")
 NOW = Text(en="The cluster", fr="Le cluster")
-NO_LONGER = Text(en="No longer, after {minutes} min: {what}", fr="Terminé, après {minutes} min : {what}")
+NO_LONGER = Text(
+    code="watch.resolved", en="No longer, after {minutes} min: {what}", fr="Terminé, après {minutes} min : {what}"
+)
 MORE = Text(en="… and {count} more", fr="… et {count} autres")
 NOT_TOLD = Text(
     en="Slack does not take what the watch has to say in {channel} ({reason}): see that the bot is in that channel",

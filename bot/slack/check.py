@@ -93,53 +93,77 @@ def _failed(error: Exception, text: Text, fix: Text, client: WebClient) -> Findi
 
 
 FAILURES = (SlackApiError, SlackClientError, OSError)
-NO_ANSWER = Text(en="Slack does not answer at {url}: {reason}", fr="Slack ne répond pas à {url} : {reason}")
+NO_ANSWER = Text(
+    code="slack.unreachable", en="Slack does not answer at {url}: {reason}", fr="Slack ne répond pas à {url} : {reason}"
+)
 NO_ANSWER_FIX = Text(
     en="Let this machine reach it over HTTPS (firewall, HTTPS_PROXY), then check again",
     fr="Laissez cette machine l'atteindre en HTTPS (pare-feu, HTTPS_PROXY), puis vérifiez à nouveau",
 )
-TOKEN = Text(en="Slack knows the bot as {bot} in {team}", fr="Slack connaît le bot sous le nom {bot} dans {team}")
-NO_TOKEN = Text(en="Slack does not take the bot token: {reason}", fr="Slack n'accepte pas le jeton du bot : {reason}")
+TOKEN = Text(
+    code="slack.token-valid",
+    en="Slack knows the bot as {bot} in {team}",
+    fr="Slack connaît le bot sous le nom {bot} dans {team}",
+)
+NO_TOKEN = Text(
+    code="slack.token-rejected",
+    en="Slack does not take the bot token: {reason}",
+    fr="Slack n'accepte pas le jeton du bot : {reason}",
+)
 NO_TOKEN_FIX = Text(
     en="Copy the Bot User OAuth Token (xoxb-…) of the installed app to where slack.bot_token points",
     fr="Copiez le Bot User OAuth Token (xoxb-…) de l'app installée là où pointe slack.bot_token",
 )
-SCOPES_FINE = Text(en="All scopes of the manifest are granted", fr="Toutes les permissions du manifeste sont accordées")
-NO_SCOPES = Text(en="Scopes missing: {scopes}", fr="Permissions manquantes : {scopes}")
+SCOPES_FINE = Text(
+    code="slack.scopes-granted",
+    en="All scopes of the manifest are granted",
+    fr="Toutes les permissions du manifeste sont accordées",
+)
+NO_SCOPES = Text(code="slack.scopes-missing", en="Scopes missing: {scopes}", fr="Permissions manquantes : {scopes}")
 NO_SCOPES_FIX = Text(
     en="Put the manifest of this version into the app's settings and reinstall it: pve-cluster-bot manifest",
     fr="Mettez le manifeste de cette version dans les réglages de l'app et réinstallez-la : pve-cluster-bot manifest",
 )
-SOCKET_FINE = Text(en="Socket Mode can be opened", fr="Le Socket Mode peut être ouvert")
-NO_SOCKET = Text(en="Socket Mode cannot be opened: {reason}", fr="Le Socket Mode ne peut pas être ouvert : {reason}")
+SOCKET_FINE = Text(code="slack.socket-mode-ready", en="Socket Mode can be opened", fr="Le Socket Mode peut être ouvert")
+NO_SOCKET = Text(
+    code="slack.socket-mode-failed",
+    en="Socket Mode cannot be opened: {reason}",
+    fr="Le Socket Mode ne peut pas être ouvert : {reason}",
+)
 NO_SOCKET_FIX = Text(
     en="Make an app-level token (xapp-…) with connections:write, and enable Socket Mode in the app's settings",
     fr="Créez un jeton d'app (xapp-…) avec connections:write, et activez le Socket Mode dans les réglages de l'app",
 )
-CHANNEL_FINE = Text(en="{channel}: the bot is in it", fr="{channel} : le bot y est")
-NO_CHANNEL = Text(en="Channel {channel}: {reason}", fr="Canal {channel} : {reason}")
+CHANNEL_FINE = Text(code="slack.channel-joined", en="{channel}: the bot is in it", fr="{channel} : le bot y est")
+NO_CHANNEL = Text(code="slack.channel-unavailable", en="Channel {channel}: {reason}", fr="Canal {channel} : {reason}")
 NO_CHANNEL_FIX = Text(
     en="Use the id from the channel's details (C…), and invite the bot if the channel is private",
     fr="Utilisez l'identifiant du canal (C…) et invitez le bot si le canal est privé",
 )
-ARCHIVED = Text(en="{channel} is archived", fr="{channel} est archivé")
+ARCHIVED = Text(code="slack.channel-archived", en="{channel} is archived", fr="{channel} est archivé")
 ARCHIVED_FIX = Text(
     en="Unarchive it, or name another channel in the configuration",
     fr="Désarchivez-le, ou nommez un autre canal dans la configuration",
 )
-NOT_MEMBER = Text(en="The bot is not in {channel}", fr="Le bot n'est pas dans {channel}")
+NOT_MEMBER = Text(
+    code="slack.channel-not-joined", en="The bot is not in {channel}", fr="Le bot n'est pas dans {channel}"
+)
 NOT_MEMBER_FIX = Text(en="Type /invite @{bot} there", fr="Tapez-y /invite @{bot}")
 SHARED = Text(
-    en="{channel} is shared with another organisation", fr="{channel} est partagé avec une autre organisation"
+    code="slack.channel-external",
+    en="{channel} is shared with another organisation",
+    fr="{channel} est partagé avec une autre organisation",
 )
 SHARED_FIX = Text(
     en="Choose a channel of your own: what is said of a cluster is not for others",
     fr="Choisissez un canal à vous : ce qui est dit d'un cluster ne regarde pas les autres",
 )
 GROUP_FINE = Text(
-    en="User group {group}: {count} {count:person|people}", fr="Groupe {group} : {count} {count:personne|personnes}"
+    code="slack.group-found",
+    en="User group {group}: {count} {count:person|people}",
+    fr="Groupe {group} : {count} {count:personne|personnes}",
 )
-NO_GROUP = Text(en="User group {group}: {reason}", fr="Groupe {group} : {reason}")
+NO_GROUP = Text(code="slack.group-unavailable", en="User group {group}: {reason}", fr="Groupe {group} : {reason}")
 NO_GROUP_FIX = Text(
     en="Use the group's id (S…); without a paid Slack plan list the people in the configuration instead",
     fr="Utilisez l'identifiant du groupe (S…) ; sans abonnement Slack payant, nommez les personnes dans la configuration",

@@ -155,9 +155,12 @@ CHANGED = Text(en="Last change", fr="Dernier changement")
 CHANGE = Text(en="{words} ({when})", fr="{words} ({when})")
 SEEN = Text(en="As seen at {when}", fr="Tel que vu à {when}")
 NOT_SEEN = Text(
-    en="{cluster} was not looked at yet: that is being done now", fr="{cluster} n'a pas encore été vu : c'est en cours"
+    code="home.not-checked-yet",
+    en="{cluster} was not looked at yet: that is being done now",
+    fr="{cluster} n'a pas encore été vu : c'est en cours",
 )
 OTHERS = Text(
+    code="home.clusters-omitted",
     en="There is no room here for {names}: /pve-cluster status --cluster NAME",
     fr="Il n'y a pas la place ici pour {names} : /pve-cluster status --cluster NOM",
 )

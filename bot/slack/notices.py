@@ -131,22 +131,27 @@ TO_SETTLE = Text(
     fr=". Le cluster {cluster} est verrouillé tant que personne n'a dit sur la carte ce qui s'est passé",
 )
 REMINDED = Text(
+    code="request.reminder",
     en="Still waiting for approval, until {moment}: {words} ({id})",
     fr="Toujours en attente d'approbation, jusqu'à {moment} : {words} ({id})",
 )
 ESCALATED = Text(
+    code="request.escalated",
     en="Still waiting for approval, until {moment}; {group} has been told: {words} ({id})",
     fr="Toujours en attente d'approbation, jusqu'à {moment} ; {group} est prévenu : {words} ({id})",
 )
 ESCALATED_TO_SOME = Text(
+    code="request.partly-escalated",
     en="Still waiting for approval, until {moment}; those of {group} who may see it have been told: {words} ({id})",
     fr="Toujours en attente d'approbation, jusqu'à {moment} ; ceux de {group} qui peuvent la voir sont prévenus : {words} ({id})",
 )
 UNREACHED = Text(
+    code="request.escalation-failed",
     en="Still waiting for approval, until {moment}; nobody of {group} could be reached: {words} ({id})",
     fr="Toujours en attente d'approbation, jusqu'à {moment} ; personne de {group} n'a pu être joint : {words} ({id})",
 )
 ALARM = Text(
+    code="request.break-glass",
     en="BREAK-GLASS: {name} runs this alone on {cluster}, without a second person: {words} ({id}). It must be reviewed",
     fr="BRIS DE GLACE : {name} exécute ceci seul sur {cluster}, sans deuxième personne : {words} ({id}). À examiner",
 )

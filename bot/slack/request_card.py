@@ -89,6 +89,7 @@ def _button(action_id: str, label: str, style: str, value: str) -> Object:
 
 
 IN_FILE = Text(
+    code="request.plan-attached",
     en="The plan is longer than a message, so its commands are not here: it is whole in the file in this thread, "
     "and in its form",
     fr="Le plan est plus long qu'un message, donc ses commandes n'y sont pas : il est entier dans le fichier de ce fil, "

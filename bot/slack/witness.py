@@ -48,10 +48,12 @@ class Witness:
 
 
 ANCHORED = Text(
+    code="audit.checkpoint",
     en="Checkpoint {number} of the ledger: {size} events, {moment}, signed by key {key}",
     fr="Point de contrôle {number} du registre : {size} événements, {moment}, signé par la clé {key}",
 )
 RECEIPT = Text(
+    code="audit.receipt",
     en="Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events; the proof has {bytes} bytes. "
     "Save the lines below in a file and run verify_audit.py on it",
     fr="Reçu pour la demande {id} : l'événement {seq} est dans le point de contrôle {number} de {size} événements ; la "

@@ -42,10 +42,12 @@ def even(votes: Votes) -> Finding:
 
 
 ODD = Text(
+    code="build.odd-votes",
     en="{votes} votes afterwards: {needed} needed, {survives} may fail",
     fr="{votes} voix ensuite : il en faut {needed}, {survives} {survives:peut|peuvent} tomber",
 )
 EVEN = Text(
+    code="build.even-votes",
     en="{votes} votes are an even number: {needed} needed, {survives} may fail. With a QDevice it is {more}: one is recommended",
     fr="{votes} voix, c'est un nombre pair : il en faut {needed}, {survives} {survives:peut|peuvent} tomber. Avec un QDevice, {more} : il est "
     "recommandé",

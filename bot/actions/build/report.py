@@ -61,4 +61,4 @@ NOT_WHOLE = Text(
 NONE = Text(
     en="There is no cluster {name} on any of these hosts", fr="Il n'y a de cluster {name} sur aucun de ces hôtes"
 )
-SILENT = Text(en="{node} does not answer", fr="{node} ne répond pas")
+SILENT = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")

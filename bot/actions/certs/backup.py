@@ -75,12 +75,14 @@ HEADLINE = Text(
 )
 NOBODY = Text(en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu")
 NO_KEYS = Text(
+    code="cert.backup-excludes-keys",
     en="Private keys never leave a node through the bot, nor are they read: {key} alone can sign in the cluster's name. By hand, on one "
     "node, as root, into an archive that only root can read",
     fr="Les clés privées ne quittent jamais un nœud par le bot, et ne sont pas lues : {key} seule peut signer au nom du cluster. À la "
     "main, sur un nœud, en root, dans une archive que seul root peut lire",
 )
 NOT_THIS = Text(
+    code="cert.backup-copy-unsafe",
     en="Not `cp -a /etc/pve /root/…`, as notes have it: that leaves every secret of the cluster lying in a second place",
     fr="Pas `cp -a /etc/pve /root/…`, comme on le lit : cela laisse tous les secrets du cluster à un second endroit",
 )

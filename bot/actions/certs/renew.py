@@ -154,6 +154,7 @@ WORDS = Text(
     fr="Renouveler le certificat de {node} (pve-ssl.pem, jusqu'ici {until}), et le faire montrer par pveproxy",
 )
 STAYS = Text(
+    code="cert.custom-kept",
     en="pveproxy of {node} shows pveproxy-ssl.pem (signed by {issuer}, until {until}), which this does not touch: on port 8006 "
     "nothing changes",
     fr="pveproxy de {node} montre pveproxy-ssl.pem (signé par {issuer}, jusqu'au {until}), que ceci ne touche pas : sur le port "
@@ -164,6 +165,7 @@ ELSEWHERE = Text(
     fr="Renouvelez celui-là d'où il vient ; pour ACME : /pve-cluster certs acme order --node {node} --force",
 )
 PINNED = Text(
+    code="cert.fingerprint-changes",
     en="The fingerprint of {node} changes: whoever has it by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other bots, "
     "[clusters.NAME.api] of this one) must be told the new one",
     fr="L'empreinte de {node} change : qui la connaît par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, d'autres bots, "
@@ -171,16 +173,19 @@ PINNED = Text(
 )
 PIN = Text(en="The report shows it, and /pve-cluster certs", fr="Le rapport la montre, et /pve-cluster certs")
 DROPS = Text(
+    code="cert.sessions-interrupted",
     en="The web sessions and API calls of {node} break off for a moment; guests and the cluster do not notice",
     fr="Les sessions web et appels d'API de {node} sont coupés un instant ; les machines et le cluster ne remarquent rien",
 )
 LASTS = Text(
+    code="cert.validity-period",
     en="The new one lasts 2 years, or until 2 days before the CA ends. It is renewed by itself 14 days before the end, where "
     "pve-daily-update.timer runs",
     fr="Le nouveau dure 2 ans, ou jusqu'à 2 jours avant la fin de la CA. Il se renouvelle seul 14 jours avant la fin, là où "
     "pve-daily-update.timer tourne",
 )
 OLD_SHOWN = Text(
+    code="cert.served-mismatch",
     en="Now pveproxy of {node} does not show the certificate that its files have",
     fr="Actuellement pveproxy de {node} ne montre pas le certificat de ses fichiers",
 )
@@ -211,6 +216,7 @@ ALL_THE_SAME = Text(
     fr="L'étape ne s'est pas terminée comme prévu, mais {node} a un nouveau certificat, et le port 8006 montre ce qu'il doit montrer",
 )
 AGAIN = Text(
+    code="cert.retry-renewal",
     en="Nothing was changed. Once the reason is out of the way: /pve-cluster certs renew --node {node}",
     fr="Rien n'a été changé. Une fois la cause écartée : /pve-cluster certs renew --node {node}",
 )

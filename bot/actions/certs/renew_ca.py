@@ -121,6 +121,7 @@ REMOVE = Text(
     fr="Archiver la CA sur {node} ({archives}…), comparer, puis l'enlever",
 )
 PINNED = Text(
+    code="cert.all-fingerprints-change",
     en="The fingerprint of every node changes: whoever has one by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other "
     "bots, [clusters.NAME.api] of this one) must be told the new one",
     fr="L'empreinte de chaque nœud change : qui en connaît une par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, "
@@ -128,21 +129,28 @@ PINNED = Text(
 )
 PIN = Text(en="The report shows them, and /pve-cluster certs", fr="Le rapport les montre, et /pve-cluster certs")
 TRUSTED = Text(
+    code="cert.ca-trust-update",
     en="Browsers and programs that trust the old CA must be given the new one: /pve-cluster certs backup shows it",
     fr="Les navigateurs et programmes qui font confiance à l'ancienne CA doivent recevoir la nouvelle : /pve-cluster certs backup la "
     "montre",
 )
 BETWEEN = Text(
+    code="cert.ca-rolling-renewal",
     en="It goes node by node; in between, nodes show certificates of two CAs. Web sessions and API calls of each break off for a moment; "
     "guests and corosync do not notice",
     fr="Cela va nœud par nœud ; entre-temps, les nœuds montrent des certificats de deux CA. Les sessions web et appels d'API de chacun "
     "sont coupés un instant ; les machines et corosync ne remarquent rien",
 )
 KEPT = Text(
+    code="cert.ca-archived",
     en="The old CA stays in {archives}… of that node, with its private key: remove it there when nobody needs it",
     fr="L'ancienne CA reste dans {archives}… de ce nœud, avec sa clé privée : supprimez-la quand plus personne n'en a besoin",
 )
-LEFT = Text(en="The CA that is there would last another {days}", fr="La CA présente durerait encore {days}")
+LEFT = Text(
+    code="cert.ca-still-valid",
+    en="The CA that is there would last another {days}",
+    fr="La CA présente durerait encore {days}",
+)
 BRING_BACK = Text(
     en="Bring it back into the ring, or take it out of the cluster: its certificate would be of a CA that is gone",
     fr="Ramenez-le dans l'anneau, ou retirez-le du cluster : son certificat serait d'une CA disparue",

@@ -131,13 +131,23 @@ ALL_THE_SAME = Text(
     en="The step did not end as it should, but every node has a certificate of the new CA and shows what it is to show",
     fr="L'étape ne s'est pas terminée comme prévu, mais chaque nœud a un certificat de la nouvelle CA et montre ce qu'il doit montrer",
 )
-NO_ANSWER = Text(en="{node} does not say which certificate it has", fr="{node} ne dit pas quel certificat il a")
-OF_OLD = Text(en="{node} still has a certificate of the old CA", fr="{node} a encore un certificat de l'ancienne CA")
+NO_ANSWER = Text(
+    code="cert.renewal-unverified",
+    en="{node} does not say which certificate it has",
+    fr="{node} ne dit pas quel certificat il a",
+)
+OF_OLD = Text(
+    code="cert.signed-by-old-ca",
+    en="{node} still has a certificate of the old CA",
+    fr="{node} a encore un certificat de l'ancienne CA",
+)
 OLD_SHOWN = Text(
+    code="cert.renewed-not-served",
     en="{node} has a certificate of the new CA, but port 8006 does not show it",
     fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne le montre pas",
 )
 OTHER_SHOWN = Text(
+    code="cert.custom-not-served",
     en="{node} has a certificate of the new CA; port 8006 does not show its pveproxy-ssl.pem",
     fr="{node} a un certificat de la nouvelle CA ; le port 8006 ne montre pas son pveproxy-ssl.pem",
 )

@@ -152,10 +152,12 @@ WORDS = Text(
     fr="Exécuter `pvecm updatecerts` sur {count}, l'un après l'autre : {nodes}",
 )
 LOCAL = Text(
+    code="cert.update-per-node",
     en="`pvecm updatecerts` works on the node where it runs and on no other: so it runs on {nodes}",
     fr="`pvecm updatecerts` n'agit que sur le nœud où il s'exécute : il s'exécute donc sur {nodes}",
 )
 KEEPS = Text(
+    code="cert.update-keeps-existing",
     en="Without --force it changes no certificate that is there, not even an expired one",
     fr="Sans --force il ne change aucun certificat présent, même expiré",
 )
@@ -164,6 +166,7 @@ RENEW = Text(
     fr="Pour en renouveler un : /pve-cluster certs renew --node {node}",
 )
 MAKES = Text(
+    code="cert.update-creates-missing",
     en="{node} has no pve-ssl.pem: it gets one, and its pveproxy is reloaded to show it",
     fr="{node} n'a pas de pve-ssl.pem : il en reçoit un, et son pveproxy est rechargé pour le montrer",
 )
@@ -174,15 +177,21 @@ UNDO = Text(
 DONE = Text(en="The files were written anew on {nodes}", fr="Les fichiers ont été réécrits sur {nodes}")
 NOT_DONE = Text(en="The files were not written anew on {nodes}", fr="Les fichiers n'ont pas été réécrits sur {nodes}")
 NOT_SHOWN = Text(
+    code="cert.update-not-served",
     en="The files were written anew, but port 8006 of {nodes} does not show the certificate that was made",
     fr="Les fichiers ont été réécrits, mais le port 8006 de {nodes} ne montre pas le certificat qui a été fait",
 )
 UNSEEN = Text(
+    code="cert.update-unverified",
     en="{nodes} does not say whether the files were written anew",
     fr="{nodes} ne dit pas si les fichiers ont été réécrits",
 )
-UNCHANGED = Text(en="{node} keeps its certificate", fr="{node} garde son certificat")
-CHANGED = Text(en="{node} has a new certificate: {fingerprint}", fr="{node} a un nouveau certificat : {fingerprint}")
+UNCHANGED = Text(code="cert.unchanged", en="{node} keeps its certificate", fr="{node} garde son certificat")
+CHANGED = Text(
+    code="cert.changed",
+    en="{node} has a new certificate: {fingerprint}",
+    fr="{node} a un nouveau certificat : {fingerprint}",
+)
 NONE = Text(
     en="{rest} is not done: ask again once the reason is out of the way",
     fr="{rest} n'est pas fait : redemandez une fois la cause écartée",

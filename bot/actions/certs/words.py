@@ -33,10 +33,12 @@ WAIT = Text(
 )
 AGAIN = Text(en="Ask again as soon as it answers", fr="Redemandez dès qu'il répond")
 RESTART = Text(
+    code="cert.restart-pveproxy",
     en="On {node}: systemctl restart pveproxy; if it does not come up: journalctl -u pveproxy -n 50",
     fr="Sur {node} : systemctl restart pveproxy ; s'il ne démarre pas : journalctl -u pveproxy -n 50",
 )
 LATER = Text(
+    code="cert.check-later",
     en="As soon as it answers: /pve-cluster certs. Nothing is done twice",
     fr="Dès qu'il répond : /pve-cluster certs. Rien n'est fait deux fois",
 )

@@ -64,6 +64,7 @@ SAY_SO = Text(
     fr="Pour l'écrire quand même, en vue du prochain redémarrage de corosync : --at-restart",
 )
 NOT_LIVE = Text(
+    code="conf.applies-at-restart",
     en="{key} takes effect at the next restart of corosync on each node",
     fr="{key} prend effet au prochain redémarrage de corosync sur chaque nœud",
 )
@@ -72,10 +73,12 @@ RESTART = Text(
     fr="Ensuite, un nœud à la fois : /pve-cluster corosync restart",
 )
 TIMEOUTS = Text(
+    code="conf.timeouts-change",
     en="In force: token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
     fr="En vigueur : token {token} → {new_token} ms, consensus {consensus} → {new_consensus} ms",
 )
 TIMERS = Text(
+    code="conf.reloaded-twice",
     en="It is loaded twice: before corosync 3.1.10-pve1 the timers of the links go on by the old token until a second reload: {nodes}",
     fr="Il est chargé deux fois : avant corosync 3.1.10-pve1, les minuteries des liens suivent l'ancien token jusqu'à un second rechargement : {nodes}",
 )

@@ -42,14 +42,17 @@ __all__ = [
     "STALE",
 ]
 FOR_GOOD = Text(
+    code="conf.immutable-key",
     en="{key} holds from the start of corosync on: nodes with the old and with the new value do not talk to each other",
     fr="{key} vaut dès le démarrage de corosync : des nœuds avec l'ancienne et la nouvelle valeur ne se parlent pas",
 )
 NOT_HERE = Text(
+    code="conf.managed-key",
     en="{key} is not set by hand: it says who is in the cluster, and whose vote counts",
     fr="{key} ne se règle pas à la main : il dit qui est dans le cluster, et quelles voix comptent",
 )
 NEEDS_RESTART = Text(
+    code="conf.restart-required",
     en="{key} holds only from the next start of corosync on: written now, it changes nothing yet",
     fr="{key} ne vaut qu'au prochain démarrage de corosync : écrit maintenant, il ne change encore rien",
 )

@@ -29,18 +29,22 @@ __all__ = [
     "SILENT",
 ]
 FLAWED = Text(
+    code="corosync.reload-conf-invalid",
     en="The file is broken, and every node would load it: {rule}, {what}",
     fr="Le fichier est cassé, et chaque nœud le chargerait : {rule}, {what}",
 )
 BROKEN = Text(
+    code="corosync.reload-conf-rejected",
     en="corosync on {node} refuses the file that lies there: {why}",
     fr="corosync sur {node} refuse le fichier qui y est : {why}",
 )
 OLDER = Text(
+    code="corosync.reload-conf-outdated",
     en="{node} runs version {loaded}, and its file is older: version {version}",
     fr="{node} utilise la version {loaded}, et son fichier est plus ancien : version {version}",
 )
 NOT_KNOWN = Text(
+    code="corosync.reload-conf-untested",
     en="{node} does not say whether its file would do: {why}",
     fr="{node} ne dit pas si son fichier conviendrait : {why}",
 )

@@ -66,12 +66,18 @@ BUMP = Text(
     en="Bring the file that is in force back, with a greater config_version: /pve-cluster corosync edit",
     fr="Remettez le fichier en vigueur, avec un config_version plus grand : /pve-cluster corosync edit",
 )
-LATE = Text(en="Version {version} is new to {nodes}", fr="La version {version} est nouvelle pour {nodes}")
+LATE = Text(
+    code="corosync.reload-pending",
+    en="Version {version} is new to {nodes}",
+    fr="La version {version} est nouvelle pour {nodes}",
+)
 NOTHING_NEW = Text(
+    code="corosync.reload-no-change",
     en="Version {version} is in force everywhere already: loaded again, only timers and votes are reckoned anew",
     fr="La version {version} est déjà en vigueur partout : rechargée, seuls les minuteries et les votes sont recalculés",
 )
 SHOWS_NOTHING = Text(
+    code="corosync.reload-cluster-wide",
     en="This is `corosync-cfgtool -R`, on the whole cluster at once; it shows no rings",
     fr="C'est `corosync-cfgtool -R`, sur tout le cluster d'un coup ; cela ne montre pas les anneaux",
 )

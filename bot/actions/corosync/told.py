@@ -63,6 +63,7 @@ def _ms(facts: Facts, node: NodeName, key: str) -> str:
 
 RELOAD = same("/pve-cluster corosync reload")
 LATE_TIMERS = Text(
+    code="conf.link-timers-outdated",
     en="{node} takes link {link} for down after {ping} ms only, by an older token: a member would be lost before another link carries",
     fr="{node} ne tient le lien {link} pour coupé qu'après {ping} ms, d'après un ancien token : un membre serait perdu avant qu'un autre lien porte",
 )

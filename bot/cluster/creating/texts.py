@@ -61,6 +61,7 @@ ITS_CLOCK = Text(en="what time it is there", fr="quelle heure il y est")
 
 # Warnings and notes
 CLOCK_OFF = Text(
+    code="create.peer-clock-skew",
     en="The clock of {node} is {seconds} s off that of {other}",
     fr="L'horloge de {node} diffère de {seconds} s de celle de {other}",
 )
@@ -70,34 +71,43 @@ SET_CLOCKS = Text(
     fr="Faites suivre les mêmes serveurs de temps : chronyc tracking",
 )
 OTHER_SILENT = Text(
+    code="create.peer-unreachable",
     en="{node} does not answer, so whether it can join later is unknown: {why}",
     fr="{node} ne répond pas, on ne sait donc pas s'il pourra rejoindre : {why}",
 )
 PVE_DIFFERS = Text(
-    en="The nodes do not have the same Proxmox VE: {versions}", fr="Les nœuds n'ont pas le même Proxmox VE : {versions}"
+    code="create.pve-version-mismatch",
+    en="The nodes do not have the same Proxmox VE: {versions}",
+    fr="Les nœuds n'ont pas le même Proxmox VE : {versions}",
 )
 COROSYNC_DIFFERS = Text(
-    en="The nodes do not have the same corosync: {versions}", fr="Les nœuds n'ont pas le même corosync : {versions}"
+    code="create.corosync-version-mismatch",
+    en="The nodes do not have the same corosync: {versions}",
+    fr="Les nœuds n'ont pas le même corosync : {versions}",
 )
 UPDATE = Text(
     en="Bring all of them up to date before the second one joins",
     fr="Mettez-les tous à jour avant que le deuxième rejoigne",
 )
 OLD_COROSYNC = Text(
+    code="create.corosync-outdated",
     en="{node} has corosync {version}: before 3.1.10-pve3 one node that comes back with an outdated corosync.conf can hang "
     "/etc/pve on all of them, and with HA they all reset",
     fr="{node} a corosync {version} : avant 3.1.10-pve3, un nœud qui revient avec un corosync.conf périmé peut figer /etc/pve "
     "sur tous, et avec la HA tous redémarrent",
 )
 GUESTS = Text(
+    code="create.guests-kept",
     en="{node} has {guests}: they stay and go on running. Nodes that join later must have none",
     fr="{node} a {guests} : elles restent et continuent de tourner. Les nœuds qui rejoignent ensuite ne doivent pas en avoir",
 )
 FOR_EVER = Text(
+    code="create.name-permanent",
     en="The name {name} can never be changed, and must be the only one of its kind on the network",
     fr="Le nom {name} ne pourra jamais changer, et doit être seul de son genre sur le réseau",
 )
 PRIORITY_0 = Text(
+    code="create.zero-priority-ignored",
     en="pvecm drops the priority 0 of link {link}: it gets corosync's own, 1",
     fr="pvecm ignore la priorité 0 du lien {link} : il a celle de corosync, 1",
 )

@@ -113,6 +113,7 @@ def _token(joining: Joining) -> Iterator[Finding]:
 
 
 REPLACED = Text(
+    code="join.config-replaced",
     en="All of /etc/pve on {node} gives way to the cluster's: storage.cfg, users, tokens, jobs, firewall, ACME, certificates",
     fr="Tout /etc/pve sur {node} cède la place à celui du cluster : storage.cfg, utilisateurs, jetons, tâches, pare-feu, ACME, "
     "certificats",
@@ -122,6 +123,7 @@ BACKUP = Text(
     fr="pvecm copie d'abord sa base dans /var/lib/pve-cluster/backup/config-….sql.gz sur {node} ; rien ne la relit de soi-même",
 )
 WINDOW = Text(
+    code="join.temporary-quorum-loss",
     en="From the moment that the cluster lists {node} until it is up there is no quorum: {present} of {needed} votes needed. If the "
     "join breaks there, that lasts",
     fr="Du moment où le cluster liste {node} jusqu'à son arrivée, il n'y a pas de quorum : {present} voix sur {needed} nécessaires. "
@@ -132,15 +134,18 @@ WINDOW_FIX = Text(
     fr="Environ 6 s si tout va bien ; avec la HA armée, plus de 60 s réinitialisent les nœuds. Que faire est dit si cela arrive",
 )
 EVEN = Text(
+    code="join.even-votes",
     en="{expected} votes afterwards, an even number: {needed} needed, {survives} more may fail. One more, or a QDevice, would help",
     fr="{expected} voix ensuite, nombre pair : il en faut {needed}, {survives} de plus {survives:peut|peuvent} tomber. Une de plus, ou un QDevice, "
     "aiderait",
 )
 ODD = Text(
+    code="join.odd-votes",
     en="{expected} votes afterwards: {needed} needed, {survives} more may fail",
     fr="{expected} voix ensuite : il en faut {needed}, {survives} de plus {survives:peut|peuvent} tomber",
 )
 KEYS_GO = Text(
+    code="join.ssh-keys-replaced",
     en="The list of keys on {node} gives way to the cluster's; these could not log in any more: {names}",
     fr="La liste de clés de {node} cède la place à celle du cluster ; celles-ci ne pourraient plus se connecter : {names}",
 )
@@ -149,16 +154,20 @@ KEEP_KEYS = Text(
     fr="Pour les garder, ajoutez-les d'abord à /root/.ssh/authorized_keys sur {member}",
 )
 NOT_CONFIGURED = Text(
+    code="join.peer-not-configured",
     en="The cluster lists {node}, of which the bot was not told: nothing was seen of it",
     fr="Le cluster liste {node}, que le bot ne connaît pas : rien n'a été vu de lui",
 )
-SILENT = Text(en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+SILENT = Text(code="join.peer-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
 OTHER_POINT = Text(
+    code="join.minor-version-mismatch",
     en="{node} runs Proxmox VE {version}, {other} {theirs}",
     fr="{node} est en Proxmox VE {version}, {other} en {theirs}",
 )
 OTHER_COROSYNC = Text(
-    en="{node} runs corosync {version}, {other} {theirs}", fr="{node} a corosync {version}, {other} a {theirs}"
+    code="join.corosync-version-mismatch",
+    en="{node} runs corosync {version}, {other} {theirs}",
+    fr="{node} a corosync {version}, {other} a {theirs}",
 )
 NAMES = Text(en="{node} does not know these names: {names}", fr="{node} ne connaît pas ces noms : {names}")
 WHICH_NAMES = Text(en="which of the others' names it knows", fr="quels noms des autres il connaît")
@@ -167,6 +176,7 @@ NAMES_FIX = Text(
     fr="Mettez tous les nœuds dans /etc/hosts de tous, ou au DNS",
 )
 PRIORITY = Text(
+    code="join.priority-ignored",
     en="Link {link} keeps the priority {priority} that it has in the cluster: pvecm takes another one only for a new cluster",
     fr="Le lien {link} garde la priorité {priority} qu'il a dans le cluster : pvecm n'en prend une autre que pour un nouveau cluster",
 )
@@ -175,6 +185,7 @@ SET_PRIORITY = Text(
     fr="Pour la changer sur tous les nœuds, ensuite : /pve-cluster links priority {link}={priority}",
 )
 LATE = Text(
+    code="join.token-timeout-high",
     en="With {node} it takes up to {seconds} s until a failure is noticed, and HA's watchdog resets nodes after 60",
     fr="Avec {node}, il faut jusqu'à {seconds} s pour constater une panne, et le watchdog HA redémarre les nœuds après 60",
 )

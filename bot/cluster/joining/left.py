@@ -203,14 +203,17 @@ HEADLINES = {
     ),
 }
 SEES_QUORUM = Text(
+    code="join.side-quorate",
     en="{who} has quorum: {present} of {expected} votes, {count} in the ring",
     fr="{who} a le quorum : {present} voix sur {expected}, {count} dans l'anneau",
 )
 SEES_NONE = Text(
+    code="join.side-inquorate",
     en="{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} in the ring",
     fr="{who} n'a pas le quorum : {present} voix sur {expected}, il en faut {needed}, {count} dans l'anneau",
 )
 BLOCKED = Text(
+    code="join.check-firewall",
     en="The usual reason: {ports} does not pass between {node} and the members, both ways",
     fr="La raison habituelle : {ports} ne passe pas entre {node} et les membres, dans les deux sens",
 )
@@ -221,6 +224,7 @@ CHECK_WAY = Text(
     "secondes ; puis, sur le nouveau nœud : pvecm updatecerts -f",
 )
 BLOCKED_CLUSTER = Text(
+    code="join.quorum-lost",
     en="The cluster itself has no quorum now, for it expects the vote of {node}: /etc/pve is read-only everywhere",
     fr="Le cluster lui-même n'a plus le quorum, car il attend la voix de {node} : /etc/pve est partout en lecture seule",
 )
@@ -229,6 +233,7 @@ EXPECTED = Text(
     fr="Avec {n} voix {n:présente|présentes} : /pve-cluster expected {n}. Ensuite on peut l'ôter de la liste",
 )
 LOCK = Text(
+    code="join.lock-held",
     en="A change right after this can fail with “got lock request timeout”: the lock of a broken join ends after 120 s",
     fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'une jonction cassée finit en 120 s",
 )
@@ -238,6 +243,7 @@ POWER_OFF = Text(
 )
 POWER_ON = Text(en="Power {node} on again", fr="Rallumez {node}")
 HALF = Text(
+    code="join.incomplete",
     en="{node} has the files of the cluster, and is no member that works",
     fr="{node} a les fichiers du cluster sans en être un membre qui fonctionne",
 )
@@ -246,6 +252,7 @@ RESET = Text(
     fr="Pour en refaire un nœud vide, qui peut rejoindre à nouveau : /pve-cluster reset {node}",
 )
 LOGINS_FAIL = Text(
+    code="join.login-unavailable",
     en="During a join nobody can log in to {node}, for its list of keys lies in /etc/pve; without quorum that stays so",
     fr="Pendant une jonction personne ne peut se connecter à {node}, car sa liste de clés est dans /etc/pve ; sans quorum, cela dure",
 )
@@ -254,6 +261,7 @@ ON_CONSOLE = Text(
     fr="Redemandez dans une minute ; les échecs de connexion sont punis, donc pas plus vite. Sinon, sur la console de {node}",
 )
 TRUST_LEFT = Text(
+    code="join.leftover-authorized-key",
     en="root of {node} may still log in to {member} by the line “{tag}”; that ends by itself within the hour",
     fr="root de {node} peut encore se connecter à {member} par la ligne « {tag} » ; cela finit de soi-même dans l'heure",
 )
@@ -262,6 +270,7 @@ TAKE_BACK = Text(
     fr="Pour le finir maintenant, sur {member} : ôtez de /root/.ssh/authorized_keys la ligne qui finit par « {tag} »",
 )
 KNOWN_LEFT = Text(
+    code="join.leftover-known-hosts",
     en="/root/.ssh/known_hosts on {node} may keep lines of {member} that end with “{tag}”: they are true, and do no harm",
     fr="/root/.ssh/known_hosts sur {node} peut garder des lignes de {member} qui finissent par « {tag} » : vraies et sans danger",
 )

@@ -108,16 +108,24 @@ NOT_JOINED = Text(
     en="{node} is not a member of {cluster} for every node that answers",
     fr="{node} n'est pas membre de {cluster} pour tous les nœuds qui répondent",
 )
-NOT_LISTED = Text(en="{cluster} does not list {node}", fr="{cluster} ne liste pas {node}")
-NOT_SEEN = Text(
-    en="{node} does not see {new} in a ring with quorum", fr="{node} ne voit pas {new} dans un anneau avec quorum"
+NOT_LISTED = Text(
+    code="join.result-not-listed", en="{cluster} does not list {node}", fr="{cluster} ne liste pas {node}"
 )
-NOT_RUNNING = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+NOT_SEEN = Text(
+    code="join.result-not-in-membership",
+    en="{node} does not see {new} in a ring with quorum",
+    fr="{node} ne voit pas {new} dans un anneau avec quorum",
+)
+NOT_RUNNING = Text(
+    code="join.result-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
 LINK_DOWN = Text(
+    code="join.result-link-down",
     en="Link {link} between {node} and {others} is not connected",
     fr="Le lien {link} entre {node} et {others} est coupé",
 )
 MAY_BE_BEHIND = Text(
+    code="join.result-peer-unreachable",
     en="{node} does not answer ({why}): it may not have the corosync.conf with {new} in it, and then stays alone",
     fr="{node} ne répond pas ({why}) : il n'a peut-être pas le corosync.conf où figure {new}, et reste alors seul",
 )
@@ -128,13 +136,18 @@ COPY_CONF = Text(
     "de {other}, puis sur {node} : systemctl restart corosync pve-cluster",
 )
 READ_ONLY = Text(
-    en="/etc/pve cannot be written on {node} yet", fr="/etc/pve n'accepte pas encore d'écriture sur {node}"
+    code="join.result-pmxcfs-read-only",
+    en="/etc/pve cannot be written on {node} yet",
+    fr="/etc/pve n'accepte pas encore d'écriture sur {node}",
 )
 NO_LOGIN = Text(
+    code="join.result-bot-key-missing",
     en="The bot's key is not in the list on {node}: it could not log in anew",
     fr="La clé du bot n'est pas dans la liste de {node} : il ne pourrait pas se reconnecter",
 )
-NO_CERTIFICATE = Text(en="{node} has no certificate yet", fr="{node} n'a pas encore de certificat")
+NO_CERTIFICATE = Text(
+    code="join.result-certificate-missing", en="{node} has no certificate yet", fr="{node} n'a pas encore de certificat"
+)
 UPDATECERTS = Text(
     en="If that stays, on {node}: pvecm updatecerts -f", fr="Si cela dure, sur {node} : pvecm updatecerts -f"
 )

@@ -176,6 +176,7 @@ def closed(cluster: str, language: Language) -> list[Part]:
 
 
 KEPT = Text(
+    code="wizard.draft-saved",
     en="What you chose for a new cluster ({cluster}) is kept",
     fr="Vos choix pour un nouveau cluster ({cluster}) sont gardés",
 )
@@ -223,6 +224,7 @@ STATES: Mapping[Level, Text] = {
     Level.UNKNOWN: Text(en="{line}: unknown", fr="{line} : on ne sait pas"),
 }
 LEFT_OUT = Text(
+    code="wizard.output-truncated",
     en="There is more than fits here: type the line below with --dry-run to see all of it",
     fr="Il y en a plus que la place ici : tapez la ligne ci-dessous avec --dry-run pour tout voir",
 )

@@ -89,10 +89,12 @@ TITLE = Text(
     fr="Enregistrer le compte {name}, en acceptant les conditions",
 )
 TERMS = Text(
+    code="acme.terms-of-service",
     en="With it the authority's terms of service are agreed to: whoever confirms does that",
     fr="Cela accepte les conditions d'utilisation de l'autorité : qui confirme les accepte",
 )
 CONTACT = Text(
+    code="acme.contact-stored",
     en="The authority keeps the address, and the account's key lies in /etc/pve/priv/acme, where only root reads it",
     fr="L'autorité garde l'adresse, et la clé du compte est dans /etc/pve/priv/acme, où seul root la lit",
 )

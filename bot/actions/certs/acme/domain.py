@@ -156,18 +156,22 @@ WORDS = Text(
 )
 TITLE = Text(en="Write the domains into the settings of {node}", fr="Écrire les domaines dans les réglages de {node}")
 REPLACES = Text(
-    en="They take the place of those that {node} has: {domains}", fr="Ils remplacent ceux de {node} : {domains}"
+    code="acme.domains-replaced",
+    en="They take the place of those that {node} has: {domains}",
+    fr="Ils remplacent ceux de {node} : {domains}",
 )
 PORT_80 = Text(
+    code="acme.http-challenge",
     en="Without --plugin the authority proves the domains at port 80 of {node}, from the internet: it must lead there",
     fr="Sans --plugin l'autorité prouve les domaines sur le port 80 de {node}, depuis internet : il doit y mener",
 )
-ORDERS_NOTHING = Text(en="This orders nothing yet", fr="Ceci ne commande encore rien")
+ORDERS_NOTHING = Text(code="acme.order-required", en="This orders nothing yet", fr="Ceci ne commande encore rien")
 ORDER = Text(
     en="/pve-cluster certs acme order --node {node}", fr="À faire : /pve-cluster certs acme order --node {node}"
 )
 UNDO = Text(en="On {node}: {command}", fr="Sur {node} : {command}")
 LOSES_ALIAS = Text(
+    code="acme.alias-removed",
     en="No longer proved by DNS at another domain: {aliases}",
     fr="Ne sont plus prouvés par DNS sous un autre domaine : {aliases}",
 )

@@ -75,10 +75,12 @@ NOBODY = Text(
     en="What there is of ACME is unknown: no node answered", fr="L'état d'ACME est inconnu : aucun nœud n'a répondu"
 )
 NO_ACCOUNT = Text(
+    code="acme.node-account-missing",
     en="{node}: its account {name} is not there, so nothing is renewed",
     fr="{node} : son compte {name} n'existe pas, rien n'est renouvelé",
 )
 NO_PLUGIN = Text(
+    code="acme.node-plugin-missing",
     en="{node}: its plugin {name} is not there, so nothing is renewed",
     fr="{node} : son plugin {name} n'existe pas, rien n'est renouvelé",
 )

@@ -128,7 +128,9 @@ TITLE = Text(
     fr="Le commander sur {node} ; pvenode écrit pveproxy-ssl.pem et recharge pveproxy",
 )
 FOR = Text(
-    en="Domains and plugins: {domains}; account {account}", fr="Domaines et plugins : {domains} ; compte {account}"
+    code="acme.order-summary",
+    en="Domains and plugins: {domains}; account {account}",
+    fr="Domaines et plugins : {domains} ; compte {account}",
 )
 SET_FIRST = Text(
     en="/pve-cluster certs acme domain DOMAIN --node {node}",
@@ -139,10 +141,12 @@ FORCE = Text(
     fr="Pour le remplacer : /pve-cluster certs acme order --node {node} --force",
 )
 REPLACED = Text(
+    code="acme.certificate-replaced",
     en="The pveproxy-ssl.pem that is there is written over: signed by {issuer}, until {until}; its key too, and no copy is kept",
     fr="Le pveproxy-ssl.pem présent est écrasé : signé par {issuer}, jusqu'au {until} ; sa clé aussi, et aucune copie n'est gardée",
 )
 LASTS = Text(
+    code="acme.automatic-renewal",
     en="pve-daily-update.timer renews it by itself 30 days before the end. Authorities limit how often one may order",
     fr="pve-daily-update.timer le renouvelle seul 30 jours avant la fin. Les autorités limitent la fréquence des commandes",
 )

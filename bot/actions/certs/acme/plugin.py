@@ -73,6 +73,7 @@ WORDS = Text(
 )
 TITLE = Text(en="Add the plugin {name} with its secrets", fr="Ajouter le plugin {name} avec ses secrets")
 READS = Text(
+    code="acme.plugin-credentials",
     en="It gets what [clusters.NAME.acme.{name}] of config.toml points to, on its standard input; Proxmox VE keeps it in /etc/pve/priv, which "
     "root of every node reads",
     fr="Il reçoit ce que désigne [clusters.NOM.acme.{name}] de config.toml, sur son entrée standard ; Proxmox VE le garde dans /etc/pve/priv, "

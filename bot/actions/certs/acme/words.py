@@ -12,7 +12,9 @@ ADD_PLUGIN = Text(
     en="/pve-cluster certs acme plugin add {name} --api PROVIDER",
     fr="/pve-cluster certs acme plugin add {name} --api FOURNISSEUR",
 )
-LOOK = Text(en="Look at /pve-cluster certs acme list", fr="Regardez /pve-cluster certs acme list")
+LOOK = Text(
+    code="acme.check-list", en="Look at /pve-cluster certs acme list", fr="Regardez /pve-cluster certs acme list"
+)
 ITS_ACCOUNTS = Text(en="which ACME accounts there are", fr="quels comptes ACME il y a")
 ITS_PLUGINS = Text(en="which ACME plugins there are", fr="quels plugins ACME il y a")
 ITS_NAMES = Text(en="which domains it has", fr="quels domaines il a")

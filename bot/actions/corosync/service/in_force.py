@@ -62,10 +62,12 @@ def values(one: Difference) -> dict[str, str | Text]:
 
 NONE = Text(en="(none)", fr="(aucun)")
 COMES = Text(
+    code="corosync.setting-applied-at-start",
     en="With the start totem.{key} comes into force as the file says it: {runs} → {file}",
     fr="Au démarrage totem.{key} entre en vigueur comme le dit le fichier : {runs} → {file}",
 )
 NOT_HEARD = Text(
+    code="corosync.runtime-settings-unknown",
     en="With what {node} runs is not known: it does not answer",
     fr="On ne sait pas avec quoi {node} tourne : il ne répond pas",
 )

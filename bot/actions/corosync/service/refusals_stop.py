@@ -22,16 +22,23 @@ __all__ = [
     "SILENT",
     "WATCHDOG",
 ]
-ALREADY_STOPPED = Text(en="corosync does not run on {node} already", fr="corosync ne tourne déjà pas sur {node}")
+ALREADY_STOPPED = Text(
+    code="corosync.stop-already-stopped",
+    en="corosync does not run on {node} already",
+    fr="corosync ne tourne déjà pas sur {node}",
+)
 LOSES_QUORUM = Text(
+    code="corosync.stop-loses-quorum",
     en="Without {node} the others lose the quorum: {left} {left:vote|votes} would be left, and {needed} are needed",
     fr="Sans {node} les autres perdent le quorum : il resterait {left} voix, et il en faut {needed}",
 )
 SERVICES = Text(
+    code="corosync.stop-ha-services",
     en="HA has services on {node} ({services}): without corosync it is reset by its watchdog after {seconds} s, with all its guests",
     fr="La HA a des services sur {node} ({services}) : sans corosync son watchdog le réinitialise après {seconds} s, avec toutes ses machines",
 )
 WATCHDOG = Text(
+    code="corosync.stop-watchdog-active",
     en="HA still holds the watchdog of {node}, though it runs nothing there: without corosync that resets the node after {seconds} s, with "
     "all its guests",
     fr="La HA tient encore le watchdog de {node}, bien qu'elle n'y fasse rien tourner : sans corosync il réinitialise le nœud après "

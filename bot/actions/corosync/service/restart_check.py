@@ -92,16 +92,19 @@ PMXCFS = Text(
     fr="C'est normal environ 10 s après un démarrage ; si cela dure, sur {node} : systemctl restart pve-cluster",
 )
 MARGIN = Text(
+    code="corosync.restart-quorum-margin",
     en="{present} {present:vote is|votes are} present, {needed} needed; while a node restarts, {least} {least:is|are} left at least",
     fr="{present} voix {present:est présente|sont présentes} et il en faut {needed} ; pendant qu'un nœud redémarre, il en reste au moins {least}",
 )
 ONE_BY_ONE = Text(
+    code="corosync.restart-order",
     en="In this order: {nodes}. Each begins only when the one before is back, all are in the ring, and its /etc/pve takes writes; "
     "the first that does not come back ends it",
     fr="Dans cet ordre : {nodes}. Chacun ne commence que si le précédent est revenu, tous sont dans l'anneau, et son /etc/pve "
     "accepte les écritures ; le premier qui ne revient pas y met fin",
 )
 GUESTS = Text(
+    code="corosync.restart-guest-impact",
     en="Guests go on; on a node whose corosync restarts /etc/pve is read-only for some seconds",
     fr="Les machines continuent ; sur un nœud dont corosync redémarre /etc/pve est en lecture seule quelques secondes",
 )

@@ -109,6 +109,7 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
 
 
 HOLDS = Text(
+    code="corosync.restart-quorum-kept",
     en="The quorum holds: {present} {present:vote is|votes are} present, {needed} needed",
     fr="Le quorum tient : {present} voix {present:présente|présentes}, il en faut {needed}",
 )
@@ -124,8 +125,10 @@ NOT_BACK = Text(en="Not back as before: {nodes}", fr="Pas revenus comme avant : 
 NOT_RESTARTED = Text(
     en="On {nodes} the corosync of before still runs", fr="Sur {nodes} tourne encore le corosync d'avant"
 )
-RESTARTED = Text(en="Restarted and back: {nodes}", fr="Redémarrés et revenus : {nodes}")
-UNTOUCHED = Text(en="Not touched: {nodes}", fr="Pas touchés : {nodes}")
+RESTARTED = Text(
+    code="corosync.restart-completed-nodes", en="Restarted and back: {nodes}", fr="Redémarrés et revenus : {nodes}"
+)
+UNTOUCHED = Text(code="corosync.restart-skipped-nodes", en="Not touched: {nodes}", fr="Pas touchés : {nodes}")
 LATER = Text(
     en="Only when all nodes are in the ring again, one at a time",
     fr="Seulement quand tous les nœuds sont de nouveau dans l'anneau, un à la fois",

@@ -94,14 +94,17 @@ EQUALISE = Text(
     "/pve-cluster help reset",
 )
 STAYS = Text(
+    code="corosync.start-keeps-quorum",
     en="With it, {present} {present:vote is|votes are} present, {needed} needed",
     fr="Avec lui, {present} voix {present:est présente|sont présentes}, il en faut {needed}",
 )
 GAINS = Text(
+    code="corosync.start-gains-quorum",
     en="With it there is quorum: {present} {present:vote is|votes are} present, {needed} needed. Guests that start at boot, and what waits for /etc/pve, may start then",
     fr="Avec lui il y a quorum : {present} voix {present:est présente|sont présentes}, il en faut {needed}. Les machines qui démarrent avec le nœud, et ce qui attend /etc/pve, peuvent alors démarrer",
 )
 STILL_NONE = Text(
+    code="corosync.start-no-quorum",
     en="With it there is still no quorum: {present} of {needed} votes needed",
     fr="Avec lui il n'y a toujours pas de quorum : {present} voix sur {needed} nécessaires",
 )

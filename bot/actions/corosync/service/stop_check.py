@@ -79,22 +79,27 @@ LET_GO = Text(
     fr="Elle le lâche dix minutes après le départ de son dernier service, même arrêté ; en mode maintenance, aussitôt :",
 )
 KEEPS = Text(
+    code="corosync.stop-keeps-quorum",
     en="The others keep the quorum: {left} {left:vote is|votes are} left, {needed} needed",
     fr="Les autres gardent le quorum : il reste {left} voix, il en faut {needed}",
 )
 NONE_NOW = Text(
+    code="corosync.stop-no-quorum",
     en="There is no quorum now either: {present} of {needed} votes needed {present:is|are} present",
     fr="Il n'y a pas non plus de quorum maintenant : {present} voix {present:présente|présentes} sur {needed} nécessaires",
 )
 GUESTS = Text(
+    code="corosync.stop-running-guests",
     en="{running} {running:guest runs|guests run} on {node}, and {running:goes|go} on; as its /etc/pve is read-only, none can be started, changed or migrated there",
     fr="{running} {running:machine tourne|machines tournent} sur {node} et {running:continue|continuent} ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
 )
 SOME_GUESTS = Text(
+    code="corosync.stop-guest-impact",
     en="Guests of {node} go on; as its /etc/pve is read-only, none can be started, changed or migrated there",
     fr="Les machines de {node} continuent ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
 )
 UNTIL = Text(
+    code="corosync.stop-duration",
     en="It stays so until /pve-cluster corosync start --node {node}, or until {node} boots; a change of corosync.conf meanwhile makes "
     "its file an old one",
     fr="Cela reste ainsi jusqu'à /pve-cluster corosync start --node {node}, ou jusqu'au démarrage de {node} ; un changement de corosync.conf "

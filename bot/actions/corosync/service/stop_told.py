@@ -68,6 +68,7 @@ NO_RING = Text(
 )
 UNSEEN = Text(en="{node} does not say whether its corosync runs", fr="{node} ne dit pas si son corosync tourne")
 UNTIL = Text(
+    code="corosync.stop-pmxcfs-read-only",
     en="Its guests go on; /etc/pve is read-only there until corosync runs again",
     fr="Ses machines continuent ; /etc/pve y est en lecture seule jusqu'à ce que corosync tourne de nouveau",
 )

@@ -65,6 +65,7 @@ NOT_SEEN = Text(
     en="No node can say how the cluster is now", fr="Aucun nœud ne peut dire comment va le cluster maintenant"
 )
 LOST_QUORUM = Text(
+    code="corosync.service-quorum-lost",
     en="The quorum is lost: {present} of {needed} votes needed {present:is|are} present",
     fr="Le quorum est perdu : {present} voix {present:présente|présentes} sur {needed} nécessaires",
 )
