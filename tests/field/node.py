@@ -1,0 +1,176 @@
+"""The programs of one field-case node. Each returns (exit status, stdout, stderr), or None for an unsupported call."""
+
+import json
+import re
+from hashlib import sha256
+from types import SimpleNamespace
+
+from bot.demo.cluster.certificates import Authority
+from tests.in_process import split_option
+
+NOW = 1_800_000_000
+MAX_PING_PAYLOAD = 1472
+PACKAGES = {"corosync": "3.1.10-pve3", "pve-manager": "9.1.1", "pve-ha-manager": "5.1.3", "pve-cluster": "9.1.1"}
+RUNNING_UNIT = {
+    "LoadState": "loaded",
+    "ActiveState": "active",
+    "SubState": "running",
+    "Result": "success",
+    "ExecMainStatus": "0",
+    "ExecMainCode": "0",
+    "UnitFileState": "enabled",
+    "NRestarts": "0",
+    "ConditionResult": "yes",
+}
+_CA = Authority(SimpleNamespace(domain="lab", management=lambda node: f"10.77.0.1{node[-1]}"), NOW)
+
+
+class Node:
+    def __init__(self, name, state):
+        self.name, self.state = name, state
+        self.mounted = state.get("etc_pve") != "unmounted"
+        self.files = {
+            "/etc/hostname": f"{name}\n",
+            "/etc/pve/pve-root-ca.pem": _CA.own,
+            f"/etc/pve/nodes/{name}/pve-ssl.pem": _CA.of_node(name),
+            "/proc/sys/kernel/hostname": f"{name}\n",
+            "/proc/sys/kernel/osrelease": "6.14.8-2-pve\n",
+            "/proc/uptime": "900000.00 1.00\n",
+            **state["files"],
+        }
+        if not self.mounted:
+            self.files = {path: text for path, text in self.files.items() if not path.startswith("/etc/pve/")}
+            self.files |= state.get("stray", {})
+
+    def run(self, argv):
+        program, *args = argv
+        path = next(iter(_paths(args)), "")
+        if program in {"find", "grep"} and path.startswith("/etc/pve/") and not self.mounted:
+            return 1 if program == "find" else 2, "", f"{program}: '{path}': No such file or directory\n"
+        if recorded := self.state["commands"].get(" ".join(argv)):
+            return recorded
+        handler = getattr(self, f"do_{program.replace('-', '_')}", None)
+        return handler(args) if handler else None
+
+    def do_timeout(self, args):
+        return self.run(args[1:])
+
+    def do_date(self, args):
+        return _ok(f"{NOW}.000000000\n" if "%N" in args[0] else f"{NOW}\n")
+
+    def do_hostname(self, args):
+        return None if args else _ok(f"{self.name}\n")
+
+    def do_openssl(self, args):
+        return _ok(_CA.of_node(self.name)) if "s_client" in args else None
+
+    def do_dpkg_query(self, args):
+        version = PACKAGES.get(args[-1])
+        return version and _ok(f"Package: {args[-1]}\nStatus: install ok installed\nVersion: {version}\n")
+
+    def do_corosync_cmapctl(self, args):
+        maps, args = split_option(args, "-m")
+        status, stdout, stderr = self.state["commands"]["corosync-cmapctl -m stats" if maps else "corosync-cmapctl"]
+        prefixes = tuple(arg for arg in args if not arg.startswith("-")) or ""
+        return status, "".join(line for line in stdout.splitlines(keepends=True) if line.startswith(prefixes)), stderr
+
+    def _open(self, paths, error):
+        texts = {path: self.files.get(path.replace("/pve/local/", f"/pve/nodes/{self.name}/")) for path in paths}
+        stderr = "".join(f"{error.format(path)}: No such file or directory\n" for path in paths if texts[path] is None)
+        return 1 if stderr else 0, {path: text for path, text in texts.items() if text is not None}, stderr
+
+    def do_cat(self, args):
+        status, texts, stderr = self._open(_paths(args), "cat: {}")
+        return status, "".join(texts.values()), stderr
+
+    def do_head(self, args):
+        status, texts, stderr = self._open(_paths(args), "head: cannot open '{}' for reading")
+        header = "==> {} <==\n" if "-v" in args or len(_paths(args)) > 1 else ""
+        return status, "\n".join(header.format(path) + text for path, text in texts.items()), stderr
+
+    def do_sha256sum(self, args):
+        status, texts, stderr = self._open(_paths(args), "sha256sum: {}")
+        return status, "".join(f"{sha256(text.encode()).hexdigest()}  {path}\n" for path, text in texts.items()), stderr
+
+    def do_grep(self, args):
+        if "." not in args:
+            return None
+        names, paths = tuple(split_option(args, "--include")[0]), _paths(args)
+        if names:
+            paths = [path for path in self.files if path.startswith(paths[0]) and path.endswith(names)]
+        _, texts, stderr = self._open(paths, "grep: {}")
+        stdout = "".join(f"{path}:{line}\n" for path, text in texts.items() for line in text.splitlines() if line)
+        return 2 if stderr else int(not stdout), stdout, stderr
+
+    def do_find(self, args):
+        if "-writable" not in args:
+            return None
+        return _ok(f"{args[0]}\n" if '"quorate": 1' in self.files["/etc/pve/.members"] else "")
+
+    def do_df(self, args):
+        if args != ["-P", "/"]:
+            return None
+        size, percent = 64 << 20, self.state.get("root_used_percent", 20)
+        used = size * percent // 100
+        header = "Filesystem 1024-blocks Used Available Capacity Mounted on"
+        return _ok(f"{header}\n/dev/mapper/pve-root {size} {used} {size - used} {percent}% /\n")
+
+    def do_systemctl(self, args):
+        properties, args = split_option(args, "-p", "--property")
+        verb, *names = (arg.removesuffix(".service") for arg in args if not arg.startswith("-"))
+        units = [{"Id": f"{name}.service"} | RUNNING_UNIT | self.state["units"].get(name, {}) for name in names]
+        if verb == "show":
+            keys = ",".join(properties or ["Id", *RUNNING_UNIT]).split(",")
+            return _ok("\n".join("".join(f"{key}={unit.get(key, '')}\n" for key in keys) for unit in units))
+        if key := {"is-active": "ActiveState", "is-enabled": "UnitFileState"}.get(verb):
+            values = [unit[key] for unit in units]
+            return 0 if verb.removeprefix("is-") in values else 3, "\n".join(values) + "\n", ""
+        return None
+
+    def do_journalctl(self, args):
+        units = split_option(args, "-u", "--unit", "-t", "--identifier")[0]
+        (pattern,) = split_option(args, "--grep")[0] or [""]
+        (limit,) = split_option(args, "-n", "--lines")[0] or [0]
+        entries = [entry for unit in units for entry in self.state["journal"].get(unit.removesuffix(".service"), [])]
+        lines = [
+            json.dumps({"__REALTIME_TIMESTAMP": str(round((NOW - age_s) * 1e6)), "MESSAGE": message}) + "\n"
+            for age_s, message in sorted(entries, key=lambda entry: -entry[0])
+            if re.search(pattern, message)
+        ]
+        return _ok("".join(lines[-int(limit) :])) if "--output=json" in args else None
+
+    def _resolve(self, name):
+        entries = map(str.split, self.files["/etc/hosts"].splitlines())
+        return next((entry[0] for entry in entries if name in entry), None)
+
+    def do_getent(self, args):
+        database, *names = args
+        kind = "" if database == "hosts" else "STREAM "
+        lines = [f"{address:15} {kind}{name}\n" for name in names if (address := self._resolve(name))]
+        return 0 if len(lines) == len(names) else 2, "".join(lines), ""
+
+    def do_bash(self, args):
+        """Only the network probe of `bot.cluster.paths`."""
+        if "ping_()" not in args[1]:
+            return None
+        probes = [args[index : index + 3] for index, arg in enumerate(args) if arg in {"ping", "tcp"}]
+        return _ok("".join(f"{' '.join(probe)} {self._probe(*probe)}\n" for probe in probes))
+
+    do_sh = do_bash
+
+    def _probe(self, kind, target, size):
+        reachable = (self._resolve(target) or target) in self.state["ping"]
+        if kind == "tcp":
+            return "0|" if reachable else "124|"
+        if not reachable or int(size) > MAX_PING_PAYLOAD:
+            return "1|3 packets transmitted, 0 received, 100% packet loss"
+        replies = "|".join(f"64 bytes from {target}: icmp_seq={number} ttl=64 time=0.2 ms" for number in (1, 2, 3))
+        return f"0|{replies}|3 packets transmitted, 3 received, 0% packet loss"
+
+
+def _ok(stdout):
+    return 0, stdout, ""
+
+
+def _paths(args):
+    return [arg for arg in args if arg.startswith("/")]

@@ -1,0 +1,66 @@
+"""Plays the field cases in tests/data/field as in-process nodes."""
+
+import json
+import re
+from pathlib import Path
+
+from bot.action import Output
+from bot.names import NodeName, shortened
+from bot.ssh import words
+from tests.field.node import NOW, Node
+from tests.in_process import run, ssh_failure
+
+DATA = Path(__file__).parents[1] / "data" / "field"
+CASES = sorted(path.stem for path in DATA.glob("*.json") if path.stem != "base")
+
+
+def load(case):
+    """A fresh copy of each node's state in *case*; None for a node that is powered off."""
+    base = _read("base")
+    return {name: _merge(base.get(name), state) for name, state in _read(case)["nodes"].items()}
+
+
+def _read(name):
+    return json.loads((DATA / f"{name}.json").read_text(encoding="utf-8"))
+
+
+def _merge(base, changes):
+    if not isinstance(base, dict) or not isinstance(changes, dict):
+        return changes
+    merged = base | {key: _merge(base.get(key), value) for key, value in changes.items()}
+    return {key: value for key, value in merged.items() if value is not None}
+
+
+class FieldNodes:
+    """The nodes of *case* with *changes* merged over them. An unsupported read exits 127 and is listed in `unknown`."""
+
+    def __init__(self, case, changes=None):
+        self.states = load(case)
+        for name, change in (changes or {}).items():
+            self.states[name] = _merge(self.states.get(name), change)
+        self.names = tuple(map(NodeName, self.states))
+        self.unknown = []
+
+    def ask(self, calls):
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call):
+        state, line = self.states[call.node], " ".join(call.argv)
+        if state is None:
+            return ssh_failure(words.REFUSED, call.node)
+        if state.get("refuses_login"):
+            return ssh_failure(words.LOGIN_REFUSED, call.node)
+        if state.get("etc_pve") == "hangs" and "/etc/pve" in line:
+            return ssh_failure(words.TOO_LATE, call.node, command=shortened(line), limit=call.timeout_s)
+        answer = Node(call.node, state).run(call.argv)
+        if answer is None:
+            self.unknown.append(call)
+            answer = 127, "", f"env: '{call.argv[0]}': No such file or directory\n"
+        status, stdout, stderr = answer
+        stdout = re.sub(r"@NOW(-\d+)?@", lambda match: str(NOW + int(match[1] or 0)), stdout)
+        return Output(call.node, status, stdout, stderr, sent_at_us=NOW * 1_000_000)
+
+
+def play(case, line="diagnose", changes=None):
+    """Run the bot command *line* against *case*."""
+    return run(FieldNodes(case, changes), line)

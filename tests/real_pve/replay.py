@@ -1,0 +1,114 @@
+"""Replays the recordings of real Proxmox VE programs in tests/data/real-pve-9.2."""
+
+import json
+from dataclasses import dataclass, replace
+from functools import cache
+from pathlib import Path
+
+from bot.action import Output, Unreachable
+from bot.names import NodeName
+from bot.ssh import words
+from tests.in_process import run, split_option, ssh_failure
+
+DATA = Path(__file__).parents[1] / "data" / "real-pve-9.2"
+STATES = sorted(path.stem for path in DATA.glob("*.json") if path.stem != "operations")
+_FAILURES = {"connection": words.REFUSED, "login": words.LOGIN_REFUSED, "banner": words.NOT_SSH}
+
+
+@dataclass(frozen=True)
+class Record:
+    """One answer. *group* is the bot command that asked for it, or a label (see the data's README)."""
+
+    group: str
+    node: str
+    argv: tuple[str, ...]
+    at: float
+    answer: Output | Unreachable
+
+
+@cache
+def records(state):
+    return tuple(
+        Record(group, entry["node"], tuple(entry["argv"]), at, _answer(entry, at, took_s))
+        for entry in json.loads((DATA / f"{state}.json").read_text(encoding="utf-8"))
+        for group, (at, took_s) in entry["sent"].items()
+    )
+
+
+def commands(state):
+    """The bot commands that were recorded in *state*."""
+    return sorted({record.group for record in records(state)} - {"cause", "extra", "console"})
+
+
+def _answer(entry, at, took_s):
+    if "unreachable" in entry:
+        return ssh_failure(_FAILURES[entry["unreachable"]], entry["node"], error="Error reading SSH protocol banner")
+    stdout = entry.get("stdout", "")
+    if isinstance(stdout, list):
+        name, first, last = stdout
+        stdout = "\n".join(_lines(name)[first - 1 : last]) + "\n"
+    times = {"sent_at_us": round(at * 1e6), "took_us": round(took_s * 1e6)}
+    return Output(NodeName(entry["node"]), entry["exit"], stdout, entry.get("stderr", ""), **times)
+
+
+@cache
+def _lines(name):
+    return (DATA / "outputs" / name).read_text(encoding="utf-8").split("\n")
+
+
+class ReplayedNodes:
+    """The cluster in *state*. A read gets the answer recorded for *command*, or else the one closest in time.
+
+    A read that was never recorded is listed in `unrecorded` and refused, as the released sudoers list would refuse it.
+    *override* may answer a call first; it returns None to pass. *console* replaces pve02's failed logins with the
+    answers recorded at its console.
+    """
+
+    names = tuple(map(NodeName, ("pve01", "pve02", "pve03")))
+
+    def __init__(self, state, command="diagnose", *, override=lambda _call: None, console=False):
+        usable = [record for record in records(state) if record.group != "cause"]
+        if console:
+            usable = [record for record in usable if isinstance(record.answer, Output)]
+        else:
+            usable = [record for record in usable if record.group != "console"]
+        own = {command, f"{command} --dry-run"}
+        start = min((record.at for record in usable if record.group in own), default=usable[0].at)
+        self._records = sorted(usable, key=lambda record: (record.group not in own, abs(record.at - start)))
+        self._override = override
+        self.unrecorded = []
+
+    def ask(self, calls):
+        return [self._override(call) or self._answer(call) for call in calls]
+
+    def _answer(self, call):
+        of_node = [record for record in self._records if record.node == call.node]
+        for record in of_node:
+            if record.argv == call.argv:
+                return record.answer
+        if isinstance(of_node[0].answer, Unreachable):
+            return of_node[0].answer
+        if call.argv[:2] == ("systemctl", "show") and (output := _select_properties(call.argv[2:], of_node)):
+            return output
+        self.unrecorded.append(call)
+        return ssh_failure(words.SUDO_REFUSED, call.node, error="this read was not recorded")
+
+
+def _select_properties(args, of_node):
+    """Answer `systemctl show --property=…` if every requested property of every unit was recorded."""
+    shown = [record.answer for record in of_node if record.argv[:2] == ("systemctl", "show")]
+    blocks = [block for output in shown for block in output.stdout.split("\n\n")]
+    units = [dict(line.split("=", 1) for line in block.splitlines()) for block in blocks]
+    by_name = {unit["Id"].removesuffix(".service"): unit for unit in reversed(units)}
+    properties, names = split_option(args, "-p", "--property")
+    keys = ",".join(properties).split(",")
+    try:
+        selected = ["".join(f"{key}={by_name[name.removesuffix('.service')][key]}\n" for key in keys) for name in names]
+    except KeyError:
+        return None
+    return replace(shown[0], stdout="\n".join(selected))
+
+
+def replay(state, line, **options):
+    """Run the bot command *line* against *state*. *options* are those of `ReplayedNodes`."""
+    return run(ReplayedNodes(state, line, **options), line)
