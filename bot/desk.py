@@ -5,11 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
 from dataclasses import dataclass, field, replace
+from functools import partial
 from threading import Lock
 from typing import Protocol
 
 import structlog
 
+from bot import progress
 from bot.action import Json
 from bot.answer import Answer, Proposal
 from bot.demand import REQUESTER, Demand, has_place, missing
@@ -204,6 +206,7 @@ class Desk:
     _under_way: set[Future[None]] = field(default_factory=set)
     _lock: Lock = field(default_factory=Lock)
     _next: Lock = field(default_factory=Lock)
+    send_progress: Callable[[Sequence[Letter]], None] = lambda _letters: None
 
     def wake(self) -> None:
         """Take what waits, as far as there is room, and start it in the pool. Called from any thread."""
@@ -221,10 +224,16 @@ class Desk:
         with self._lock:
             self.limit = 0
 
+    def _notify(self, asked: Asked, notice: Text) -> None:
+        """Send a progress notice without the response_url, whose five uses are kept for the answer."""
+        who = self.clerk.directory.who(asked.account)
+        self.send_progress(self.write(Answer(asked.line, said=notice), replace(asked, reply_url=""), who))
+
     def _serve(self, asked: Asked) -> None:
         """Answer and event are stored together, or not at all: then the row stays, to be taken again."""
         try:
-            done = self.clerk.do(asked)
+            with progress.reporting_to(progress.throttled(partial(self._notify, asked), self.clerk.now_us)):
+                done = self.clerk.do(asked)
             self.inbox.finish(asked, done.event, self.write(done.answer, asked, done.who), done.filing)
         except Exception:
             self.inbox.leave(asked)

@@ -124,7 +124,8 @@ def _parts(
 ) -> Parts:
     loop, settings, inbox = asyncio.get_running_loop(), wiring.slack_settings(config), ground.inbox
     client = async_client(settings)
-    delivery = Delivery(store.SqlOutbox(ground.engine), client, now_us, office.cards.hung, office.make)
+    outbox = store.SqlOutbox(ground.engine)
+    delivery = Delivery(outbox, client, now_us, office.cards.hung, office.make)
     hanging = _hanging(config, office, client, settings.language)
     homes = _homes(ground.engine, office, beside, client, threads.looks)
     beside.lookout.seen = partial(loop.call_soon_threadsafe, homes.news.set)
@@ -136,7 +137,7 @@ def _parts(
         office.dispatcher.wake()
         loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, desk.wake)
 
-    desk = Desk(office.clerk, inbox, letters, answered, threads.workers, TAKEN_MAX)
+    desk = Desk(office.clerk, inbox, letters, answered, threads.workers, TAKEN_MAX, send_progress=outbox.put)
     app = new_app(settings, client)
     listen_to_homes(app, homes)
     recorder = Recorder(inbox, desk.wake, threads.recorders)

@@ -12,7 +12,7 @@ from typing import Any
 
 import structlog
 
-from bot import endings, settling
+from bot import endings, progress, settling
 from bot.action import Level, Report, Unreachable
 from bot.afterwards import look_at_waiting
 from bot.decide import are_enough
@@ -77,7 +77,8 @@ class Runner:
             return True
         before = None
         if request.is_untouched:
-            again = self.workflow.look_again(request.plan, request.demand)
+            with progress.reporting_to(progress.throttled(partial(self._notify, request), self.follower.now_us)):
+                again = self.workflow.look_again(request.plan, request.demand)
             if overtaken_by := overtaken(request.plan, again.plan):
                 self._move(request, endings.of_untouched(request, overtaken_by))
                 return True
@@ -87,6 +88,15 @@ class Runner:
             self._steps(claimed, before)
             look_at_waiting(self.docket, self.workflow, request.cluster, self.sleep)
         return True
+
+    def _notify(self, request: Request, notice: Text) -> None:
+        """Post the progress of the pre-run check in the request's thread."""
+        report = Report(Level.NOTE, RECHECKING.fill(notice=notice))
+
+        def edit(now: Request, _at_us: int) -> Edit | None:
+            return Edit(letters=self.tell(now, report)) if _place(now) == _place(request) else None
+
+        self.docket.change(request.id, edit)
 
     def _spoilt(self, request: Request) -> Moved | None:
         """What ends it before its cluster is looked at. Raise `Refused` if Slack does not say."""
@@ -200,7 +210,9 @@ class Runner:
 
     def _look_at_left(self, request: Request, number: int, before: Any) -> Report | None:
         limit_s = self.workflow.settle_s(request.plan)
-        return settling.still(lambda: self._left_now(request, number, before), limit_s, self.sleep)
+        return settling.still(
+            lambda: self._left_now(request, number, before), limit_s, self.sleep, self.follower.now_us
+        )
 
     def _left_now(self, request: Request, number: int, before: Any) -> Report | None:
         try:
@@ -220,7 +232,7 @@ class Runner:
 
     def _told(self, request: Request, before: Any) -> None:
         limit_s = self.workflow.settle_s(request.plan)
-        report = settling.good(lambda: self._report(request, before), limit_s, self.sleep)
+        report = settling.good(lambda: self._report(request, before), limit_s, self.sleep, self.follower.now_us)
         moved = endings.of_report(report)
 
         def edit(now: Request, _at_us: int) -> Edit:
@@ -275,6 +287,7 @@ NOT_ENOUGH = Text(
     en="Those who approved it ({names}) are no longer enough; ask again",
     fr="Ceux qui l'ont approuvée ({names}) ne suffisent plus ; redemandez",
 )
+RECHECKING = Text(en="Verifying the plan before it runs. {notice}", fr="Contrôle du plan avant son exécution. {notice}")
 NOT_YET = Text(en="Its time has not come", fr="Son heure n'est pas venue")
 NEVER_STARTED = Text(
     en="{node} does not answer, so this step was never started: {why}",

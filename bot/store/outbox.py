@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Any
 
-from sqlalchemy import ColumnElement, Engine, Row, delete, exists, or_, select, update
+from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
 from bot.message import Letter
 from bot.store.engine import reading, writing
@@ -21,6 +22,12 @@ class SqlOutbox:
     """The `Outbox` of the desk, in the database."""
 
     engine: Engine
+
+    def put(self, letters: Sequence[Letter]) -> None:
+        """Queue messages that belong to no state change."""
+        with writing(self.engine) as connection:
+            for letter in letters:
+                connection.execute(insert(outbox), letter_row(letter))
 
     def due(self, limit: int, *, now_us: int) -> list[Letter]:
         """The oldest of each reader, so that none overtakes another.
