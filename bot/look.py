@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, fields, replace
 from hashlib import sha256
 from typing import Any, Protocol, get_args, get_origin
 
+from bot import progress
 from bot.action import (
     NOT_ASKED,
     ApiFact,
@@ -65,6 +66,16 @@ class Api(Protocol):
         """Ask all *nodes* side by side for *path*; the JSON that came is the output. Never raise for a node."""
 
 
+class BatchedFact(Protocol):
+    """A further fact that is too slow for one call. It is read last, one batch after the other."""
+
+    def batches(self, facts: Any, node: NodeName) -> Sequence[tuple[Call, Text]]:
+        """Return each call with the progress notice to show before it."""
+
+    def parse(self, output: Output) -> Any: ...
+    def merge(self, parts: Sequence[Any]) -> Any: ...
+
+
 Further = Callable[[Any], Asked]
 """Of the facts that are known: what else to ask, by field and node."""
 
@@ -109,7 +120,7 @@ class Look:
         return self._further(facts(**found, **plain), further)
 
     def _further(self, facts: Any, further: Further) -> Any:
-        """All of it at once, of the nodes of this cluster and the hosts beside it only."""
+        """Of the nodes of this cluster and the hosts beside it only. Batched facts come last, all others at once."""
         kinds = hints(type(facts))
         wanted = [
             (name, node, argv)
@@ -117,11 +128,35 @@ class Look:
             for node, argv in by_node.items()
             if node in {*self.nodes.names, *self.beside}
         ]
-        outputs = self._ask([Call(node, argv) for _, node, argv in wanted])
+        batched = {name: kind for name, _, _ in wanted if hasattr(kind := get_args(kinds[name])[0], "batches")}
+        at_once = [one for one in wanted if one[0] not in batched]
+        outputs = self._ask([Call(node, argv) for _, node, argv in at_once])
         answers: dict[str, list[tuple[NodeName, Output | Unreachable]]] = {}
-        for (name, node, _), output in zip(wanted, outputs, strict=True):
+        for (name, node, _), output in zip(at_once, outputs, strict=True):
             answers.setdefault(name, []).append((node, output))
-        return replace(facts, **{name: _sorted_out(get_args(kinds[name])[0], said) for name, said in answers.items()})
+        facts = replace(facts, **{name: _sorted_out(get_args(kinds[name])[0], said) for name, said in answers.items()})
+        for name, kind in batched.items():
+            nodes = [node for of_field, node, _ in wanted if of_field == name]
+            facts = replace(facts, **{name: self._in_batches(kind, facts, nodes)})
+        return facts
+
+    def _in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> EachNode[Any]:
+        """A node that fails one batch counts as silent, so a partial answer is never used."""
+        heard: dict[NodeName, Any] = {}
+        silent: dict[NodeName, Text] = {}
+        for node in nodes:
+            batches, parts = kind.batches(facts, node), []
+            for call, notice in batches:
+                if len(batches) > 1:
+                    progress.report(notice)
+                part = _sorted_out(kind, [(node, self._ask([call])[0])])
+                if part.silent:
+                    silent.update(part.silent)
+                    break
+                parts.append(part.any)
+            else:
+                heard[node] = kind.merge(parts)
+        return EachNode(heard, silent)
 
     def _asked(self) -> tuple[NodeName, ...]:
         unknown = [node for node in self.on or () if node not in self.nodes.names]
@@ -164,7 +199,9 @@ class Look:
         return outputs
 
 
-def _sorted_out(kind: type[Fact | ApiFact], answers: Sequence[tuple[NodeName, Output | Unreachable]]) -> EachNode[Any]:
+def _sorted_out(
+    kind: type[Fact | ApiFact] | BatchedFact, answers: Sequence[tuple[NodeName, Output | Unreachable]]
+) -> EachNode[Any]:
     heard: dict[NodeName, Any] = {}
     silent: dict[NodeName, Text] = {}
     for node, output in answers:

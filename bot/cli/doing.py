@@ -13,7 +13,7 @@ from uuid import uuid4
 import typer
 from sqlalchemy import Engine
 
-from bot import store, wiring
+from bot import progress, store, wiring
 from bot.action import Finding, Json, Level
 from bot.answer import Answer
 from bot.cli.following import followed, stage
@@ -51,7 +51,8 @@ def do(
     asked = Asked(str(uuid4()), cut(os.fsencode(line).decode(errors="replace")), account(), "cli", now_us())
     with wiring.Books.open(wiring.load(config)) as books:
         store.refuse_moved(books.ledger.engine)
-        done = approving.do(books.config, books.ledger.engine, asked, language())
+        with progress.reporting_to(_print_progress):
+            done = approving.do(books.config, books.ledger.engine, asked, language())
         if not as_json:
             _print(done.answer)
         asked_for = done.filing.request if done.filing else None
@@ -59,6 +60,10 @@ def do(
     if as_json:
         print_json(_json(done) | ({"state": ended.state} if ended else {}))
     sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
+
+
+def _print_progress(notice: Text) -> None:
+    sys.stderr.write(f"{notice.to(language())}\n")
 
 
 def _print(answer: Answer) -> None:

@@ -5,15 +5,19 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, Self
+from itertools import pairwise
+from typing import Any, Protocol, Self
 
-from bot.action import Output, Unreadable
+from bot.action import LOOK_TIMEOUT_S, Call, EachNode, Output, Unreadable
 from bot.cluster.json_answer import read_json
-from bot.cluster.resources import LXC, QEMU
+from bot.cluster.resources import LXC, QEMU, Resources
 from bot.names import NodeName
-from bot.text import Refused
+from bot.text import Refused, Text
 
 AT_ONCE = 8
+BATCH_SIZE = 2 * AT_ONCE
+PER_GUEST_S = 5  # a pvesh start costs about 1.4 s of CPU, and the node may have less than one core to spare
+_END_OF_IDS = 10**9
 _KEYS = "^(\\[|lock:|rootfs:|mp[0-9]+:|dev[0-9]+:)"  # nothing else: a guest's file may hold passwords
 # pvesh takes a second of Perl each, so a few run side by side; each writes a file of its own, so nothing is mixed.
 SCRIPT = f"""\
@@ -47,6 +51,11 @@ wait
 [ "$count" -eq 0 ] || cat "$all"/*.told
 echo "all $count"
 """
+_ID_LINE = "  id=${file##*/}\n"
+# The same read for the IDs from $2 up to, but not including, $3.
+_RANGE_SCRIPT = SCRIPT.replace(
+    _ID_LINE, _ID_LINE + '  [ "${id%.conf}" -ge "$2" ] && [ "${id%.conf}" -lt "$3" ] || continue\n'
+)
 _HEAD = re.compile(r"guest (qemu|lxc) (\d{1,9}) (\d{1,3})")
 _MOUNT = re.compile(r"(rootfs|mp\d+):\s*(.*)")
 _DEVICE = re.compile(r"dev\d+:\s*(.*)")
@@ -108,6 +117,11 @@ class Conditions:
     wants: tuple[str, ...] = ()
 
 
+class _HasResources(Protocol):
+    @property
+    def resources(self) -> EachNode[Resources]: ...
+
+
 @dataclass(frozen=True)
 class MoveConditions:
     by_id: Mapping[int, Conditions] = field(default_factory=dict)
@@ -116,6 +130,22 @@ class MoveConditions:
     def argv(node: NodeName) -> tuple[str, ...]:
         """To be asked of *node* itself."""
         return ("sh", "-c", SCRIPT, "move-conditions", node)
+
+    @classmethod
+    def batches(cls, facts: _HasResources, node: NodeName) -> list[tuple[Call, Text]]:
+        """Split the read by guest ID. The ranges cover all IDs, so a guest that the API does not list is still found."""
+        ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
+        bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
+        ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
+        timeout_s = max(LOOK_TIMEOUT_S, PER_GUEST_S * min(len(ids), BATCH_SIZE))
+        return [
+            (Call(node, argv, timeout_s), CHECKING.fill(node=node, done=number * BATCH_SIZE, total=len(ids)))
+            for number, argv in enumerate(ranges if len(ranges) > 1 else [cls.argv(node)])
+        ]
+
+    @classmethod
+    def merge(cls, parts: Sequence[Self]) -> Self:
+        return cls({id_: one for part in parts for id_, one in part.by_id.items()})
 
     @classmethod
     def parse(cls, output: Output) -> Self:
@@ -232,3 +262,9 @@ def _why(told: Mapping[str, Any] | None) -> str:
 
 def _name(value: Any) -> str:
     return str(value["sid"]) if isinstance(value, dict) else str(value)
+
+
+CHECKING = Text(
+    en="Checking which guests on {node} can migrate: {done} of {total} done",
+    fr="Vérification des machines à migrer depuis {node} : {done} sur {total}",
+)

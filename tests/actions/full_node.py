@@ -106,8 +106,9 @@ class Nodes:
         if words == " ".join(Resources.ARGV):
             return json.dumps([*(guest.row for guest in self.guests), *self._nodes(), *self._storages()])
         if "move-conditions" in words:
-            node = words.rsplit(maxsplit=1)[-1]
+            node, *bounds = words.partition("move-conditions")[2].split()
             own = [guest for guest in self.guests if guest.node == node]
+            own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
             return "".join(guest.told for guest in own) + f"all {len(own)}\n"
         if "rules.cfg" in words:
             return f"==> /etc/pve/ha/rules.cfg <==\n{self.rules}\n==> /etc/pve/ha/groups.cfg <==\n"

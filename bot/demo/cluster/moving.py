@@ -45,8 +45,9 @@ def _answer(host: Host, argv: Argv) -> Said | None:
     match argv:
         case Resources.ARGV:
             return Said(json.dumps([*_rows(host)]) + "\n")
-        case ("sh", "-c", _, "move-conditions", node):
+        case ("sh", "-c", _, "move-conditions", node, *bounds):
             own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
+            own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
             return Said("".join(_conditions(host, guest) for guest in own) + f"all {len(own)}\n")
     return None
 
