@@ -11,6 +11,7 @@ from bot.cluster.json_answer import read_json
 from bot.cluster.lrm import MAINTENANCE
 
 DISARMED, ERROR = "disarmed", "error"
+FENCE, RECOVERY = "fence", "recovery"
 _HOME = "maintenance_node"
 _WATCHDOG_S = 60  # ha-manager.adoc: a node with active services and no quorum is reset after this time
 # Services that no watchdog guards: nobody keeps them running.
@@ -27,6 +28,7 @@ class Ha:
     *master*: the node whose manager decides, "" where none ever did. *asked*: the nodes that were asked to be in maintenance.
     *homes*: where the services that a maintenance moved away go back to, by sid. *running*: the services that their node started:
     the manager calls one `started` as soon as it wants that, before anything was tried (Manager.pm).
+    *timestamp_s*: the master's last write, by its own clock. *asked_at_s*: when the file was read, by the bot's clock.
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/ha/manager_status")
@@ -40,6 +42,8 @@ class Ha:
     asked: frozenset[str] = frozenset()
     homes: Mapping[str, str] = field(default_factory=dict)
     running: frozenset[str] = frozenset()
+    timestamp_s: int | None = field(default=None, compare=False)
+    asked_at_s: int = field(default=0, compare=False)
 
     @classmethod
     def parse(cls, output: Output) -> Self:
@@ -55,8 +59,10 @@ class Ha:
             homes = {sid: str(s[_HOME]) for sid, s in _part(document, "service_status") if s.get(_HOME)}
             running = frozenset(sid for sid, s in _part(document, "service_status") if s.get("running"))
             disarm, master = (document.get("disarm") or {}).get("state", ""), document.get("master_node") or ""
-            return cls(services, nodes, str(disarm), str(master), asked, homes, running)
-        except (KeyError, TypeError, AttributeError) as error:
+            timestamp_s = int(document["timestamp"]) if "timestamp" in document else None
+            asked_at_s = output.sent_at_us // 1_000_000
+            return cls(services, nodes, str(disarm), str(master), asked, homes, running, timestamp_s, asked_at_s)
+        except (KeyError, TypeError, AttributeError, ValueError, OverflowError) as error:
             raise Unreadable(f"line 1: not the state of the HA manager: {error}") from error
 
     @property
@@ -64,10 +70,11 @@ class Ha:
         """The nodes that reset themselves when they lose quorum for longer than the watchdog waits.
 
         Also while HA is disarmed, one in maintenance keeps its watchdog as long as it has services (LRM.pm). `freeze` leaves none.
+        A service in recovery still names the node that was fenced.
         """
         disarmed = self.disarm == DISARMED
         at_rest = _INACTIVE if disarmed else _AT_REST
-        active = {node for node, state in self.services.values() if state not in at_rest}
+        active = {node for node, state in self.services.values() if state not in at_rest and state != RECOVERY}
         return frozenset(node for node in active if not disarmed or self.nodes.get(node) == MAINTENANCE)
 
     def shown(self, sid: str) -> str:

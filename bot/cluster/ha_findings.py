@@ -1,14 +1,154 @@
-"""What is wrong in HA by its own word: services that it gave up, and nodes whose part of it no longer writes."""
+"""HA health: whether the master and the LRMs are alive, and which services are down."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
+from typing import TypeVar
 
-from bot.action import Finding, Level
-from bot.cluster.ha import ERROR, Ha
-from bot.cluster.lrm import Lrms
+from bot.action import NOT_ASKED, EachNode, Finding, Level
+from bot.cluster.clock import Clock
+from bot.cluster.ha import ERROR, FENCE, RECOVERY, Ha
+from bot.cluster.ha_clock import NO_CLOCKS, offset_s
+from bot.cluster.ha_resources import HaResources
+from bot.cluster.ha_rules import HaRules
+from bot.cluster.lrm import MAINTENANCE, Lrms
 from bot.cluster.views import Views
 from bot.text import Text
+
+T = TypeVar("T")
+STALE_S = 30  # pve-ha-manager 5.2.0, API2/HA/Status.pm
+_TAKEOVER_S = 150  # the manager lock expires after 120 s; the next master then needs a round to write
+_LISTED = 12
+
+
+def health(
+    views: Views,
+    ha: EachNode[Ha],
+    lrm: EachNode[Lrms],
+    clocks: EachNode[Clock] = NO_CLOCKS,
+    *,
+    resources: EachNode[HaResources] = NOT_ASKED,
+    rules: EachNode[HaRules] = NOT_ASKED,
+) -> list[Finding]:
+    """Return HA's problems, worst first. Without quorum no daemon can write, so only services in error are reported."""
+    state = _current(views, ha)
+    if state is None:
+        return []
+    if views.best is None or not views.best.quorate:
+        return [*in_error(state)]
+    configured = _current(views, resources)
+    master = master_problem(views, ha, lrm, clocks, resources=resources)
+    found = [
+        *([master] if master else []),
+        *_in_recovery(views, state, configured or HaResources(), _current(views, rules) or HaRules()),
+        *_on_lost_nodes(views, state, has_master=master is None or master.code == MASTER_OFFLINE.code),
+        *in_error(state),
+    ]
+    if (lrms := _current(views, lrm)) and _is_in_use(state, configured):
+        lrms = lrms.with_clocks(clocks)
+        found += [*mute(views, state, lrms), *_stale_standby(views, state, lrms)]
+    return found
+
+
+def master_problem(
+    views: Views,
+    ha: EachNode[Ha],
+    lrm: EachNode[Lrms],
+    clocks: EachNode[Clock] = NO_CLOCKS,
+    *,
+    resources: EachNode[HaResources] = NOT_ASKED,
+) -> Finding | None:
+    """Return a finding if a quorate cluster uses HA and no master would carry out a command."""
+    state = _current(views, ha)
+    if state is None or views.best is None or not views.best.quorate:
+        return None
+    if not _is_in_use(state, _current(views, resources)):
+        return None
+    if state == Ha():
+        return Finding(Level.BAD, MASTER_MISSING, CHECK_CRM)
+    age_s = master_age_s(state, _current(views, lrm), clocks)
+    if age_s is None or age_s <= STALE_S:
+        return None
+    if age_s <= _TAKEOVER_S and state.master not in _online(views):
+        return Finding(Level.BAD, MASTER_OFFLINE.fill(node=state.master, age=_duration(age_s)), AWAIT_TAKEOVER)
+    return Finding(Level.BAD, MASTER_STALE.fill(node=state.master, age=_duration(age_s)), CHECK_CRM)
+
+
+def master_age_s(ha: Ha, lrms: Lrms | None, clocks: EachNode[Clock]) -> int | None:
+    """Return the time since the master last wrote. If no clock was read, the newest LRM timestamp stands in for one."""
+    if ha.timestamp_s is None:
+        return None
+    now_s = ha.asked_at_s + offset_s(clocks, ha.master)
+    if not clocks.by_node and lrms and lrms.by_node:
+        now_s = max(one.at_s for one in lrms.by_node.values())
+    return max(0, now_s - ha.timestamp_s)
+
+
+def _current(views: Views, each: EachNode[T]) -> T | None:
+    """Nodes outside the main partition have an outdated /etc/pve."""
+    ring = views.ring
+    return next((answer for node, answer in each.by_node.items() if node in ring), None)
+
+
+def _online(views: Views) -> set[str]:
+    return {node for node in views.ids if views.online(node)}
+
+
+def _is_in_use(ha: Ha, configured: HaResources | None) -> bool:
+    """Otherwise the master goes idle and stops writing (pve-ha-manager 5.2.0, CRM.pm, can_get_active)."""
+    return bool(ha.disarm or (ha.services if configured is None else configured.by_sid))
+
+
+def _in_recovery(views: Views, ha: Ha, configured: HaResources, rules: HaRules) -> Iterator[Finding]:
+    """A service stays in recovery until a node can take it (pve-ha-manager 5.2.0, Manager.pm, next_state_recovery)."""
+    targets = [node for node in _online(views) if ha.nodes.get(node) != MAINTENANCE]
+    places = {sid: node for sid, (node, _) in ha.services.items()}
+    groups: dict[tuple[str, str], list[str]] = {}
+    for sid, (node, state) in sorted(ha.services.items()):
+        if state == RECOVERY:
+            vetoes = [rules.excluding(sid, target, places, configured.group(sid)) for target in targets]
+            names = sorted({name for veto in vetoes for name in veto}) if all(vetoes) else []
+            groups.setdefault((node, ", ".join(names)), []).append(sid)
+    for (node, blocking), sids in groups.items():
+        text, fix = (RECOVERY_BLOCKED.fill(rules=blocking), WIDEN_RULE) if blocking else (IN_RECOVERY, CHECK_RECOVERY)
+        yield Finding(Level.BAD, text.fill(node=node, services=_listed(sids)), fix.fill(node=node))
+
+
+def _on_lost_nodes(views: Views, ha: Ha, *, has_master: bool) -> Iterator[Finding]:
+    online = _online(views)
+    groups: dict[str, dict[str, str]] = {}
+    for sid, (node, state) in sorted(ha.services.items()):
+        is_lost = bool(online) and node not in online and state not in {*Ha.AT_REST, ERROR, RECOVERY}
+        if is_lost or state == FENCE:
+            groups.setdefault(node, {})[sid] = state
+    for node, states in sorted(groups.items()):
+        text = IN_FENCE if FENCE in states.values() else NODE_OFFLINE
+        if not has_master:
+            fix = NEEDS_MASTER
+        elif text is NODE_OFFLINE and (ha.disarm or "freeze" in states.values()):
+            fix = FROZEN
+        else:
+            fix = AWAIT_FENCING
+        yield Finding(Level.BAD, text.fill(node=node, services=_listed([*states])), fix.fill(node=node))
+
+
+def _stale_standby(views: Views, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
+    """An idle LRM keeps writing too, and the master may pick its node for a recovery."""
+    for node in sorted((_online(views) - ha.armed) & lrms.by_node.keys()):
+        if lrms.is_mute(node) and not lrms.in_maintenance(node):
+            text = STANDBY_STALE.fill(node=node, age=_duration(lrms.age_s(node)))
+            yield Finding(Level.WARNING, text, LOOK.fill(node=node))
+
+
+def _listed(sids: Sequence[str]) -> str:
+    return ", ".join(sids[:_LISTED]) + (f" … (+{len(sids) - _LISTED})" if len(sids) > _LISTED else "")
+
+
+def _duration(seconds: int) -> str:
+    if seconds < 120:
+        return f"{seconds} s"
+    minutes = round(seconds / 60)
+    return f"{minutes} min" if minutes < 120 else f"{minutes // 60} h"
 
 
 def in_error(ha: Ha) -> Iterator[Finding]:
@@ -33,9 +173,9 @@ IN_ERROR = Text(
 )
 CLEAR = Text(
     en="Why: journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. Once it is mended, there: ha-manager set {sid} --state disabled; "
-    "then /pve-cluster ha set {sid} --state started",
+    "then ha-manager set {sid} --state started",
     fr="Pourquoi : journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Une fois réparé, là-bas : ha-manager set {sid} --state "
-    "disabled ; puis /pve-cluster ha set {sid} --state started",
+    "disabled ; puis ha-manager set {sid} --state started",
 )
 MUTE = Text(
     code="ha.lrm-stale",
@@ -45,4 +185,77 @@ MUTE = Text(
 LOOK = Text(
     en="On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes",
     fr="Sur {node} : systemctl status pve-ha-lrm pve-ha-crm watchdog-mux ; comparez les horloges : /pve-cluster nodes",
+)
+MASTER_STALE = Text(
+    code="ha.master-stale",
+    en="HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
+    "command is carried out",
+    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucune machine n'est "
+    "récupérée et aucune commande HA n'est exécutée",
+)
+MASTER_MISSING = Text(
+    code="ha.master-missing",
+    en="HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
+    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucune machine n'est récupérée",
+)
+CHECK_CRM = Text(
+    en="On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped",
+    fr="Sur chaque nœud, vérifiez systemctl status pve-ha-crm watchdog-mux, et démarrez-les s'ils sont arrêtés",
+)
+MASTER_OFFLINE = Text(
+    code="ha.master-offline",
+    en="The HA master {node} is offline (last update {age} ago). HA does nothing until another node takes over",
+    fr="Le maître HA {node} est hors ligne (dernière mise à jour il y a {age}). La HA attend qu'un autre nœud prenne le relais",
+)
+AWAIT_TAKEOVER = Text(
+    en="The takeover takes about two minutes. Then check /pve-cluster ha status",
+    fr="Le relais prend environ deux minutes. Vérifiez ensuite /pve-cluster ha status",
+)
+NODE_OFFLINE = Text(
+    code="ha.service-node-offline",
+    en="{node} is offline, and its HA services have not been recovered: {services}",
+    fr="{node} est hors ligne et ses services HA n'ont pas été récupérés : {services}",
+)
+IN_FENCE = Text(
+    code="ha.service-fence",
+    en="HA is waiting to fence {node} before it can recover {services}",
+    fr="La HA attend l'isolation (fencing) de {node} pour pouvoir récupérer {services}",
+)
+AWAIT_FENCING = Text(
+    en="Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
+    "Follow it with /pve-cluster ha status",
+    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les machines à la "
+    "main. Suivi : /pve-cluster ha status",
+)
+NEEDS_MASTER = Text(
+    en="Recovery needs an HA master. Start pve-ha-crm, or bring {node} back",
+    fr="La récupération nécessite un maître HA. Démarrez pve-ha-crm ou remettez {node} en service",
+)
+FROZEN = Text(
+    en="HA does not recover services while they are frozen or it is disarmed. Bring {node} back",
+    fr="La HA ne récupère pas les services tant qu'ils sont gelés ou qu'elle est désarmée. Remettez {node} en service",
+)
+IN_RECOVERY = Text(
+    code="ha.service-recovery",
+    en="{node} was fenced, and HA has not found a recovery node for {services}",
+    fr="{node} a été isolé et la HA n'a pas trouvé de nœud pour récupérer {services}",
+)
+CHECK_RECOVERY = Text(
+    en="If this persists, bring {node} back, or check the HA rules and journalctl -u pve-ha-crm on the master",
+    fr="Si cela persiste, remettez {node} en service, ou vérifiez les règles HA et journalctl -u pve-ha-crm sur le maître",
+)
+RECOVERY_BLOCKED = Text(
+    code="ha.recovery-blocked",
+    en="Recovery of {services} from {node} is blocked: HA rules or groups ({rules}) exclude every available node",
+    fr="La récupération de {services} depuis {node} est bloquée : des règles ou groupes HA ({rules}) excluent tous les nœuds "
+    "disponibles",
+)
+WIDEN_RULE = Text(
+    en="The guests stay down until {node} is back or you allow another node under Datacenter > HA",
+    fr="Les machines restent arrêtées jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
+)
+STANDBY_STALE = Text(
+    code="ha.standby-lrm-stale",
+    en="pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
+    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer de machine sur ce nœud",
 )

@@ -37,6 +37,9 @@ class HaResources:
     def parse(cls, output: Output) -> Self:
         return cls({f"{entry.type}:{entry.id}": _resource(entry) for entry in of_file(output)})
 
+    def group(self, sid: str) -> str:
+        return self.by_sid[sid].group if sid in self.by_sid else ""
+
     def manages(self, sid: str) -> bool:
         return sid in self.by_sid and self.by_sid[sid].state != IGNORED
 

@@ -21,7 +21,7 @@ class HaRule:
     """*kind*: `node-affinity`, or `group`. *nodes*: with their priority as it stands there, ":2" or "".
 
     *resources*: `vm:100` and the like, of a rule; a group is named by its resources. *strict*: nowhere else.
-    *failback*: they return to a better node.
+    *failback*: they return to a better node. *negative*: *nodes* are to be avoided, and the rule stands for all the others.
     """
 
     kind: str
@@ -31,10 +31,17 @@ class HaRule:
     strict: bool = False
     is_on: bool = True
     failback: bool = True
+    negative: bool = False
 
     def priority(self, node: NodeName) -> int | None:
-        """None: it does not name *node*. Without a number it is 0 (HA/Groups.pm)."""
+        """Return *node*'s priority, 0 by default (HA/Groups.pm), or None if the rule does not select it."""
+        if self.negative:
+            return None if node in self.nodes else 0
         return int(self.nodes[node].lstrip(":") or 0) if node in self.nodes else None
+
+    def allows(self, node: str) -> bool:
+        """Whether its resources may run on *node*, if only as a last resort."""
+        return not (self.is_on and self.strict) or (node in self.nodes) != self.negative
 
     def without(self, node: str) -> tuple[str, ...]:
         """Its nodes but *node*, as they are written."""
@@ -72,6 +79,20 @@ class HaRules:
         named = [rule.name for rule in self.rules if sid in rule.resources]
         return (*named, *(rule.name for rule in self.affinities if sid in rule.resources))
 
+    def for_service(self, sid: str, group: str = "") -> tuple[HaRule, ...]:
+        """Return the enabled node rules of a service. *group*: its HA group, on Proxmox VE 8."""
+        enabled = (rule for rule in self.rules if rule.is_on)
+        return tuple(rule for rule in enabled if (rule.name == group if rule.kind == GROUP else sid in rule.resources))
+
+    def excluding(self, sid: str, node: str, places: Mapping[str, str], group: str = "") -> tuple[str, ...]:
+        """Name the rules that keep a service off *node*. *places*: the current node of every service."""
+        # Services that are kept together share their node rules (pve-ha-manager 5.2.0, HA/Rules.pm).
+        bundle = self.together(sid)
+        strict = {rule.name for one in bundle for rule in self.for_service(one, group) if not rule.allows(node)}
+        apart = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
+        taken = {rule.name for rule in apart for one in rule.resources if one not in bundle and places.get(one) == node}
+        return tuple(sorted(strict | taken))
+
     def together(self, *sids: str) -> frozenset[str]:
         """They, and what HA moves along with them: rules that share a service are one (Rules/ResourceAffinity.pm)."""
         known = frozenset(sids)
@@ -87,7 +108,13 @@ def _rule(entry: Entry) -> HaRule:
     nodes = dict(_node(word, entry.line) for word in entry.words("nodes"))
     strict = entry.has("strict") or entry.has("restricted")
     is_on, failback = not entry.has("disable"), not entry.has("nofailback")
-    return HaRule(entry.type, entry.id, nodes, entry.words("resources"), strict, is_on, failback)
+    # Inferred from the API parameter (pve-manager 9.2.6, www/manager6/ha/rules/NodeAffinityRuleEdit.js).
+    affinity = entry.keys.get("affinity", "positive")
+    if affinity not in {"positive", "negative"}:
+        raise Unreadable(f"line {entry.line}: {entry.id!r} is neither positive nor negative")
+    return HaRule(
+        entry.type, entry.id, nodes, entry.words("resources"), strict, is_on, failback, affinity == "negative"
+    )
 
 
 def _is_affinity(entry: Entry) -> bool:

@@ -6,7 +6,10 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bot.action import EachNode, Finding, Level
+from bot.cluster.clock import Clock
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
+from bot.cluster.ha_findings import CHECK_CRM, STALE_S, master_age_s
 from bot.cluster.ha_package import HaPackage
 from bot.cluster.lrm import Lrms
 from bot.text import Text
@@ -17,38 +20,48 @@ class HaStanding:
     ha: EachNode[Ha]
     packages: EachNode[HaPackage]
     lrm: EachNode[Lrms]
+    clocks: EachNode[Clock] = NO_CLOCKS
 
     @property
     def armed(self) -> list[str]:
         """The nodes that HA would reset if they lost the quorum."""
-        return sorted(armed(self.ha, self.lrm))
+        return sorted(armed(self.ha, self.lrm, self.clocks))
 
     @property
     def disarms(self) -> bool:
         """Whether it is disarmed meanwhile: it is armed, every node's can be, and nobody else is about to do it."""
         begun = any(ha.disarm for ha in self.ha.by_node.values())
         able = not self.packages.silent and all(one.can_disarm for one in self.packages.by_node.values())
-        return bool(self.armed) and able and not begun
+        return bool(self.armed) and able and not begun and not self._is_master_stale
+
+    @property
+    def _is_master_stale(self) -> bool:
+        """Only a live master acts on `disarm-ha`."""
+        newest = max(self.ha.by_node.values(), key=lambda one: one.timestamp_s or 0, default=Ha())
+        return (master_age_s(newest, self.lrm.any, self.clocks) or 0) > STALE_S
 
     @property
     def statement(self) -> Text | None:
         """What an approver must answer to where it stays armed, or may."""
         if not self.ha.by_node:
             return MAY_BE_ARMED
-        return STAYS_ARMED.fill(nodes=", ".join(self.armed)) if self.armed and not self.disarms else None
+        text = NO_MASTER_STATEMENT if self._is_master_stale else STAYS_ARMED
+        return text.fill(nodes=", ".join(self.armed)) if self.armed and not self.disarms else None
 
     def findings(self) -> Iterator[Finding]:
         if not self.ha.by_node:
             yield Finding(Level.WARNING, HA_UNKNOWN)
+        if self.armed and self._is_master_stale:
+            yield Finding(Level.WARNING, CANNOT_DISARM, CHECK_CRM)
         if self.armed:
             level, text = (Level.NOTE, IS_DISARMED) if self.disarms else (Level.WARNING, ARMED)
             yield Finding(level, text.fill(seconds=Ha.WATCHDOG_S, nodes=", ".join(self.armed)))
 
 
-def armed(ha: EachNode[Ha], lrm: EachNode[Lrms]) -> frozenset[str]:
+def armed(ha: EachNode[Ha], lrm: EachNode[Lrms], clocks: EachNode[Clock] = NO_CLOCKS) -> frozenset[str]:
     """By the services that HA has there, and by its part there, which keeps the watchdog for a while without any."""
     services = (one.armed for one in ha.by_node.values())
-    return frozenset[str]().union(*services, *(one.holding for one in lrm.by_node.values()))
+    return frozenset[str]().union(*services, *(one.with_clocks(clocks).holding for one in lrm.by_node.values()))
 
 
 def stays_disarmed(before: EachNode[Ha] | None, after: EachNode[Ha]) -> Iterator[Finding]:
@@ -90,4 +103,14 @@ DISARMED = Text(code="ha.left-disarmed", en="HA is {state} now", fr="La HA est m
 ARM = Text(
     en="If that stays so and nobody wants it: /pve-cluster ha arm",
     fr="Si cela reste ainsi sans que personne le veuille : /pve-cluster ha arm",
+)
+CANNOT_DISARM = Text(
+    code="ha.cannot-disarm",
+    en="HA has no active master, so it cannot be disarmed for this change",
+    fr="La HA n'a pas de maître actif et ne peut donc pas être désarmée pour ce changement",
+)
+NO_MASTER_STATEMENT = Text(
+    en="HA has no active master to disarm it, so the watchdog may reset {nodes} if quorum is lost. Why is that acceptable now?",
+    fr="La HA n'a pas de maître actif pour la désarmer : le watchdog peut réinitialiser {nodes} en cas de perte du quorum. "
+    "Pourquoi est-ce acceptable ?",
 )

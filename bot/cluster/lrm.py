@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any, ClassVar, Self
 
-from bot.action import Output, Unreadable
+from bot.action import EachNode, Output, Unreadable
+from bot.cluster.clock import Clock
+from bot.cluster.ha_clock import NO_CLOCKS, offset_s
 from bot.cluster.json_answer import read_json
 from bot.cluster.local_guests import NODES
 
@@ -34,6 +36,7 @@ class Lrms:
 
     by_node: Mapping[str, Lrm] = field(default_factory=dict)
     asked_at_s: int = 0
+    clocks: EachNode[Clock] = field(default=NO_CLOCKS, compare=False, repr=False)
 
     @classmethod
     def parse(cls, output: Output) -> Self:
@@ -48,6 +51,10 @@ class Lrms:
                 raise Unreadable(f"line {number}: {line[:200]!r}")
             found[node] = f"{found.get(node, '')}{text}\n"
         return cls({node: _lrm(read_json(text, node)) for node, text in found.items()}, output.sent_at_us // 1_000_000)
+
+    def with_clocks(self, clocks: EachNode[Clock]) -> Self:
+        """Return a copy that measures ages by the nodes' clocks instead of the bot's."""
+        return replace(self, clocks=clocks)
 
     def in_maintenance(self, node: str) -> bool:
         return node in self.by_node and self.by_node[node].mode == MAINTENANCE
@@ -65,7 +72,7 @@ class Lrms:
 
     def age_s(self, node: str) -> int:
         """Since *node*, one of `by_node`, wrote last."""
-        return self.asked_at_s - self.by_node[node].at_s
+        return self.asked_at_s + offset_s(self.clocks, node) - self.by_node[node].at_s
 
 
 def _lrm(document: Any) -> Lrm:

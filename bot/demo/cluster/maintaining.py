@@ -27,18 +27,23 @@ RESOURCES = HaResources.ARGV[-1].removeprefix(f"{ROOT}/")
 KINDS = {"qemu": "vm", "lxc": "ct"}
 STATUS: Argv = ("ha-manager", "status")
 MOVE_S = 20 * PACE
+OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation does not record when
+
+
+def _configured(now: Situation, node: str) -> dict[str, Mapping[str, str]]:
+    text = dict(now.pve_of(node).files).get(RESOURCES, "")
+    return {f"{one.type}:{one.id}": one.keys for one in entries(text)}
 
 
 def services(now: Situation, node: str) -> dict[str, tuple[str, str]]:
     """Where each service is by its guest, and in which state; what is ignored is none."""
-    text = dict(now.pve_of(node).files).get(RESOURCES, "")
-    wanted = {f"{one.type}:{one.id}": one.keys.get("state", "started") for one in entries(text)}
+    wanted = {sid: keys.get("state", "started") for sid, keys in _configured(now, node).items()}
     places = {f"{KINDS[kind]}:{id_}": place for id_, place, kind, _ in guests(now, node)}
     return {sid: (places[sid], state) for sid, state in wanted.items() if sid in places and state != "ignored"}
 
 
 def _is_used(now: Situation, node: str) -> bool:
-    return bool(services(now, node)) or now.pve_of(node).ha != HaKept()
+    return bool(_configured(now, node)) or now.pve_of(node).ha != HaKept()
 
 
 def _states(now: Situation, node: str) -> dict[str, str]:
@@ -75,7 +80,8 @@ def _lrm(host: Host, node: str) -> str:
     disarmed = bool(host.now.pve_of(host.node).ha.disarm)
     state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
-    said = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock)}
+    age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
+    said = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock) - age_s}
     return json.dumps(said)
 
 
@@ -166,7 +172,11 @@ def _away(now: Situation, node: str, name: str) -> Mapping[str, str]:
 
 def _home(now: Situation, node: str, name: str) -> Mapping[str, str]:
     is_there = name in now.last_seen(node)
-    return {sid: name for sid, home in now.pve_of(node).ha.homes if home == name and is_there}
+    configured = _configured(now, node).items()
+    back = {
+        sid for sid, keys in configured if keys.get("state", "started") == "started" and keys.get("failback") != "0"
+    }
+    return {sid: name for sid, home in now.pve_of(node).ha.homes if home == name and is_there and sid in back}
 
 
 def _moved(now: Situation, node: str, moves: Mapping[str, str]) -> Situation:

@@ -10,6 +10,8 @@ from .members import nodes
 from .placing import place
 from .settings import setting
 
+ROUND_S = 10  # the real master writes every round (pve-ha-manager 5.2.0, Manager.pm, flush_master_status)
+
 
 class Crm:
     last = 0.0
@@ -27,8 +29,8 @@ class Crm:
         for command in _commands():
             _obey(command, status, wanted)
         place(status, wanted, known)
-        if repr(status) != before:
-            save(MANAGER, status)
+        if repr(status) != before or time.time() - status.get("timestamp", 0) >= ROUND_S:
+            save(MANAGER, status | {"timestamp": int(time.time())})
 
 
 def _has_work() -> bool:

@@ -17,7 +17,7 @@ def rows():
     wanted, placed = resources(), status["service_status"]
     return [
         first,
-        _master(status["master_node"], quorate),
+        _master(status, quorate),
         {"id": "fencing", "type": "fencing", "node": status["master_node"], **_armed(status)},
         *(_lrm(node, entry["online"]) for node, entry in sorted(nodes().items())),
         *(_service(sid, service, wanted.get(sid, {})) for sid, service in sorted(placed.items())),
@@ -25,10 +25,12 @@ def rows():
     ]
 
 
-def _master(node: str, quorate: int):
-    state = "active" if nodes().get(node, {}).get("online") else "old timestamp - dead?"
-    row = {"id": "master", "type": "master", "node": node, "quorate": quorate, "timestamp": int(time.time())}
-    return row | {"status": f"{node} ({state}, {_now()})"}
+def _master(status, quorate: int):
+    node, timestamp = status["master_node"], status.get("timestamp", 0)
+    stale = "idle" if quorate and not resources() else "old timestamp - dead?"
+    state = stale if time.time() - timestamp > 30 else "active"
+    row = {"id": "master", "type": "master", "node": node, "quorate": quorate, "timestamp": timestamp}
+    return row | {"status": f"{node} ({state}, {time.ctime(timestamp)})"}
 
 
 def _armed(status) -> dict[str, str]:
