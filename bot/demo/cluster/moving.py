@@ -8,8 +8,9 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.actions.evacuate import script
+from bot.cluster.ha import Ha
 from bot.cluster.resources import LXC, QEMU, Resources
-from bot.demo.cluster import shared
+from bot.demo.cluster import maintaining, shared
 from bot.demo.cluster.acting import PACE, Act, Asked, GivenUp, Scripts, Stage, act, says
 from bot.demo.cluster.disk import FOLDERS, NODES
 from bot.demo.cluster.files import guests
@@ -55,25 +56,44 @@ def _answer(host: Host, argv: Argv) -> Said | None:
 def _rows(host: Host) -> Iterator[dict[str, object]]:
     online = host.now.last_seen(host.node)
     known = _guests(host.now, host.node)
-    yield from (_row(guest, is_known=guest.node in online) for guest in known)
+    manager = maintaining.TOPIC.files(host).get(Ha.ARGV[-1])
+    ha = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
+    for guest in known:
+        service = ha["service_status"].get(f"{maintaining.KINDS[guest.kind]}:{guest.id}")
+        yield _row(guest, is_known=guest.node in online) | ({"hastate": service["state"]} if service else {})
     for node in host.now.pve_of(host.node).nodes:
-        row: dict[str, object] = {"id": f"node/{node}", "type": "node", "node": node, "level": ""}
+        row: dict[str, object] = {"id": f"node/{node}", "type": "node", "node": node, "level": "", "cgroup-mode": 2}
+        row |= {"maxmem": NODE_MEMORY, "maxcpu": CPUS, "maxdisk": 96 * _GIB}
+        if node in ha["node_status"]:
+            row["hastate"] = ha["node_status"][node]
         used = USED + sum(MEMORY[guest.kind] // 2 for guest in known if guest.node == node and guest.runs)
-        here = {"status": "online", "maxmem": NODE_MEMORY, "mem": used, "maxcpu": CPUS, "cpu": 0.02}
+        here = {"status": "online", "mem": used, "cpu": 0.02, "disk": 12 * _GIB, "uptime": 8640}
         yield row | (here if node in online else {"status": "offline"})
-        if node in online:
-            yield {"id": f"storage/{node}/nfs", "type": "storage", "storage": "nfs", "node": node, **NFS}
+        storage: dict[str, object] = {"id": f"storage/{node}/nfs", "type": "storage", "storage": "nfs", "node": node}
+        storage |= {"plugintype": "nfs", "content": "images,rootdir", "shared": 1, "status": "unknown"}
+        yield storage | (NFS if node in online else {})
 
 
 def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
-    status = ("running" if guest.runs else "stopped") if is_known else "unknown"
-    size = {"maxmem": MEMORY[guest.kind], "maxcpu": 2, "template": 0}
     row = {"id": f"{guest.kind}/{guest.id}", "type": guest.kind, "vmid": guest.id, "node": guest.node}
-    return {**row, "name": f"{guest.kind}{guest.id}", "status": status, **size}
+    if not is_known:
+        return row | {"status": "unknown"}
+    return row | {
+        "name": f"{guest.kind}{guest.id}",
+        "status": "running" if guest.runs else "stopped",
+        "template": 0,
+        "maxmem": MEMORY[guest.kind],
+        "maxcpu": 2,
+        "maxdisk": 32 * _GIB,
+        "uptime": 8640 * guest.runs,
+        **dict.fromkeys(("mem", "memhost"), MEMORY[guest.kind] // 2 * guest.runs),
+        **dict.fromkeys(("cpu", "disk", "diskread", "diskwrite", "netin", "netout"), 0),
+    }
 
 
 def _conditions(host: Host, guest: _Guest) -> str:
-    others = [node for node in host.now.last_seen(host.node) if node != guest.node]
+    conf = host.now.conf_of(host.node)
+    others = [node for node in conf.names if node != guest.node] if conf else []  # offline members are listed too
     of_vm = {
         "allowed_nodes": others,
         "not_allowed_nodes": {node: {} for node in others},

@@ -39,7 +39,7 @@ def _migration(kind: str, vmid: str):
     if "lock" in guest["conf"]:
         raise Failure(f"{SHORT[kind].upper()} is locked ({guest['conf']['lock']})")
     running = int(guest["status"] == "running")
-    targets = [name for name, entry in listed().items() if entry["online"] and name != NODE]
+    targets = [name for name in listed() if name != NODE]  # offline members are listed too
     if kind == "lxc":
         return {
             "running": running,

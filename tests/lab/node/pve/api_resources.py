@@ -39,17 +39,17 @@ def _guests():
 
 def _guest(found, *, is_up: int | None):
     kind, vmid, conf = found["type"], found["vmid"], found["conf"]
-    return {
-        "id": f"{kind}/{vmid}",
-        "type": kind,
-        "vmid": vmid,
-        "node": found["node"],
+    row = {"id": f"{kind}/{vmid}", "type": kind, "vmid": vmid, "node": found["node"]}
+    if not is_up:
+        return row | {"status": "unknown"}
+    return row | {
         "name": found["name"],
-        "status": found["status"] if is_up else "unknown",
+        "status": found["status"],
         "template": int(conf.get("template", 0)),
         "cpu": 0.01,
         "maxcpu": int(conf.get("cores", 1)),
         "mem": 1 << 27,
+        "memhost": 1 << 27,
         "maxmem": int(conf.get("memory", 512)) << 20,
         "disk": 0,
         "maxdisk": 1 << 33,
@@ -59,10 +59,13 @@ def _guest(found, *, is_up: int | None):
 
 
 def _node(name: str, is_online: int):
-    row = {"id": f"node/{name}", "type": "node", "node": name, "level": ""}
+    row = {"id": f"node/{name}", "type": "node", "node": name, "level": "", "cgroup-mode": 2}
+    row |= {"maxcpu": 2, "maxmem": 1 << 32, "maxdisk": 1 << 34}
+    if ha_state := manager_status()["node_status"].get(name):
+        row["hastate"] = ha_state
     if not is_online:
         return row | {"status": "offline"}
-    used = {"cpu": 0.02, "maxcpu": 2, "mem": 1 << 30, "maxmem": 1 << 32, "disk": 1 << 30, "maxdisk": 1 << 34}
+    used = {"cpu": 0.02, "mem": 1 << 30, "disk": 1 << 30}
     return row | {"status": "online", "uptime": 100, **used}
 
 
@@ -74,8 +77,7 @@ def _storage(name: str, type_: str, node: str, is_online: int):
         "node": node,
         "status": "available" if is_online else "unknown",
         "shared": int(type_ in SHARED),
-        "disk": 1 << 30,
-        "maxdisk": 1 << 34,
+        **({"disk": 1 << 30, "maxdisk": 1 << 34} if is_online else {}),
         "content": "iso,vztmpl,backup",
         "plugintype": type_,
     }
