@@ -13,6 +13,7 @@ from sqlalchemy import Engine
 
 from bot.logs import log_to_stderr
 from bot.store import open_engine, upgrade
+from tests.finding_codes import record_uncoded
 
 # As every process of ours does: structlog's default would draw the variables of every frame, which takes its time.
 log_to_stderr()
@@ -44,6 +45,14 @@ def _whole_hypothesis() -> None:
     pytest rewrites that module as it is imported, and CPython before 3.11.8 can fail there (recursion depth mismatch).
     """
     st.randoms().validate()
+
+
+@pytest.fixture(autouse=True)
+def _findings_have_codes() -> Iterator[None]:
+    """Fail after the test, because the bot's workers would catch and log an exception raised on the spot."""
+    with record_uncoded() as uncoded:
+        yield
+    assert not uncoded, f"findings need Text(code=…) or with_code(): {sorted(uncoded)}"
 
 
 @pytest.fixture(scope="session")

@@ -163,6 +163,7 @@ STORY = Text(
 NO_SUCH_EVENT = Text(en="The ledger has no event {what}", fr="Le registre n'a pas d'événement {what}")
 NO_SUCH_REQUEST = Text(en="The ledger knows no request {what}", fr="Le registre ne connaît pas de demande {what}")
 ALTERED = Text(
+    code="audit.request-event-altered",
     en="Event {seq} is not as it was written: {problem}. All of the ledger: pve-cluster-bot check --config F",
     fr="L'événement {seq} n'est pas tel qu'il fut écrit : {problem}. Tout le registre : pve-cluster-bot check --config F",
 )

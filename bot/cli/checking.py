@@ -44,7 +44,7 @@ def check(
         lines += _nodes(read) if ssh or not slack else ()
         lines += _receivers(read) if not ssh and not slack else ()
     except BadConfig as bad:
-        lines += [("config", Finding(Level.BAD, mistake)) for mistake in bad.mistakes]
+        lines += [("config", Finding(Level.BAD, mistake.with_code("check.config-invalid"))) for mistake in bad.mistakes]
     _show(lines, as_json=as_json)
     sys.exit(int(any(finding.level is Level.BAD for _, finding in lines)))
 
@@ -86,7 +86,7 @@ def _database(config: Config) -> Iterator[Section]:
             yield from (("requests", _illegible(*one)) for one in illegible(books.ledger.engine))
             yield from (("clock", finding) for finding in _clock(behind_us(books.ledger.engine, machine_us)))
     except Refused as refused:
-        yield "database", Finding(Level.BAD, refused.text)
+        yield "database", Finding(Level.BAD, refused.text.with_code("check.database-unavailable"))
 
 
 def _ledger(verdict: Verdict) -> Finding:
@@ -115,7 +115,7 @@ def _slack(config: Config) -> Iterator[Section]:
     try:
         settings = wiring.slack_settings(config)
     except BadConfig as bad:
-        yield "slack", Finding(Level.BAD, bad.text)
+        yield "slack", Finding(Level.BAD, bad.text.with_code("check.slack-config-invalid"))
         return
     for finding in ask(sync_client(settings), settings):
         yield "slack", finding

@@ -82,7 +82,7 @@ def _told(lines: list[Line], language: Language) -> list[Part]:
 def _finding(line: Line) -> Finding:
     trouble = line.trouble
     if line.over_us is None:
-        return Finding(trouble.level, trouble.text, trouble.fix)
+        return Finding(trouble.level, trouble.text.with_code("watch.ongoing"), trouble.fix)
     return Finding(Level.GOOD, NO_LONGER.fill(what=trouble.text, minutes=_minutes(line.over_us - line.since_us)))
 
 

@@ -60,7 +60,9 @@ def form(kind: str, request: Request, channel: str, language: Language) -> Objec
 
 def told(problem: Text, language: Language) -> Object:
     """A view that only says something: where a form is not to be had, or has no place to say it."""
-    blocks: list[Json] = [part.block for part in parts.finding(Finding(Level.BAD, problem), language)]
+    blocks: list[Json] = [
+        part.block for part in parts.finding(Finding(Level.BAD, problem.with_code("request.form-error")), language)
+    ]
     title, close = plain(NOT_DONE.to(language)), plain(CLOSE.to(language))
     return {"type": "modal", "title": title, "close": close, "blocks": blocks}
 
@@ -111,7 +113,7 @@ def _shown(kind: str, plan: Plan, language: Language) -> list[Json]:
         return []
     lead = [*parts.title(plan.words, language), *plan_parts(plan, language)]
     if kind != PLAN and plan.statement:
-        lead += parts.finding(Finding(Level.WARNING, plan.statement), language)
+        lead += parts.finding(Finding(Level.WARNING, plan.statement.with_code("request.attestation")), language)
     return [part.block for part in lead]
 
 

@@ -190,7 +190,9 @@ class Hanging:
     async def _replaced(self, card: Card, text: Text) -> None:
         """What hangs there no longer shows anything; if it was deleted, all the better."""
         language = await asyncio.to_thread(self._language, card)
-        (said,) = parts.finding(Finding(Level.NOTE, text.fill(id=card.request_id)), language)
+        (said,) = parts.finding(
+            Finding(Level.NOTE, text.fill(id=card.request_id).with_code("request.card-replaced")), language
+        )
         message = {"channel": card.channel, "ts": card.ts, "text": parts.escape(said.text), "blocks": [said.block]}
         with suppress(*NOT_REACHED):
             await self.client.api_call("chat.update", json=message)

@@ -34,7 +34,9 @@ def home(household: Household, calendar: Calendar, language: Language) -> dict[s
     """A view for views.publish. *calendar*: of the person, for times."""
     head = parts.headline(Level.NOTE, TITLE, language)
     if household.refused is not None:
-        return _view([*head, *parts.finding(Finding(Level.BAD, household.refused), language)])
+        return _view(
+            [*head, *parts.finding(Finding(Level.BAD, household.refused.with_code("home.access-denied")), language)]
+        )
     shown = household.healths[:CLUSTERS_MAX]
     return _view(
         [
@@ -81,7 +83,9 @@ def _wizard(health: Health, sight: Sight, language: Language) -> list[Part]:
 
 def _troubles(sight: Sight, language: Language) -> Iterable[Part]:
     for trouble in sight.troubles[:TROUBLES_MAX]:
-        yield from parts.finding(Finding(trouble.level, _short(trouble.text)), language)
+        yield from parts.finding(
+            Finding(trouble.level, _short(trouble.text).with_code("home.health-problem")), language
+        )
 
 
 def _more(health: Health) -> tuple[Turn, ...]:

@@ -58,7 +58,7 @@ class Notices:
         """What became of it, to who asked for it; of an unknown outcome, also to all who can settle it."""
         if request.is_open and request.state is not State.INDETERMINATE:
             return ()
-        found = Finding(LEVELS.get(request.state, Level.WARNING), _became(request))
+        found = Finding(LEVELS.get(request.state, Level.WARNING), _became(request).with_code("request.state-changed"))
         # Who has its card directly gets its report or its files there as well.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
         persons = _people([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
@@ -94,7 +94,7 @@ class Notices:
 
 def _in_short(told: Report) -> Finding:
     """The headline, with what is next."""
-    return Finding(told.level, told.headline, told.next[0] if told.next else None)
+    return Finding(told.level, told.headline.with_code("request.outcome"), told.next[0] if told.next else None)
 
 
 def _thread(request: Request) -> str:

@@ -70,17 +70,9 @@ def test_even_and_odd_are_told_with_their_numbers() -> None:
     assert (made.before.present, made.before.expected, made.after.present, made.after.expected) == (3, 3, 5, 5)
 
 
-def test_names_that_one_side_does_not_know_are_said_and_forbid_nothing() -> None:
-    known = "10.0.0.11 pve01\n10.0.0.12 pve02\n"
-    more = {(NEW, "getent hosts pve01 pve02 pve03"): failing("", 2, known)}
-    assert "pve04 does not know these names: pve03" in told(more)
-    assert node.refused(more) == []
-
-
-def test_nor_is_it_taken_for_well_where_nobody_says_which_names_are_known() -> None:
-    more = {(NEW, "getent hosts pve01 pve02 pve03"): same("timed out")}
-    assert "pve04 does not say which of the others' names it knows: timed out" in told(more)
-    assert node.refused(more) == []
+def test_nodes_need_not_resolve_each_others_names() -> None:
+    """On Proxmox VE 9.2, joins and migrations work without DNS or /etc/hosts entries for the other nodes."""
+    assert told({(NEW, "getent hosts pve01 pve02 pve03"): failing("", 2, "")}) == told({})
 
 
 def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> None:

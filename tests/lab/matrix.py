@@ -3,7 +3,7 @@
     REFUSALS = {"GUESTS": Refusal("remove pve03", lambda lab: guests(lab, "pve03", "vm:100")), …}
     BREAKS = {"remove pve03": {0: Break(lambda lab: stopped(lab, "pve01", "sshd"), tells=left.NOT_SENT)}}
 
-A finding is known by its constant in the action's module of refusals: by its template, not by what fills it.
+A finding is known by its constant in the action's module of refusals: by its code, not by its wording.
 """
 
 from __future__ import annotations
@@ -52,8 +52,10 @@ class Break:
 def constants(*modules: ModuleType) -> dict[str, Text]:
     """The refusals of an action. Raise `ValueError` where two cannot be told apart."""
     found = {name: value for module in modules for name, value in vars(module).items() if isinstance(value, Text)}
-    if len({text.en for text in found.values()}) < len(found):
-        raise ValueError("two refusals have the same words")
+    if uncoded := [name for name, text in found.items() if not text.code]:
+        raise ValueError(f"refusals without a code: {uncoded}")
+    if len({text.code for text in found.values()}) < len(found):
+        raise ValueError("two refusals have the same code")
     return found
 
 
@@ -79,8 +81,8 @@ def gaps_of_steps(request: Request, breaks: Mapping[int, Break]) -> list[str]:
 def names_of(answer: Answer, refusals: Mapping[str, Text]) -> set[str]:
     """Which constants forbid it; the words of a blocking finding that is none of them."""
     assert answer.report is not None, answer.refusal
-    known = {text.en: name for name, text in refusals.items()}
-    return {known.get(found.text.en, found.text.to("en")) for found in answer.report.findings if found.blocks}
+    known = {text.code: name for name, text in refusals.items()}
+    return {known.get(found.code, found.text.to("en")) for found in answer.report.findings if found.blocks}
 
 
 def refuses(lab: Lab, bot: Changing, refusals: Mapping[str, Text], name: str, case: Refusal) -> Answer:
@@ -114,8 +116,13 @@ def _undo(number: int, world: ExitStack, case: Break) -> Moment:
 
 
 def _telling(report: Report, wanted: Iterable[Text]) -> Report:
-    told = {text.en for text in (report.headline, *report.next, *(found.text for found in report.findings))}
-    fixes = {found.fix.en for found in report.findings if found.fix}
-    missing = [text.en for text in wanted if text.en not in told | fixes]
+    told = {_key(text) for text in (report.headline, *report.next, *(found.text for found in report.findings))}
+    fixes = {_key(found.fix) for found in report.findings if found.fix}
+    missing = [_key(text) for text in wanted if _key(text) not in told | fixes]
     assert not missing, (missing, report)
     return report
+
+
+def _key(text: Text) -> str:
+    """Headlines, fixes and next steps need no code; their template identifies them."""
+    return text.code or text.en

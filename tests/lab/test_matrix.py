@@ -11,8 +11,8 @@ from bot.answer import Answer
 from bot.text import Text
 from tests.lab.matrix import Refusal, constants, gaps, names_of
 
-GUESTS = Text(en="{node} has guests", fr="{node} a des machines")
-ONLINE = Text(en="{node} is online", fr="{node} est en ligne")
+GUESTS = Text(en="{node} has guests", fr="{node} a des machines", code="remove.has-guests")
+ONLINE = Text(en="{node} is online", fr="{node} est en ligne", code="remove.node-online")
 REFUSALS = {"GUESTS": GUESTS, "ONLINE": ONLINE}
 CASE = Refusal("remove pve03")
 
@@ -28,7 +28,7 @@ def test_every_text_of_a_module_is_a_refusal_and_nothing_else_is() -> None:
 
 
 def test_two_refusals_with_the_same_words_cannot_be_told_apart() -> None:
-    with pytest.raises(ValueError, match="same words"):
+    with pytest.raises(ValueError, match="same code"):
         constants(module(GUESTS=GUESTS, AGAIN=GUESTS))
 
 

@@ -68,7 +68,7 @@ def _joins(building: Building, joining_: Joining) -> Iterator[Finding]:
         yield from unsure_of_new(joining_) or of_node(joining_)
         return
     for found in joining.check(joining_.args, joining_.facts):
-        if found.text.en not in {EVEN.en, ODD.en}:  # of a cluster that is not whole yet
+        if found.text.code not in {EVEN.code, ODD.code}:  # of a cluster that is not whole yet
             yield found
 
 

@@ -38,14 +38,14 @@ def checklist(found: Sequence[Finding]) -> tuple[Line, ...]:
     heard, *more = (_line(topic.text, found, topic.of) for topic in TOPICS)
     if heard.level is Level.BAD:  # then the rest is not known of all hosts
         more = [each if each.found else Line(each.text, Level.UNKNOWN) for each in more]
-    known = {text.en for topic in TOPICS for text in topic.of}
-    rest = tuple(each for each in found if each.blocks and each.text.en not in known)
+    known = {text.code for topic in TOPICS for text in topic.of}
+    rest = tuple(each for each in found if each.blocks and each.text.code not in known)
     return (heard, *more, *([Line(OTHER, Level.BAD, rest)] if rest else []), Line(UDP, Level.UNKNOWN))
 
 
 def _line(text: Text, found: Iterable[Finding], of: tuple[Text, ...]) -> Line:
-    wanted = {each.en for each in of}
-    here = tuple(each for each in found if each.text.en in wanted and each.level in _WORST)
+    wanted = {each.code for each in of}
+    here = tuple(each for each in found if each.text.code in wanted and each.level in _WORST)
     return Line(text, min((each.level for each in here), key=_WORST.index, default=Level.GOOD), here)
 
 
@@ -122,7 +122,6 @@ TOPICS = (
             joining.NAME_UNKNOWN,
             joining.NAME_LOOPBACK,
             joining.NAME_FOREIGN,
-            consequences.NAMES,
         ),
     ),
     Topic(

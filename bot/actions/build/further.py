@@ -9,7 +9,6 @@ from bot.actions.build.building import Building
 from bot.actions.build.facts import Args, Facts
 from bot.cluster.creating.facts import wanted
 from bot.cluster.joining import further as joining
-from bot.cluster.known_names import KnownNames
 from bot.cluster.wanted_links import questions_of
 from bot.names import NodeName
 
@@ -23,15 +22,8 @@ def further(args: Args, facts: Facts) -> Asked:
         "served": _merged(one.get("served", {}) for one in each),
         # Only who is a member now has the certificates of the others.
         "copies": each[0].get("copies", {}) if building.there and each else {},
-        "names": _names(building),
     }
 
 
 def _merged(each: Iterable[Mapping[NodeName, tuple[str, ...]]]) -> Mapping[NodeName, tuple[str, ...]]:
     return {node: argv for asked in each for node, argv in asked.items()}
-
-
-def _names(building: Building) -> Mapping[NodeName, tuple[str, ...]]:
-    """Of each all others, where anybody joins at all."""
-    nodes = {node for one in building.joinings for node in (one.new, *one.members)}
-    return {node: KnownNames.argv(sorted(nodes - {node})) for node in sorted(nodes)}

@@ -110,7 +110,7 @@ def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
 
 
 def _told(node: NodeName, before: Facts, after: Facts, level: Level, text: Text) -> Report:
-    fix = FIXES.get(text.en)
+    fix = FIXES.get(text.code)
     findings = (Finding(Level.NOTE, fix.fill(node=node)),) if fix else ()
     data: dict[str, Json] = {
         "before": before.fingerprint(node),
@@ -201,16 +201,24 @@ RENEWED_BEHIND = Text(
     en="{node} has a new pve-ssl.pem; port 8006 shows pveproxy-ssl.pem as before",
     fr="{node} a un nouveau pve-ssl.pem ; le port 8006 montre pveproxy-ssl.pem comme avant",
 )
-NOT_RENEWED = Text(en="{node} has no new certificate", fr="{node} n'a pas de nouveau certificat")
+NOT_RENEWED = Text(
+    code="cert.renew-failed", en="{node} has no new certificate", fr="{node} n'a pas de nouveau certificat"
+)
 OLD_SERVED = Text(
+    code="cert.renew-old-served",
     en="{node} has a new certificate, but port 8006 shows another",
     fr="{node} a un nouveau certificat, mais le port 8006 en montre un autre",
 )
 NOT_SERVED = Text(
+    code="cert.renew-not-served",
     en="{node} has a new certificate, but port 8006 shows none",
     fr="{node} a un nouveau certificat, mais le port 8006 n'en montre aucun",
 )
-UNSEEN = Text(en="{node} does not say which certificate it has", fr="{node} ne dit pas quel certificat il a")
+UNSEEN = Text(
+    code="cert.renew-unverified",
+    en="{node} does not say which certificate it has",
+    fr="{node} ne dit pas quel certificat il a",
+)
 ALL_THE_SAME = Text(
     en="The step did not end as it should, but {node} has a new certificate, and port 8006 shows what it is to show",
     fr="L'étape ne s'est pas terminée comme prévu, mais {node} a un nouveau certificat, et le port 8006 montre ce qu'il doit montrer",
@@ -220,7 +228,7 @@ AGAIN = Text(
     en="Nothing was changed. Once the reason is out of the way: /pve-cluster certs renew --node {node}",
     fr="Rien n'a été changé. Une fois la cause écartée : /pve-cluster certs renew --node {node}",
 )
-FIXES = {NOT_RENEWED.en: AGAIN, OLD_SERVED.en: said.RESTART, NOT_SERVED.en: said.RESTART, UNSEEN.en: said.LATER}
+FIXES = {NOT_RENEWED.code: AGAIN, OLD_SERVED.code: said.RESTART, NOT_SERVED.code: said.RESTART, UNSEEN.code: said.LATER}
 WHERE = Text(en="Node", fr="Nœud")
 WHICH = Text(en="Certificate", fr="Certificat")
 UNTIL = Text(en="From – until (UTC)", fr="Du – au (UTC)")

@@ -57,6 +57,7 @@ NEEDS_RESTART = Text(
     fr="{key} ne vaut qu'au prochain démarrage de corosync : écrit maintenant, il ne change encore rien",
 )
 STALE = Text(
+    code="conf.edit-stale",
     en="Somebody changed the file after this form was opened, and that would be lost: /pve-cluster corosync edit opens it anew",
     fr="Quelqu'un a changé le fichier après l'ouverture du formulaire, et ce serait perdu : /pve-cluster corosync edit le rouvre",
 )

@@ -35,19 +35,28 @@ def _in_ring(after: Facts, node: NodeName) -> str | None:
     return next((member.address for member in view.members if member.local), None) if view else None
 
 
-IN_NONE = Text(en="{node} is not in a cluster {name}", fr="{node} n'est pas dans un cluster {name}")
+IN_NONE = Text(
+    code="create.result-not-in-cluster",
+    en="{node} is not in a cluster {name}",
+    fr="{node} n'est pas dans un cluster {name}",
+)
 NOT_STARTED = Text(
+    code="create.result-corosync-stopped",
     en="{node} has the corosync.conf of {name}, but its /etc/pve does not go by it",
     fr="{node} a le corosync.conf de {name}, mais son /etc/pve ne le suit pas",
 )
 NO_QUORUM = Text(
-    en="{node} is in the cluster {name}, but has no quorum", fr="{node} est dans le cluster {name}, mais sans quorum"
+    code="create.result-no-quorum",
+    en="{node} is in the cluster {name}, but has no quorum",
+    fr="{node} est dans le cluster {name}, mais sans quorum",
 )
 OTHER_LINKS = Text(
+    code="create.result-links-mismatch",
     en="The cluster {name} has not the links that were wanted: {links}",
     fr="Le cluster {name} n'a pas les liens voulus : {links}",
 )
 READ_ONLY = Text(
+    code="create.result-pmxcfs-read-only",
     en="The cluster {name} has quorum, but /etc/pve of {node} takes no writes",
     fr="Le cluster {name} a le quorum, mais /etc/pve de {node} n'accepte pas d'écriture",
 )

@@ -10,7 +10,6 @@ from bot.cluster.corosync_conf import timeouts
 from bot.cluster.corosync_document import Section
 from bot.cluster.corosync_lint_totem import WATCHDOG_FIX, WATCHDOG_MS
 from bot.cluster.joining.joining import Joining
-from bot.cluster.joining.refusals import NOT_KNOWN
 from bot.cluster.joining.votes import after
 from bot.cluster.link_address import links_of
 from bot.cluster.old_conf import ALSO_OFF
@@ -23,7 +22,6 @@ def consequences(joining: Joining) -> Iterator[Finding]:
     yield from _keys(joining)
     yield from _members(joining)
     yield from _versions(joining)
-    yield from _names(joining)
     yield from _priorities(joining)
     yield from _token(joining)
 
@@ -79,17 +77,6 @@ def _versions(joining: Joining) -> Iterator[Finding]:
             if own and theirs and theirs.version != own.version:
                 values = {"node": new, "version": own.version, "other": node, "theirs": theirs.version}
                 yield Finding(level, text.fill(**values))
-
-
-def _names(joining: Joining) -> Iterator[Finding]:
-    """Migration and consoles find the other node by its name; a join itself does not need it."""
-    for node, why in joining.facts.names.silent.items():
-        yield Finding(Level.UNKNOWN, NOT_KNOWN.fill(node=node, what=WHICH_NAMES, why=why))
-    for node, known in joining.facts.names.by_node.items():
-        wanted = joining.members if node == joining.new else (joining.new,)
-        unknown = [name for name in wanted if name != node and not known.of(name)]
-        if unknown:
-            yield Finding(Level.WARNING, NAMES.fill(node=node, names=", ".join(unknown)), NAMES_FIX)
 
 
 def _priorities(joining: Joining) -> Iterator[Finding]:
@@ -168,12 +155,6 @@ OTHER_COROSYNC = Text(
     code="join.corosync-version-mismatch",
     en="{node} runs corosync {version}, {other} {theirs}",
     fr="{node} a corosync {version}, {other} a {theirs}",
-)
-NAMES = Text(en="{node} does not know these names: {names}", fr="{node} ne connaît pas ces noms : {names}")
-WHICH_NAMES = Text(en="which of the others' names it knows", fr="quels noms des autres il connaît")
-NAMES_FIX = Text(
-    en="Put all nodes into /etc/hosts of all nodes, or into the DNS",
-    fr="Mettez tous les nœuds dans /etc/hosts de tous, ou au DNS",
 )
 PRIORITY = Text(
     code="join.priority-ignored",

@@ -1,4 +1,4 @@
-"""What `join` asks once it is known who joins whom: ways, certificates and names."""
+"""What `join` asks once it is known who joins whom: ways and certificates."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ from collections.abc import Mapping
 from bot.cluster.joining.facts import Args, Facts
 from bot.cluster.joining.joining import Joining
 from bot.cluster.joining.reached import paths_asked
-from bot.cluster.known_names import KnownNames
 from bot.cluster.peer_certificate import PeerCertificate
 from bot.cluster.served_certificate import ServedCertificate
 from bot.names import NodeName
@@ -23,7 +22,6 @@ def further(args: Args, facts: Facts) -> Mapping[str, Asked]:
     return {
         "served": {} if args.use_ssh or not joining.address else {joining.new: ServedCertificate.argv(joining.address)},
         "copies": {} if args.use_ssh else _copies(joining, member),
-        "names": _names(joining),
         "paths": paths_asked(joining),
     }
 
@@ -32,8 +30,3 @@ def _copies(joining: Joining, member: NodeName) -> Asked:
     """One other member is enough: they share the file."""
     other = next((node for node in joining.members if node != member and node in joining.views.members.by_node), None)
     return {other: PeerCertificate.argv(member)} if other else {}
-
-
-def _names(joining: Joining) -> Asked:
-    theirs = {node: KnownNames.argv((joining.new,)) for node in joining.members}
-    return {**theirs, joining.new: KnownNames.argv(joining.members)}

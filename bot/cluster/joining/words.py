@@ -36,7 +36,9 @@ TYPE_ADDRESS = Text(
 )
 ANOTHER_MEMBER = Text(en="Repair it, or name another member", fr="Réparez-le, ou nommez un autre membre")
 RESTORE = Text(
-    en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
+    code="join.restore-quorum",
+    en="Restore the quorum first: /pve-cluster expected",
+    fr="Rétablissez d'abord le quorum : /pve-cluster expected",
 )
 BRING_BACK = Text(
     en="Bring some of these back first, until {votes} votes are there: {nodes}. If they are gone for good, join {node} with "
@@ -78,6 +80,7 @@ START_PMXCFS = Text(
     fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
 )
 RESET = Text(
+    code="join.reset-node",
     en="If it is stuck in a cluster, or was removed from one: /pve-cluster reset {node}",
     fr="S'il est bloqué dans un cluster, ou en a été retiré : /pve-cluster reset {node}",
 )

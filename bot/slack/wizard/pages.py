@@ -66,7 +66,7 @@ def of_networks(draft: Draft, language: Language) -> Object:
 def of_checklist(draft: Draft, answer: Answer, language: Language) -> Object:
     """*answer*: of `build … --dry-run`."""
     found = answer.report.findings if answer.report else ()
-    if any(each.text.en == refusals.ALL_THERE.en for each in found):
+    if any(each.text.code == refusals.ALL_THERE.code for each in found):
         return _whole(found, language)
     may_ask = answer.report is not None and not answer.blocked
     lines = checklist(found) if answer.report else ()
@@ -90,7 +90,7 @@ def _most(drawn: list[Part], language: Language) -> list[Json]:
 
 def _line(line: Line, language: Language) -> Iterator[Part]:
     """Its state in words too: not everybody sees the mark."""
-    said = STATES[line.level].fill(line=line.text)
+    said = STATES[line.level].fill(line=line.text).with_code("wizard.checklist-item")
     yield from parts.finding(Finding(line.level, said), language)
     for each in line.found:
         yield from parts.finding(each, language)
@@ -101,7 +101,7 @@ def _summary(answer: Answer, draft: Draft, language: Language) -> list[Part]:
     report = answer.report or Report(Level.BAD, answer.refusal or FAILED)
     drawn = parts.headline(report.level, report.headline, language)
     for each in report.findings:
-        if each.text.en in {EVEN.en, ODD.en}:
+        if each.text.code in {EVEN.code, ODD.code}:
             drawn += parts.finding(replace(each, fix=None), language)
     return [*drawn, *parts.code(Code(TYPED, f"{SLASH} {draft.line}"), language)]
 
@@ -110,10 +110,10 @@ def _whole(found: tuple[Finding, ...], language: Language) -> Object:
     """The cluster stands. Where its votes are an even number, a QDevice comes next."""
     drawn = parts.title(WHOLE_STEP, language)
     for each in found:
-        is_good = each.text.en == refusals.ALL_THERE.en
+        is_good = each.text.code == refusals.ALL_THERE.code
         drawn += parts.finding(Finding(Level.GOOD if is_good else each.level, each.text), language)
     blocks = _blocks(drawn)
-    if not any(each.text.en == EVEN.en for each in found):
+    if not any(each.text.code == EVEN.code for each in found):
         return _modal([*blocks, _back(language, Page.HOSTS)], language)
     blocks.append(_back(language, Page.HOSTS))
     blocks.append(text_input(ADDRESS, DEVICE_AT.to(language), "", ADDRESS_MAX))
@@ -121,7 +121,7 @@ def _whole(found: tuple[Finding, ...], language: Language) -> Object:
 
 
 def _told(text: Text, language: Language) -> list[Json]:
-    return _blocks(parts.finding(Finding(Level.NOTE, text), language))
+    return _blocks(parts.finding(Finding(Level.NOTE, text.with_code("wizard.notice")), language))
 
 
 def _blocks(drawn: list[Part]) -> list[Json]:
