@@ -9,6 +9,7 @@ from typing import Self
 from bot.action import Output, Unreadable
 
 _FOLDER, _FILE = "/sys/class/net/", "/bonding/mode"
+_RATE_FILE = "/bonding/lacp_rate"
 _NONE = "No such file or directory"
 
 
@@ -24,16 +25,35 @@ class Bonds:
 
     @classmethod
     def parse(cls, output: Output) -> Self:
-        # 2: one of the files is not there (grep(1)): no bond.
-        missing = all(line.endswith(_NONE) for line in output.stderr.splitlines())
-        if output.exit not in {0, 2} or output.truncated or not missing or (output.exit == 2 and not output.stderr):
-            raise Unreadable(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        return cls(dict(_mode(number, line) for number, line in enumerate(output.stdout.splitlines(), 1)))
+        return cls(_read(output, _FILE))
 
 
-def _mode(number: int, line: str) -> tuple[str, str]:
-    """`/sys/class/net/bond0/bonding/mode:balance-rr 0` (drivers/net/bonding/bond_sysfs.c)."""
-    name, found, said = line.removeprefix(_FOLDER).partition(f"{_FILE}:")
+@dataclass(frozen=True)
+class LacpRates:
+    """The LACP rate of 802.3ad bonds, `slow` or `fast`, by interface."""
+
+    rates: Mapping[str, str] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(interfaces: Iterable[str]) -> tuple[str, ...]:
+        return ("grep", "-H", ".", *(f"{_FOLDER}{name}{_RATE_FILE}" for name in interfaces))
+
+    @classmethod
+    def parse(cls, output: Output) -> Self:
+        return cls(_read(output, _RATE_FILE))
+
+
+def _read(output: Output, file: str) -> dict[str, str]:
+    # 2: one of the files is not there (grep(1)): no bond.
+    missing = all(line.endswith(_NONE) for line in output.stderr.splitlines())
+    if output.exit not in {0, 2} or output.truncated or not missing or (output.exit == 2 and not output.stderr):
+        raise Unreadable(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+    return dict(_option(number, line, file) for number, line in enumerate(output.stdout.splitlines(), 1))
+
+
+def _option(number: int, line: str, file: str) -> tuple[str, str]:
+    """`/sys/class/net/bond0/bonding/mode:balance-rr 0`, `…/lacp_rate:slow 0` (drivers/net/bonding/bond_sysfs.c)."""
+    name, found, said = line.removeprefix(_FOLDER).partition(f"{file}:")
     mode, _, code = said.partition(" ")
     if not line.startswith(_FOLDER) or not found or not mode or not code.isdecimal():
         raise Unreadable(f"line {number}: {line[:200]!r}")

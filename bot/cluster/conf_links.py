@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from bot.cluster.corosync_conf import DEFAULT_PRIORITY, addresses
+from bot.cluster.corosync_conf import DEFAULT_PRIORITY, addresses, interface_link
 from bot.cluster.corosync_document import Section, indent_of, parse, render, with_setting
 from bot.names import NodeName
 
@@ -40,9 +40,11 @@ def with_priorities(root: Section, wanted: Mapping[int, int]) -> Section:
     """Those that hold already, be it because none is set, are left as they are."""
 
     def interface(section: Section) -> Section:
-        priority = by_number.get(section.get("linknumber", "0"))
+        priority = by_number.get(interface_link(section))
         if priority is None or str(priority) == section.get(PRIORITY, str(DEFAULT_PRIORITY)):
             return section
+        if section.setting("ringnumber"):  # corosync ignores that key and would give the priority to link 0
+            section = with_setting(section, "linknumber", interface_link(section))
         return with_setting(section, PRIORITY, str(priority))
 
     by_number = {str(link): priority for link, priority in wanted.items()}
@@ -77,7 +79,7 @@ def _interface(totem: Section, link: int) -> str:
 
 
 def _numbers(root: Section) -> set[str]:
-    return {section.get("linknumber", "0") for section in root.sections("totem", "interface")}
+    return {interface_link(section) for section in root.sections("totem", "interface")}
 
 
 def _is_section(entry: object, name: str) -> bool:
@@ -85,7 +87,7 @@ def _is_section(entry: object, name: str) -> bool:
 
 
 def _is_interface(entry: object, link: int) -> bool:
-    return isinstance(entry, Section) and entry.name == "interface" and entry.get("linknumber", "0") == str(link)
+    return isinstance(entry, Section) and entry.name == "interface" and interface_link(entry) == str(link)
 
 
 def _each(section: Section, path: tuple[str, ...], change: Callable[[Section], Section]) -> Section:

@@ -78,7 +78,7 @@ NUMBERS: dict[tuple[str, ...], dict[str, tuple[int, int]]] = {
     },
     NODE: {"nodeid": (1, 4294967295), "quorum_votes": _U32},
     QUORUM: {
-        **dict.fromkeys(("expected_votes", "votes", "last_man_standing_window"), _U32),
+        **dict.fromkeys(("expected_votes", "votes", "last_man_standing_window", "leaving_timeout"), _U32),
         **dict.fromkeys(("two_node", "wait_for_all", "last_man_standing", "auto_tie_breaker", "allow_downscale"), _U8),
     },
     DEVICE: dict.fromkeys(("votes", "timeout", "sync_timeout"), _U32),
@@ -144,6 +144,23 @@ FREE: dict[tuple[str, ...], frozenset[str]] = {
     ),
     LOGGING: frozenset(["syslog_facility", "syslog_priority", "logfile", "logfile_priority", "subsys", "tags"]),
 }
+
+# Redundant ring options of corosync 2, without effect in 3.1.9 (exec/coroparse.c, exec/totemconfig.c).
+OBSOLETE = frozenset(
+    {
+        "rrp_mode",
+        "rrp_autorecovery_check_timeout",
+        "rrp_problem_count_mcast_threshold",
+        "rrp_problem_count_threshold",
+        "rrp_problem_count_timeout",
+        "rrp_token_expired_timeout",
+    }
+)
+
+
+def sections_of(key: str) -> list[tuple[str, ...]]:
+    """Return the sections in which corosync reads *key*."""
+    return [NODE] if RING.fullmatch(key) else [path for path in FREE if key in (known_keys(path) or ())]
 
 
 def known_keys(path: tuple[str, ...]) -> frozenset[str] | None:

@@ -30,6 +30,8 @@ _ORDER = (Level.BAD, Level.UNKNOWN, Level.WARNING, Level.NOTE, Level.GOOD)
 
 def lint(text: str, local: NodeName | None = None) -> tuple[Flaw, ...]:
     """Every flaw of *text*, the worst first, then by line; *local*: the node on which the file lies."""
+    if text.startswith("\ufeff"):
+        return (Flaw("byte-order-mark", 1, Level.BAD, BOM, BOM_FIX), *lint(text.lstrip("\ufeff"), local))
     try:
         root, flaws = _judged(text)
     except BadCorosyncConf as bad:
@@ -69,3 +71,9 @@ NOT_LISTED_FIX = Text(
     en="If the node was removed, separate it properly; if its host name changed, change it back",
     fr="Si le nœud a été retiré, séparez-le proprement ; si son nom d'hôte a changé, remettez l'ancien",
 )
+BOM = Text(
+    code="conf.byte-order-mark",
+    en="the file starts with a byte-order mark, which corosync reads as part of the first line",
+    fr="le fichier commence par une marque d'ordre des octets (BOM), que corosync lit comme une partie de la première ligne",
+)
+BOM_FIX = Text(en="Save it as UTF-8 without BOM", fr="Enregistrez-le en UTF-8 sans BOM")

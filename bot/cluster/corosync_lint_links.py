@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from ipaddress import ip_address
 
 from bot.action import Level
-from bot.cluster.corosync_conf import addresses
+from bot.cluster.corosync_conf import addresses, interface_link
 from bot.cluster.corosync_document import Section
 from bot.cluster.flaw import Flaw, Rule
 from bot.names import shortened
@@ -53,7 +53,7 @@ def mixed_families(root: Section) -> Iterator[Flaw]:
 
 def no_interface(root: Section) -> Iterator[Flaw]:
     sections = _interfaces(root)
-    numbers = {section.get("linknumber", "0") for section in sections}
+    numbers = {interface_link(section) for section in sections}
     for link in _links(root):
         if sections and str(link) not in numbers:
             what, fix = NO_INTERFACE.fill(link=link), NO_INTERFACE_FIX.fill(link=link)
@@ -62,24 +62,36 @@ def no_interface(root: Section) -> Iterator[Flaw]:
 
 def no_linknumber(root: Section) -> Iterator[Flaw]:
     for section in _interfaces(root):
-        if section.setting("linknumber") is None:
+        if section.setting("linknumber") is None and section.setting("ringnumber") is None:
             yield Flaw("no-linknumber", section.line, Level.WARNING, NO_NUMBER, NO_NUMBER_FIX)
+
+
+def ringnumber(root: Section) -> Iterator[Flaw]:
+    """Corosync 3 ignores `ringnumber` and applies the section's options to link 0 (3.1.9, exec/coroparse.c)."""
+    old = [one for one in _interfaces(root) if one.setting("ringnumber") and not one.setting("linknumber")]
+    if old:
+        yield Flaw("ringnumber", old[0].line, Level.NOTE, RINGNUMBER, RINGNUMBER_FIX)
+    for section in (one for one in old if interface_link(one) != "0"):
+        for setting in section.settings:
+            if setting.key.startswith("knet_") or setting.key == "mcastport":
+                what = WRONG_LINK.fill(key=shortened(setting.key), link=shortened(interface_link(section)))
+                yield Flaw("ringnumber", setting.line, Level.WARNING, what, RINGNUMBER_FIX)
 
 
 def same_linknumber(root: Section) -> Iterator[Flaw]:
     seen: dict[str, int] = {}
     for section in _interfaces(root):
-        link = section.get("linknumber", "0")
+        link = interface_link(section)
         if link in seen:
             what = SAME_NUMBER.fill(link=shortened(link), line=seen[link])
-            yield Flaw("same-linknumber", section.line, Level.BAD, what, SAME_NUMBER_FIX)
+            yield Flaw("same-linknumber", section.line, Level.BAD, what, SAME_NUMBER_FIX, runs=True)
         seen.setdefault(link, section.line)
 
 
 def unused_interface(root: Section) -> Iterator[Flaw]:
     links = {str(link) for link in _links(root)}
     for section in _interfaces(root):
-        link = section.get("linknumber", "0")
+        link = interface_link(section)
         if links and link not in links:
             fix = UNUSED_FIX.fill(link=shortened(link))
             yield Flaw("unused-interface", section.line, Level.WARNING, UNUSED.fill(link=shortened(link)), fix)
@@ -150,6 +162,17 @@ NO_NUMBER = Text(
     fr="une section interface n'a pas de `linknumber` : corosync la prend pour le lien 0",
 )
 NO_NUMBER_FIX = Text(en="Write its `linknumber`", fr="Écrivez son `linknumber`")
+RINGNUMBER = Text(
+    code="conf.ringnumber",
+    en="`ringnumber` is obsolete since corosync 3; the links still work",
+    fr="`ringnumber` est obsolète depuis corosync 3 ; les liens fonctionnent toujours",
+)
+WRONG_LINK = Text(
+    code="conf.ringnumber-option",
+    en="`{key}` applies to link 0, not link {link}, because corosync 3 ignores `ringnumber`",
+    fr="`{key}` s'applique au lien 0 et non au lien {link}, car corosync 3 ignore `ringnumber`",
+)
+RINGNUMBER_FIX = Text(en="Rename `ringnumber` to `linknumber`", fr="Renommez `ringnumber` en `linknumber`")
 SAME_NUMBER = Text(
     code="conf.duplicate-linknumber",
     en="link {link} already has an interface section in line {line}",
@@ -179,6 +202,7 @@ RULES: tuple[Rule, ...] = (
     mixed_families,
     no_interface,
     no_linknumber,
+    ringnumber,
     same_linknumber,
     unused_interface,
     priority_on_one_link,

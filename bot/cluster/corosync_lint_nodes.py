@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from ipaddress import ip_address
 
@@ -11,6 +12,8 @@ from bot.cluster.corosync_document import Section
 from bot.cluster.flaw import Flaw, Rule
 from bot.names import NodeName, shortened
 from bot.text import Refused, Text
+
+_HOSTNAME = re.compile(r"(?:[\w-]+\.)*[a-zA-Z][\w-]*\.?", re.ASCII)
 
 
 def no_nodes(root: Section) -> Iterator[Flaw]:
@@ -57,12 +60,20 @@ def same_address(root: Section) -> Iterator[Flaw]:
 
 def address(root: Section) -> Iterator[Flaw]:
     for node, link, value in _addresses(root):
+        if _HOSTNAME.fullmatch(value):
+            continue
         if value and not is_ip(value):
             what = NOT_IP.fill(value=shortened(value), link=link)
             is_name = any(map(str.isalpha, value))  # `corosync -t` says on each node whether it can be resolved there
             yield Flaw("address", _line(node, link), Level.BAD, what, IP_FIX, runs=is_name)
         elif value and _reaches_nobody(value):
             yield Flaw("address", _line(node, link), Level.BAD, UNUSABLE.fill(value=value), OWN_ADDRESS)
+
+
+def hostname(root: Section) -> Iterator[Flaw]:
+    lines = [_line(node, link) for node, link, value in _addresses(root) if _HOSTNAME.fullmatch(value)]
+    if lines:
+        yield Flaw("hostname", lines[0], Level.WARNING, HOSTNAME, IP_FIX)
 
 
 def votes(root: Section) -> Iterator[Flaw]:
@@ -169,6 +180,11 @@ NOT_IP = Text(
     en="link {link}: “{value}” is no IP address; if a name cannot be resolved at start, corosync does not start",
     fr="lien {link} : « {value} » n'est pas une adresse IP ; si un nom ne se résout pas au démarrage, corosync ne démarre pas",
 )
+HOSTNAME = Text(
+    code="conf.link-hostname",
+    en="links use host names: this is supported, but every node must resolve them to the same addresses when corosync starts",
+    fr="des liens utilisent des noms d'hôte : c'est pris en charge, mais chaque nœud doit les résoudre en les mêmes adresses au démarrage de corosync",
+)
 IP_FIX = Text(
     en="Write the IP address; names depend on DNS and /etc/hosts of every node",
     fr="Écrivez l'adresse IP ; un nom dépend du DNS et du /etc/hosts de chaque nœud",
@@ -183,4 +199,4 @@ VOTES = Text(
 )
 VOTES_FIX = Text(en="Write `quorum_votes: 1`", fr="Écrivez `quorum_votes: 1`")
 
-RULES: tuple[Rule, ...] = (no_nodes, node_name, node_id, same_name, same_id, same_address, address, votes)
+RULES: tuple[Rule, ...] = (no_nodes, node_name, node_id, same_name, same_id, same_address, address, hostname, votes)

@@ -84,6 +84,8 @@ def device_votes(root: Section) -> Iterator[Flaw]:
     if right is None:
         what = ALGORITHM.fill(name=shortened(algorithm.value))
         yield Flaw("device-votes", algorithm.line, Level.BAD, what, ALGORITHM_FIX)
+    elif setting is None and not _has_default_votes(root):
+        yield Flaw("device-votes", device.line, Level.BAD, VOTES_REQUIRED, DEVICE_VOTES_FIX.fill(right=right))
     elif has != right:
         what = DEVICE_VOTES.fill(algorithm=algorithm.value, right=_votes(int(right)), has=shortened(has))
         line = setting.line if setting else device.line
@@ -94,6 +96,13 @@ def device_with_odd_nodes(root: Section) -> Iterator[Flaw]:
     device, nodes = _device(root), _count(root)
     if device and nodes % 2:
         yield Flaw("device-with-odd-nodes", device.line, Level.WARNING, ODD.fill(nodes=_nodes(nodes)), ODD_FIX)
+
+
+def _has_default_votes(root: Section) -> bool:
+    """Whether corosync can derive the device's votes (3.1.9, exec/votequorum.c, votequorum_readconfig)."""
+    settings = (node.setting("quorum_votes") for node in root.sections("nodelist", "node"))
+    total = sum((setting.whole or 0) if setting else 1 for setting in settings)
+    return total == _count(root) and not _on(root.last("quorum", "expected_votes"))
 
 
 def _device(root: Section) -> Section | None:
@@ -202,6 +211,11 @@ DEVICE_VOTES = Text(
     code="conf.qdevice-votes",
     en="with {algorithm} the QDevice has {right} here, not {has}",
     fr="avec {algorithm}, le QDevice a ici {right}, pas {has}",
+)
+VOTES_REQUIRED = Text(
+    code="conf.qdevice-votes-required",
+    en="the QDevice needs `votes` when `expected_votes` is set or nodes do not have one vote each: corosync refuses to start",
+    fr="le QDevice exige `votes` si `expected_votes` est défini ou si les nœuds n'ont pas une voix chacun : corosync refuse de démarrer",
 )
 DEVICE_VOTES_FIX = Text(en="Write `votes: {right}` in device", fr="Écrivez `votes: {right}` dans device")
 ODD = Text(

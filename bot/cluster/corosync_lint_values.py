@@ -7,7 +7,7 @@ from difflib import get_close_matches
 
 from bot.action import Level
 from bot.cluster.corosync_document import Section, Setting
-from bot.cluster.corosync_keys import NUMBERS, RING, SECTIONS, WORDS, known_keys
+from bot.cluster.corosync_keys import NUMBERS, OBSOLETE, QUORUM, SECTIONS, WORDS, known_keys, sections_of
 from bot.cluster.flaw import Flaw, Rule
 from bot.names import shortened
 from bot.text import Text
@@ -45,8 +45,32 @@ def comment_after_value(root: Section) -> Iterator[Flaw]:
 def unknown_key(root: Section) -> Iterator[Flaw]:
     for path, setting in _settings(root):
         known = known_keys(path)
-        if known is not None and setting.key not in known and not RING.fullmatch(setting.key):
+        if (
+            known is not None
+            and setting.key not in known
+            and setting.key not in OBSOLETE
+            and not sections_of(setting.key)
+        ):
             yield _flaw("unknown-key", setting, Level.WARNING, UNKNOWN_KEY, _nearest(setting.key, known))
+
+
+def obsolete_key(root: Section) -> Iterator[Flaw]:
+    for _, setting in _settings(root):
+        if setting.key in OBSOLETE:
+            yield _flaw("obsolete-key", setting, Level.NOTE, OBSOLETE_KEY, REMOVE)
+
+
+def misplaced_key(root: Section) -> Iterator[Flaw]:
+    for path, setting in _settings(root):
+        known = known_keys(path)
+        if known is None or setting.key in known:
+            continue
+        if (homes := sections_of(setting.key)) and path not in homes:
+            section = " / ".join(".".join(home) for home in homes)
+            changes_quorum = homes == [QUORUM] and setting.key != "provider"
+            fix = TWO_NODE_RISK if setting.key == "two_node" else QUORUM_RISK if changes_quorum else MOVE
+            what = MISPLACED.fill(section=section, here=".".join(path))
+            yield _flaw("misplaced-key", setting, Level.WARNING, what, fix.fill(section=section))
 
 
 def unknown_section(root: Section) -> Iterator[Flaw]:
@@ -94,7 +118,7 @@ def _flaw(rule: str, setting: Setting, level: Level, what: Text, fix: Text) -> F
 
 
 def _nearest(name: str, known: frozenset[str] | list[str]) -> Text:
-    near = get_close_matches(name.lstrip("\ufeff"), known, n=1)
+    near = get_close_matches(name.lstrip("\ufeff"), known, n=1, cutoff=0.7)
     return NEAREST.fill(near=near[0]) if near else REMOVE
 
 
@@ -128,6 +152,25 @@ UNKNOWN_KEY = Text(
     en="corosync knows no key `{key}` here and ignores it without a word",
     fr="corosync ne connaît pas de clé `{key}` ici et l'ignore sans rien dire",
 )
+OBSOLETE_KEY = Text(
+    code="conf.obsolete-key",
+    en="`{key}` is obsolete: corosync 3 ignores it",
+    fr="`{key}` est obsolète : corosync 3 l'ignore",
+)
+MISPLACED = Text(
+    code="conf.misplaced-key",
+    en="`{key}` belongs in {section} and has no effect in {here}",
+    fr="`{key}` relève de {section} et reste sans effet dans {here}",
+)
+MOVE = Text(en="Move `{key}` to {section}, or remove it", fr="Déplacez `{key}` dans {section}, ou supprimez-la")
+TWO_NODE_RISK = Text(
+    en="Remove it and use a QDevice. In quorum, it would let two separated nodes both stay quorate and run the same guests",
+    fr="Supprimez-la et utilisez un QDevice. Dans quorum, elle laisserait deux nœuds séparés garder le quorum et exécuter les mêmes machines",
+)
+QUORUM_RISK = Text(
+    en="Remove it. In quorum, it would change when the cluster is quorate, and Proxmox VE does not use it",
+    fr="Supprimez-la. Dans quorum, elle changerait les conditions du quorum, et Proxmox VE ne l'utilise pas",
+)
 UNKNOWN_SECTION = Text(
     code="conf.unknown-section",
     en="corosync knows no section “{name}” here",
@@ -160,6 +203,8 @@ RULES: tuple[Rule, ...] = (
     empty_value,
     comment_after_value,
     unknown_key,
+    obsolete_key,
+    misplaced_key,
     unknown_section,
     key_outside_section,
     repeated_key,

@@ -3,14 +3,17 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
+from functools import cached_property
 from typing import ClassVar, Self
 
 from bot.action import Output, Unreadable
+from bot.cluster.corosync_log_routine import LINK_TURNED, RELOAD_REFUSED, RELOADED, last_start, routine_lines
 from bot.cluster.journal import LogLine, lines
 
-_LINK_TURNED = re.compile(r"host: (?P<host>\d{1,10}) link: (?P<link>\d{1,9}) (?:\(.*\) )?is (?P<state>up|down)")
+_BOUND = re.compile(r"Configured link number (\d): local addr: (\S+),")
+_LINES = 1000
 
 
 @dataclass(frozen=True)
@@ -34,7 +37,7 @@ class CorosyncLog:
         "--quiet",
         "--output=json",
         "--output-fields=MESSAGE",
-        "--lines=1000",
+        f"--lines={_LINES}",
     )
 
     lines: tuple[LogLine, ...]
@@ -49,5 +52,44 @@ class CorosyncLog:
     @property
     def link_turns(self) -> Iterator[LinkTurn]:
         for line in self.lines:
-            if match := _LINK_TURNED.search(line.text):
+            if match := LINK_TURNED.search(line.text):
                 yield LinkTurn(line.at_us, int(match["host"]), int(match["link"]), match["state"] == "up")
+
+    @cached_property
+    def routine(self) -> frozenset[LogLine]:
+        """The lines that a start, a join or an orderly shutdown explains."""
+        return routine_lines(self.lines)
+
+    @cached_property
+    def current_run(self) -> tuple[LogLine, ...]:
+        """The lines since corosync last started."""
+        return self.lines[last_start(self.lines) :]
+
+    @property
+    def is_partial(self) -> bool:
+        """Whether the current run has logged more lines than were read."""
+        return len(self.current_run) >= _LINES
+
+    @cached_property
+    def downs(self) -> Mapping[tuple[int, int], list[LogLine]]:
+        """The "is down" lines of the current run, by peer ID and link."""
+        found: dict[tuple[int, int], list[LogLine]] = {}
+        for line in self.current_run:
+            if (match := LINK_TURNED.search(line.text)) and match["state"] == "down":
+                found.setdefault((int(match["host"]), int(match["link"])), []).append(line)
+        return found
+
+    @cached_property
+    def local_addresses(self) -> Mapping[int, str]:
+        """The address that corosync bound on each link, after resolving any host name."""
+        return {int(match[1]): match[2] for line in self.current_run if (match := _BOUND.search(line.text))}
+
+    @property
+    def refused_reload(self) -> LogLine | None:
+        """The line in which the last reload refused to change a link (corosync 3.1.9, exec/totemconfig.c)."""
+        for line in reversed(self.current_run):
+            if RELOAD_REFUSED in line.text:
+                return line
+            if RELOADED in line.text:
+                break
+        return None

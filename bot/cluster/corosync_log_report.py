@@ -52,7 +52,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         code=tuple(_code(node, log, args.lines) for node, log in by_node.items()),
         next=(same("/pve-cluster links"), same("/pve-cluster corosync show")),
         data={
-            "nodes": {node: [_line(line) for line in log.lines[-args.lines :]] for node, log in by_node.items()},
+            "nodes": {node: [_line(line, log) for line in log.lines[-args.lines :]] for node, log in by_node.items()},
             "silent": {node: why.to("en") for node, why in facts.log.silent.items()},
         },
     )
@@ -67,7 +67,7 @@ def _times(log: CorosyncLog) -> dict[int, list[int]]:
     found: dict[int, list[int]] = {}
     for line in log.lines:
         meant = known(line.text)
-        if meant:
+        if meant and line not in log.routine:
             found.setdefault(KNOWN.index(meant), []).append(line.at_us)
     return dict(sorted(found.items()))
 
@@ -121,8 +121,8 @@ def _code(node: NodeName, log: CorosyncLog, lines: int) -> Code:
     return Code(LAST.fill(node=node, lines=told), shown or EMPTY)
 
 
-def _line(line: LogLine) -> Json:
-    meant = known(line.text)
+def _line(line: LogLine, log: CorosyncLog) -> Json:
+    meant = None if line in log.routine else known(line.text)
     return {"at_us": line.at_us, "text": line.text, "meaning": meant.meaning.to("en") if meant else None}
 
 

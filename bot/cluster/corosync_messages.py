@@ -40,6 +40,10 @@ LINT = Text(
     en="Check the file with /pve-cluster corosync lint", fr="Vérifiez le fichier avec /pve-cluster corosync lint"
 )
 STATUS = Text(en="See who is a member with /pve-cluster status", fr="Voyez qui est membre avec /pve-cluster status")
+DIAGNOSE = Text(
+    en="If a link is still down, find the cause with /pve-cluster diagnose",
+    fr="Si un lien est encore coupé, cherchez la cause avec /pve-cluster diagnose",
+)
 
 KNOWN: tuple[Known, ...] = (
     means(
@@ -133,6 +137,36 @@ KNOWN: tuple[Known, ...] = (
             fr="un nœud a disparu sans prévenir",
         ),
         STATUS,
+    ),
+    means(
+        r"Unable to decrypt packet|Digest does not match",
+        Level.WARNING,
+        Text(
+            code="corosync.log-decrypt-failed",
+            en="packets could not be decrypted: the sender has a different authkey or crypto settings",
+            fr="des paquets étaient indéchiffrables : l'émetteur a une autre authkey ou d'autres réglages de chiffrement",
+        ),
+        DIAGNOSE,
+    ),
+    means(
+        r"Packet rejected from",
+        Level.WARNING,
+        Text(
+            code="corosync.log-packet-rejected",
+            en="packets from an unlisted address were rejected: a removed node still runs, or an address changed",
+            fr="des paquets d'une adresse non listée ont été rejetés : un nœud retiré tourne encore, ou une adresse a changé",
+        ),
+        DIAGNOSE,
+    ),
+    means(
+        r"Internal value was NOT changed",
+        Level.WARNING,
+        Text(
+            code="corosync.log-reload-refused",
+            en="a reload was refused: changing a link's address or transport needs a restart",
+            fr="un rechargement a été refusé : changer l'adresse ou le transport d'un lien exige un redémarrage",
+        ),
+        FILE,
     ),
     means(
         r"cannot be changed at run-time",

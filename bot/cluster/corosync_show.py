@@ -190,8 +190,8 @@ NOT_LOADED = Text(
     fr="{node} tourne avec la version {loaded} alors que son fichier dit {disk} : le rechargement a échoué ou n'a pas eu lieu",
 )
 NOT_LOADED_FIX = Text(
-    en="Have every node load it: /pve-cluster corosync reload; before any restart check the file: /pve-cluster corosync lint",
-    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
+    en="Have every node load it: /pve-cluster corosync reload; a changed link address needs a restart instead; before any restart check the file: /pve-cluster corosync lint",
+    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; une adresse de lien modifiée exige plutôt un redémarrage ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
 )
 TIMEOUTS_DIFFER = Text(
     code="corosync.timeouts-differ",

@@ -89,7 +89,8 @@ ss -Huan | awk '{{ print $4 }}' | grep -qxF -e "$socket" || stop "corosync does 
 if nft list table inet {TABLE} >/dev/null 2>&1; then stop "the table {TABLE} of another test is there"; fi
 before=$(standing)
 carried=no own=$through shared=no others=$beside
-for _ in $(seq {CALM_S}); do
+calm=$(now)
+while [ "$(since "$calm")" -lt {CALM_S}000 ]; do
   sleep 1
   see
   whole

@@ -5,14 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.action import EachNode
-from bot.cluster.corosync_conf import CorosyncConf
+from bot.action import NOT_ASKED, EachNode
+from bot.cluster.addresses import Addresses
+from bot.cluster.corosync_conf import CorosyncConf, is_ip
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.link_stats import LinkStat, LinkStats
 from bot.names import NodeName
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
 TOO_SLOW_US = 10_000
+MIN_MTU_V4, MIN_MTU_V6 = 576, 1280  # knet starts just below these until discovery ends (libknet 1.31, links.c)
 _FIRST_DOWN = 1  # seen: a link counts one "down" before it first comes up
 
 
@@ -21,11 +23,16 @@ class Facts:
     conf: EachNode[CorosyncConf]
     stats: EachNode[LinkStats]
     log: EachNode[CorosyncLog]
+    addresses: EachNode[Addresses] = NOT_ASKED
 
 
 @dataclass(frozen=True)
 class Pair:
-    """One link between two nodes; an end that could not be asked is None. *turned_us*: when it last came up or went down."""
+    """One link between two nodes; an end that could not be asked is None. *turned_us*: when it last came up or went down.
+
+    *orderly_downs*: how many of `downs` a shutdown or restart of either node explains.
+    *interface_mtu*: the larger MTU of the two interfaces, or `knet_mtu` if that is set; None if unknown.
+    """
 
     link: int
     a: NodeName
@@ -33,6 +40,9 @@ class Pair:
     from_a: LinkStat | None
     from_b: LinkStat | None
     turned_us: int | None
+    orderly_downs: int = 0
+    interface_mtu: int | None = None
+    is_ipv6: bool = False
 
     @property
     def ends(self) -> tuple[LinkStat, ...]:
@@ -78,6 +88,8 @@ class Pair:
 def pairs(facts: Facts, conf: CorosyncConf) -> tuple[Pair, ...]:
     """Every link of every two nodes of *conf*, whether or not anybody could be asked about it."""
     names, turned = sorted(conf.nodes), _turned(facts)
+    ips = {(name, link): link_ip(facts, conf, name, link) for name in names for link in conf.links}
+    mtus = {(name, link): _interface_mtu(facts, conf, name, ip) for (name, link), ip in ips.items()}
     return tuple(
         Pair(
             link,
@@ -86,11 +98,24 @@ def pairs(facts: Facts, conf: CorosyncConf) -> tuple[Pair, ...]:
             _stat(facts, conf, a, b, link),
             _stat(facts, conf, b, a, link),
             max(turned.get((a, conf.nodes[b].id, link), 0), turned.get((b, conf.nodes[a].id, link), 0)) or None,
+            orderly_downs=_orderly_downs(facts, conf, a, b, link),
+            interface_mtu=max(mtus[a, link], mtus[b, link]) or None,
+            is_ipv6=":" in ips[a, link],
         )
         for link in conf.links
         for index, a in enumerate(names)
         for b in names[index + 1 :]
     )
+
+
+def link_ip(facts: Facts, conf: CorosyncConf, node: NodeName, link: int) -> str:
+    """Return a node's IP address on a link, or "" if unknown. For a host name, it is the address that corosync logged."""
+    listed = conf.nodes[node].addresses.get(link, "") if node in conf.nodes else ""
+    if not listed or is_ip(listed):
+        return listed
+    log = facts.log.by_node.get(node)
+    bound = log.local_addresses.get(link, "") if log else ""
+    return bound if is_ip(bound) else ""
 
 
 def unreached(found: tuple[Pair, ...], facts: Facts) -> tuple[NodeName, ...]:
@@ -128,6 +153,36 @@ def _runs(facts: Facts, node: NodeName) -> bool:
 def _stat(facts: Facts, conf: CorosyncConf, on: NodeName, peer: NodeName, link: int) -> LinkStat | None:
     stats = facts.stats.by_node.get(on)
     return None if stats is None or stats.links is None else stats.links.get((conf.nodes[peer].id, link))
+
+
+def _interface_mtu(facts: Facts, conf: CorosyncConf, node: NodeName, ip: str) -> int:
+    manual = conf.root.last("totem", "knet_mtu")
+    if manual and manual.whole:
+        return manual.whole
+    own = facts.addresses.by_node.get(node)
+    interface = own.interface_of(ip) if own and ip else None
+    network = own.network_of(ip) if own and ip else None
+    # In a routed mesh the address is on a loopback or dummy interface, whose MTU says nothing about the path.
+    return interface.mtu if interface and network and network.num_addresses > 1 else 0
+
+
+def _orderly_downs(facts: Facts, conf: CorosyncConf, a: NodeName, b: NodeName, link: int) -> int:
+    counts = {
+        (node, peer): max(0, stat.down_count - _FIRST_DOWN)
+        for node, peer in ((a, b), (b, a))
+        if (stat := _stat(facts, conf, node, peer, link))
+    }
+    if not any(counts.values()):
+        return 0
+    failures = 0
+    for (node, peer), count in counts.items():
+        log = facts.log.by_node.get(node)
+        routine = [line in log.routine for line in log.downs.get((conf.nodes[peer].id, link), ())] if log else []
+        if log and not log.is_partial:
+            failures = max(failures, count - sum(routine))
+        else:  # both ends count a failure, whereas a restart resets the counter of one end
+            failures = max(failures, min(counts.values()), min(count, routine.count(False)))
+    return max(counts.values()) - failures
 
 
 def _turned(facts: Facts) -> Mapping[tuple[NodeName, int, int], int]:

@@ -79,6 +79,8 @@ def _of_nodes(facts: Facts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
 
 
 def _of_conf(conf: CorosyncConf) -> Iterator[Finding]:
+    if conf.transport != "knet":
+        yield Finding(Level.NOTE, NO_STATISTICS.fill(transport=conf.transport), NO_STATISTICS_FIX)
     if len(conf.nodes) > 1 and len(conf.links) == 1:
         yield Finding(Level.NOTE, ONE_LINK, ONE_LINK_FIX)
 
@@ -144,3 +146,11 @@ ONE_LINK = Text(
     fr="Il n'y a qu'un lien : si son réseau tombe, le quorum est perdu, et avec HA les nœuds redémarrent",
 )
 ONE_LINK_FIX = Text(en="Plan a second link on another network", fr="Prévoyez un second lien sur un autre réseau")
+NO_STATISTICS = Text(
+    code="link.no-statistics",
+    en="Link state, latency and MTU were not checked: transport {transport} has no link statistics",
+    fr="L'état, la latence et le MTU des liens n'ont pas été vérifiés : le transport {transport} n'a pas de statistiques de lien",
+)
+NO_STATISTICS_FIX = Text(
+    en="Check membership with /pve-cluster status", fr="Vérifiez les membres avec /pve-cluster status"
+)

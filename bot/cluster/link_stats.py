@@ -40,6 +40,8 @@ class LinkStats:
 
     @classmethod
     def parse(cls, output: Output) -> Self:
+        if output.exit == 1 and not (output.stdout or output.stderr or output.truncated):
+            return cls({})  # no key matched: corosync runs without knet (recorded from 3.1.7 with udpu)
         keys = read(output)
         if keys is None:
             return cls(None)

@@ -10,7 +10,7 @@ from bot.actions.diagnose.facts import Facts, carriers
 from bot.names import NodeName
 from bot.text import Text
 
-# pvecm.adoc, "Corosync Over Bonds": advised against for any link. 802.3ad recovers by itself, active-backup does not spread.
+# pvecm.adoc, "Corosync Over Bonds": advised against for any link. 802.3ad needs the fast LACP rate, active-backup does not spread.
 SPREADING = frozenset({"balance-rr", "balance-xor", "balance-tlb", "balance-alb"})
 
 
@@ -23,6 +23,22 @@ def look(facts: Facts) -> Iterator[Finding]:
             evidence = ", ".join(f"{node} {name} {mode}" for node, own in found.items() for name, mode in own.items())
             text = OVER_A_BOND.fill(link=link, nodes=", ".join(found))
             yield seen(Finding(Level.WARNING, text, CURE), MODES.fill(modes=evidence))
+        if slow := {node: names for node in facts.nodes if (names := _slow_lacp(facts, node, link))}:
+            evidence = ", ".join(f"{node} {name} slow" for node, names in slow.items() for name in names)
+            text = SLOW_LACP.fill(link=link, nodes=", ".join(slow))
+            yield seen(Finding(Level.WARNING, text, LACP_FIX), RATES.fill(rates=evidence))
+
+
+def _slow_lacp(facts: Facts, node: NodeName, link: int) -> list[str]:
+    """Bonds in other modes also report the slow rate, but do not use it."""
+    bonds, lacp = facts.bonds.by_node.get(node), facts.lacp.by_node.get(node)
+    if bonds is None or lacp is None:
+        return []
+    return [
+        name
+        for name in carriers(facts, node, link)
+        if (bonds.modes.get(name), lacp.rates.get(name)) == ("802.3ad", "slow")
+    ]
 
 
 def _spreading(facts: Facts, node: NodeName, link: int) -> Mapping[str, str]:
@@ -45,3 +61,16 @@ CURE = Text(
     "bond-mode active-backup, puis ifreload -a ; en 802.3ad avec bond-lacp-rate fast, sur le commutateur aussi",
 )
 MODES = Text(en="/sys/class/net/*/bonding/mode: {modes}", fr="/sys/class/net/*/bonding/mode : {modes}")
+# pve-docs 9.1.3, pvecm.adoc, "Corosync Over Bonds".
+SLOW_LACP = Text(
+    code="network.bond-lacp-slow",
+    en="Link {link} uses an LACP bond at the slow rate on {nodes}: failover from a silently failed NIC takes 90 s, but HA "
+    "fences nodes after about 60 s",
+    fr="Le lien {link} passe par un bond LACP à cadence lente sur {nodes} : la bascule après la panne silencieuse d'une carte "
+    "prend 90 s, alors que la HA réinitialise les nœuds après environ 60 s",
+)
+LACP_FIX = Text(
+    en="Set bond-lacp-rate fast in /etc/network/interfaces and run ifreload -a, one node at a time. Set the fast rate on the switch too",
+    fr="Mettez bond-lacp-rate fast dans /etc/network/interfaces et lancez ifreload -a, un nœud à la fois. Réglez aussi la cadence rapide sur le commutateur",
+)
+RATES = Text(en="/sys/class/net/*/bonding/lacp_rate: {rates}", fr="/sys/class/net/*/bonding/lacp_rate : {rates}")

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cached_property
 
 from bot.action import NOT_ASKED, Asked, EachNode
 from bot.cluster import link_ends
 from bot.cluster.addresses import Addresses
-from bot.cluster.bonds import Bonds
+from bot.cluster.bonds import Bonds, LacpRates
 from bot.cluster.certificate_findings import maybe_ordered
 from bot.cluster.certificates import Certificates
 from bot.cluster.clock import Clock
 from bot.cluster.cmap import LoadedTotem
 from bot.cluster.conf_copies import Copies
 from bot.cluster.conf_files import LocalConf, SharedConf
-from bot.cluster.corosync_conf import CorosyncConf, is_ip
+from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.corosync_package import CorosyncPackage
 from bot.cluster.ha import Ha
@@ -76,6 +77,7 @@ class Facts:
     lrm: EachNode[Lrms] = NOT_ASKED
     bonds: EachNode[Bonds] = NOT_ASKED
     acme: EachNode[NodeAcme] = NOT_ASKED
+    lacp: EachNode[LacpRates] = NOT_ASKED
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -92,9 +94,9 @@ class Facts:
 
     @property
     def links(self) -> link_ends.Facts:
-        return link_ends.Facts(self.conf, self.stats, self.log)
+        return link_ends.Facts(self.conf, self.stats, self.log, self.addresses)
 
-    @property
+    @cached_property
     def pairs(self) -> tuple[Pair, ...]:
         conf = self.views.file
         return pairs(self.links, conf) if conf else ()
@@ -104,10 +106,9 @@ class Facts:
         return node in self.stats.by_node and self.stats.by_node[node].links is not None
 
     def address(self, node: NodeName, link: int) -> str:
-        """Of *node* on that link; "" where the file has none, or a name."""
+        """Of *node* on that link; "" where the file has none, or a name whose address corosync did not log."""
         conf = self.views.file
-        found = conf.nodes[node].addresses.get(link, "") if conf and node in conf.nodes else ""
-        return found if is_ip(found) else ""
+        return link_ends.link_ip(self.links, conf, node, link) if conf else ""
 
 
 @dataclass(frozen=True)
@@ -142,6 +143,7 @@ def further(_args: object, facts: Facts) -> Asked:
         "served": {node: ServedCertificate.argv(_contact(facts, node)) for node in facts.certificates.by_node},
         "paths": {node: Paths.argv(asked) for node, asked in pings.items()},
         "bonds": {node: Bonds.argv(names) for node in facts.addresses.by_node if (names := _below(facts, node))},
+        "lacp": {node: LacpRates.argv(names) for node in facts.addresses.by_node if (names := _below(facts, node))},
         "acme": maybe_ordered(facts.certificates.by_node),
         "lrm": {facts.views.lowest: Lrms.ARGV} if facts.views.ring else {},
     }

@@ -3,20 +3,30 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.action import Finding, Level
-from bot.actions.diagnose import bonds
-from bot.actions.diagnose.evidence import seen
+from bot.actions.diagnose import bonds, link_causes
+from bot.actions.diagnose.evidence import ORDER, seen
 from bot.actions.diagnose.facts import Facts, down
-from bot.cluster import link_findings, silence
+from bot.cluster import corosync_log_report, corosync_show, link_findings, link_quality, silence
 from bot.cluster.link_ends import Pair
+from bot.cluster.link_ports import port_of
 from bot.cluster.paths import Echo, Ping
-from bot.cluster.wanted_links import FIRST_UDP
 from bot.names import NodeName
 from bot.text import Text, joined
 
 # Told by other chapters, or here with what a ping says of it.
 ELSEWHERE = (link_findings.STOPPED, link_findings.OFF, silence.NO_ANSWER)
+_WHILE_UP = {
+    text.code
+    for text in (link_quality.SLOW, link_quality.SMALL_MTU, link_quality.MTU_STALLED, link_quality.BELOW_INTERFACE)
+}
+_QUOTED = {
+    link_causes.CRYPTO_MISMATCH.code: ("corosync.log-decrypt-failed",),
+    link_causes.SOURCE_REJECTED.code: ("corosync.log-packet-rejected",),
+    link_causes.RELOAD_REFUSED.code: ("corosync.log-packet-rejected", "corosync.log-reload-refused"),
+}
 
 FEW = 3  # connections
 PINGS_MAX = 8
@@ -27,15 +37,48 @@ def look(facts: Facts) -> Iterator[Finding]:
     if conf is None:
         return
     all_down = tuple(down(facts))
-    blocked = [pair for pair in all_down if any(_passes(facts, *end) for end in _ends(facts, pair))]
+    causes = link_causes.find(facts, conf)
+    yield from (cause.finding for cause in causes)
+    explained = {pair for cause in causes for pair in cause.pairs}
+    blocked = [pair for pair in all_down if pair not in explained and _is_filtered(facts, pair)]
     for link in sorted({pair.link for pair in blocked}):
-        yield from _blocked(facts, [pair for pair in blocked if pair.link == link])
-    elsewhere = {text.en for text in ELSEWHERE}
+        yield from _blocked(facts, [pair for pair in blocked if pair.link == link], port_of(conf.root, link))
+    explained.update(blocked)
+    elsewhere = {text.code for text in ELSEWHERE}
     for found in link_findings.findings(facts.pairs, conf, facts.links):
-        own = [pair for pair in all_down if _is_of(found, pair)]
-        if found.text.en not in elsewhere and not (own and set(own) <= set(blocked)):
+        own = [] if found.code in _WHILE_UP else [pair for pair in all_down if _is_of(found, pair)]
+        if found.code not in elsewhere and not (own and set(own) <= explained):
             yield _pinged(facts, found, own)
     yield from bonds.look(facts)
+
+
+def not_loaded(facts: Facts) -> Iterator[Finding]:
+    """Report nodes that run an outdated configuration, except those for which `look` asks for a restart."""
+    conf = facts.views.file
+    stuck = link_causes.needing_restart(facts, conf) if conf else {}
+    return (one for one in corosync_show.not_loaded(facts.loaded, facts.local) if one.text.values["node"] not in stuck)
+
+
+def logged(facts: Facts) -> Iterator[Finding]:
+    """Report each kind of log message once, unless a cause quotes it. Where corosync runs again, an error is a warning."""
+    conf = facts.views.file
+    causes = link_causes.find(facts, conf) if conf else []
+    quoted = {code for cause in causes for code in _QUOTED.get(cause.finding.code, ())}
+    kinds: dict[str, list[Finding]] = {}
+    for node, log in facts.log.by_node.items():
+        for found in corosync_log_report.findings({node: log}):
+            level = Level.WARNING if facts.runs(node) and found.level is Level.BAD else found.level
+            kinds.setdefault(found.code, []).append(replace(found, level=level))
+    for code, several in kinds.items():
+        if code not in quoted:
+            worst = min(several, key=lambda found: ORDER.index(found.level))
+            text = LOGGED.fill(meaning=worst.text.values["meaning"]).with_code(code)
+            yield seen(replace(worst, text=text), *(TIMES.fill(**one.text.values) for one in several))
+
+
+def _is_filtered(facts: Facts, pair: Pair) -> bool:
+    """Whether pings pass both ways, and both logs were read to rule out packets that arrive and are discarded."""
+    return {pair.a, pair.b} <= facts.log.by_node.keys() and all(_passes(facts, *end) for end in _ends(facts, pair))
 
 
 def _is_of(found: Finding, pair: Pair) -> bool:
@@ -54,20 +97,20 @@ def _pinged(facts: Facts, found: Finding, own: list[Pair]) -> Finding:
     return seen(found, evidence) if evidence else found
 
 
-def _blocked(facts: Facts, pairs: list[Pair]) -> Iterator[Finding]:
+def _blocked(facts: Facts, pairs: list[Pair], port: int) -> Iterator[Finding]:
     """One for the node that all of them have in common, and one for many that have none, else one for each."""
     common = sorted(set.intersection(*({pair.a, pair.b} for pair in pairs)))
     if common or len(pairs) > FEW:
-        yield _finding(facts, pairs, common[-1] if common else pairs[0].a)
+        yield _finding(facts, pairs, common[-1] if common else pairs[0].a, port)
         return
     for pair in pairs:
-        yield _finding(facts, [pair], pair.a)
+        yield _finding(facts, [pair], pair.a, port)
 
 
-def _finding(facts: Facts, pairs: list[Pair], node: NodeName) -> Finding:
+def _finding(facts: Facts, pairs: list[Pair], node: NodeName, port: int) -> Finding:
     others = sorted({name for pair in pairs for name in (pair.a, pair.b)} - {node})
     link, ends = pairs[0].link, {(pair.a, pair.b) for pair in pairs}
-    values = {"link": link, "node": node, "others": ", ".join(others), "port": FIRST_UDP + link}
+    values = {"link": link, "node": node, "others": ", ".join(others), "port": port}
     alone = all(not other.connected for other in facts.pairs if (other.a, other.b) in ends)
     found = Finding(Level.BAD if alone else Level.WARNING, UDP_BLOCKED.fill(**values), UDP_FIX.fill(**values))
     return _pinged(facts, found, pairs)
@@ -121,3 +164,5 @@ MORE = Text(en="{more} more", fr="{more} {more:autre|autres}")
 PINGS = Text(
     en="ping {pings}; on both sides corosync says disconnected", fr="ping {pings} ; des deux côtés corosync dit coupé"
 )
+LOGGED = Text(en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
+TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")

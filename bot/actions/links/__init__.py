@@ -31,6 +31,7 @@ STATUS = Verb(
     summary=Text(en="Show every link between every two nodes", fr="Afficher chaque lien entre chaque paire de nœuds"),
     args=NoArgs,
     facts=link_ends.Facts,
+    further=status.further,
     report=status.report,
 )
 ADD = Verb(

@@ -32,7 +32,9 @@ SILENT = Text(
     en="{node} does not say how it is ({why}), and the test runs there",
     fr="{node} ne dit pas comment il va ({why}), et le test s'y exécute",
 )
-NOT_RUNNING = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+NOT_RUNNING = Text(
+    code="links.test-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
 NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
 NO_MARGIN = Text(
     code="links.test-no-quorum-margin",
@@ -66,7 +68,7 @@ LATE_TIMERS = Text(
     fr="{node} ne tient un lien pour coupé qu'après {ping} ms, et le token est perdu après {token} ms : ses minuteries sont celles "
     "d'un ancien token, et un membre serait perdu avant qu'un autre lien porte",
 )
-NO_NFT = Text(en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
+NO_NFT = Text(code="links.test-nft-missing", en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
 LEFT_OVER = Text(
     code="links.test-leftover-table",
     en="The table {table} of another test is on {node}",

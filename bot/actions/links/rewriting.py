@@ -113,6 +113,7 @@ SWAP = Text(
     fr="Mettre le fichier avec ces liens à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
 )
 SPARE = Text(
+    code="links.redundancy",
     en="Links: {before} → {after}. Before two nodes lose each other, this many networks may fail: {now} → {then}",
     fr="Liens : {before} → {after}. Avant que deux nœuds se perdent, tant de réseaux peuvent tomber : {now} → {then}",
 )

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.action import Cell, Finding, Json, Level, NoArgs, Report, Table
+from bot.action import Asked, Cell, Finding, Json, Level, NoArgs, Report, Table
+from bot.cluster.addresses import Addresses
 from bot.cluster.corosync_conf import CorosyncConf, newest
 from bot.cluster.link_ends import Facts, Pair, pairs, stopped
 from bot.cluster.link_findings import findings, silent, unusual
@@ -21,6 +22,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         return _nothing(facts)
     found = pairs(facts, conf)
     wrong = findings(found, conf, facts)
+    running = [node for node, stats in facts.stats.by_node.items() if stats.links is not None]
+    if conf.transport != "knet" and running and not any(pair.ends for pair in found):
+        headline = NOT_KNET.fill(nodes=", ".join(running), transport=conf.transport)
+        return Report(worst_of(one.level for one in wrong), headline, findings=wrong, data=_data(found, conf, facts))
     level = _level(found, wrong)
     odd = found if len(found) <= LISTED_MAX else unusual(found, facts)
     listed = odd[:LISTED_MAX]
@@ -33,6 +38,11 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=(same("/pve-cluster corosync log"), same("/pve-cluster corosync show"), same("/pve-cluster status")),
         data=_data(found, conf, facts),
     )
+
+
+def further(_args: NoArgs, facts: Facts) -> Asked:
+    """Read the interface MTUs of the nodes that have links."""
+    return {"addresses": {node: Addresses.ARGV for node, stats in facts.stats.by_node.items() if stats.links}}
 
 
 def _nothing(facts: Facts) -> Report:
@@ -124,6 +134,7 @@ def _pair_data(pair: Pair) -> Json:
         "latency_max_us": pair.latency_max_us,
         "mtu": pair.mtu,
         "downs": pair.downs,
+        "orderly_downs": pair.orderly_downs,
         "errors": pair.errors,
     }
 
@@ -143,6 +154,10 @@ SOME_UNSEEN = Text(
 UNKNOWN_STATE = Text(
     en="The state of the links is unknown: no running corosync answered",
     fr="L'état des liens est inconnu : aucun corosync en marche n'a répondu",
+)
+NOT_KNET = Text(
+    en="corosync runs on {nodes} with transport {transport}, which has no link statistics",
+    fr="corosync tourne sur {nodes} avec le transport {transport}, qui n'a pas de statistiques de lien",
 )
 LONE = Text(en="One node alone: it has no link to another", fr="Un seul nœud : il n'a de lien avec aucun autre")
 NOBODY = Text(

@@ -46,15 +46,17 @@ def statistics(now: Situation, node: str) -> Iterator[Entry]:
     own = conf.member(node)
     for peer in conf.members:
         for link in own.links[:1] if peer == own else own.links:  # of itself it knows one, the loopback
-            yield from _link(peer.id, link, is_own=peer == own, connected=now.connected(node, peer.name, link))
+            yield from _link(
+                peer.id, link, now.layout.mtu, is_own=peer == own, connected=now.connected(node, peer.name, link)
+            )
 
 
-def _link(id_: int, link: int, *, is_own: bool, connected: bool) -> Iterator[Entry]:
+def _link(id_: int, link: int, mtu: int, *, is_own: bool, connected: bool) -> Iterator[Entry]:
     key = f"stats.knet.node{id_}.link{link}"
     up = is_own or connected
     downs = 0 if is_own else 1 if up else 2  # each counts one before it first comes up (seen)
     latency = 0 if is_own else 180 + 17 * id_ + 40 * link
-    known = {"connected": int(up), "down_count": downs, "mtu": 65535 if is_own else 1397}
+    known = {"connected": int(up), "down_count": downs, "mtu": 65535 if is_own else mtu - 103}  # less the headers
     known |= {"latency_ave": latency, "latency_max": latency * 3, "latency_min": latency * 2 // 3}
     counted = dict.fromkeys(ZERO, 0) | ({} if is_own else dict.fromkeys(TRAFFIC, 9131))
     values = {"enabled": 1, "latency_samples": 0 if is_own else 2048, "up_count": 1} | counted | known
