@@ -41,6 +41,7 @@ VERBS: Mapping[str, frozenset[str]] = {
     "stop": frozenset({"arreter"}),
     "priority": frozenset({"priorite"}),
     "test": frozenset({"tester"}),
+    "restore": frozenset({"retablir"}),
     "setup": frozenset({"installer"}),
     "update": frozenset({"actualiser"}),
     "renew": frozenset({"renouveler"}),

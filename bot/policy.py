@@ -37,6 +37,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("audit", "export"): Risk.CHANGE,
     ("qdevice", "status"): Risk.READ,
     ("qdevice", "setup"): Risk.DESTRUCTIVE,
+    ("qdevice", "restore"): Risk.DESTRUCTIVE,
     ("qdevice", "remove"): Risk.DESTRUCTIVE,
     ("links", "status"): Risk.READ,
     ("links", "add"): Risk.DESTRUCTIVE,

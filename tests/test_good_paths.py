@@ -55,6 +55,7 @@ GOOD_PATHS = {
     ("maintenance", "enter"): MAINTENANCE,
     ("maintenance", "leave"): MAINTENANCE,
     ("qdevice", "setup"): QDEVICE,
+    ("qdevice", "restore"): "test_expected_qdevice.py::test_ffsplit_survivor_regains_quorum_and_recovers",
     ("qdevice", "remove"): QDEVICE,
     ("remove", "remove"): "test_remove.py::test_a_dead_node_is_removed_and_what_is_left_is_told",
     ("reset", "reset"): "test_reset.py::test_a_node_is_separated_and_joins_again_by_hand",

@@ -32,6 +32,7 @@ from tests.actions import (
     lone_pair,
     maintained_cluster,
     outside_host,
+    qdevice_outage,
     stuck_node,
     two_of_five,
 )
@@ -94,6 +95,8 @@ EXAMPLES = [
     Example(lone_pair.SETUP, lone_pair.look(lone_pair.SETUP)),
     Example(IN_NETWORK, lone_pair.look(IN_NETWORK)),
     Example(lone_pair.REMOVE, lone_pair.look(lone_pair.REMOVE, lone_pair.pair(lone_pair.WITH))),
+    Example("expected 1", lone_pair.look("expected 1", qdevice_outage.outage())),
+    Example("qdevice restore", lone_pair.look("qdevice restore", qdevice_outage.recovered())),
     Example(outside_host.PREPARE, outside_host.look_prepare()),
     Example(outside_host.SERVER, outside_host.look_server()),
     Example("certs update", live_cluster.look("certs update")),

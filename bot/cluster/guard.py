@@ -14,6 +14,7 @@ from bot.names import NodeName
 _HEAD = """set -eu
 is() { [ "$2" = "$3" ] || { echo "$1: $2; approved: $3" >&2; exit 1; }; }
 """
+_READ_QUORUM = 'said=$(corosync-quorumtool -siH) || [ "$?" -eq 2 ]'
 _COROSYNC_IS_DOWN = """code=0; corosync-quorumtool -siH >/dev/null 2>&1 || code=$?
 [ "$code" -eq 1 ] || { echo "corosync runs" >&2; exit 1; }"""
 
@@ -55,14 +56,22 @@ def corosync_is_down() -> str:
 
 def ring(view: View) -> tuple[str, ...]:
     """That this node sees the same ring with the same votes, and has quorum or not as before."""
-    members = " ".join(f"0x{member:08x}" for member in sorted(view.member_ids))
-    return (*votes(view), same("ring", _MEMBERS, members))
+    return (*votes(view), _same_members(view))
+
+
+def membership(view: View) -> tuple[str, ...]:
+    """Require the same members, whatever the vote counts are."""
+    return (_READ_QUORUM, _same_members(view))
+
+
+def _same_members(view: View) -> str:
+    return same("ring", _MEMBERS, " ".join(f"0x{member:08x}" for member in sorted(view.member_ids)))
 
 
 def votes(view: View) -> tuple[str, ...]:
     """That this node counts as many votes, and has quorum or not as before."""
     return (
-        'said=$(corosync-quorumtool -siH) || [ "$?" -eq 2 ]',
+        _READ_QUORUM,
         same("quorate", _field("Quorate"), "Yes" if view.quorate else "No"),
         same("votes present", _field("Total votes"), view.total),
         same("votes expected", _field("Expected votes"), view.expected),

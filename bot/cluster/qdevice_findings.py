@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
+
 from bot.action import EachNode, Finding, Level
+from bot.cluster import qdevice_votes
 from bot.cluster.corosync_conf import Device
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.views import Views, silences
@@ -11,7 +14,7 @@ from bot.text import Text, counted
 
 
 def findings(views: Views, daemons: EachNode[QdeviceDaemon], device: Device) -> list[Finding]:
-    found = [finding for node in views.ids for finding in _of_node(node, daemons.by_node.get(node))]
+    found = daemon_findings(views, daemons)
     known = silences(views.quorum, views.members)
     found += [
         Finding(Level.WARNING, UNSAID.fill(node=node, why=why))
@@ -26,7 +29,22 @@ def findings(views: Views, daemons: EachNode[QdeviceDaemon], device: Device) -> 
     )
     found += [Finding(Level.BAD, INSIDE.fill(host=device.host, node=node), MOVE_OUT) for node in inside]
     if len(views.ids) % 2:
-        found.append(Finding(Level.WARNING, ODD_WITH.fill(nodes=len(views.ids), votes=votes_of(device)), REMOVE_IT))
+        fix = REMOVE_IT if views.best and views.best.quorate and not views.missing() else None
+        found.append(Finding(Level.WARNING, ODD_WITH.fill(nodes=len(views.ids), votes=votes_of(device)), fix))
+    return found
+
+
+def daemon_findings(views: Views, daemons: EachNode[QdeviceDaemon]) -> list[Finding]:
+    """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
+    summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
+    can_restore = not qdevice_votes.restore_refusals(views) and all(one.installed for one in daemons.by_node.values())
+    found = list(summary)
+    for node in views.ids:
+        for finding in _of_node(node, daemons.by_node.get(node)):
+            if finding.code != DAEMON_OFF.code or node not in pending:
+                found.append(finding)
+            elif not summary:
+                found.append(replace(finding, ask=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
     return found
 
 

@@ -57,10 +57,16 @@ def least(view: View) -> int:
 def reloaded(view: View, conf: CorosyncConf) -> View:
     """Once corosync has loaded *conf*: it expects what the nodes listed there are worth, or, if that is more, `least`."""
     cast, worth = view.qdevice.cast if view.qdevice else 0, conf.device.votes if conf.device else 0
-    seen = replace(view, qdevice=QdeviceVotes(cast, worth))
-    expected = max(conf.votes, least(seen))
+    listed = conf.votes
+    if conf.device and conf.device.algorithm == "lms" and conf.root.last("quorum", "device", "votes") is None:
+        # Only default device votes are added to the node list's (corosync 3.1.9, votequorum_readconfig).
+        worth = len(conf.nodes) - 1
+        listed += worth
+    new_cast = worth if cast else 0
+    seen = replace(view, qdevice=QdeviceVotes(new_cast, worth), total=view.total - cast + new_cast)
+    expected = max(listed, least(seen))
     needed = quorum_of(expected)
-    return replace(seen, expected=expected, needed=needed, quorate=view.total >= needed)
+    return replace(seen, expected=expected, needed=needed, quorate=seen.total >= needed)
 
 
 def outcome(view: View, n: int) -> Outcome:

@@ -67,12 +67,10 @@ def test_one_vote_is_no_plural() -> None:
     assert alone.headline.to("en").startswith("No quorum: 1 vote of 2 needed")
 
 
-def test_where_a_qdevice_is_away_with_half_of_a_pair_no_number_is_proposed_but_the_way_by_hand() -> None:
+def test_suspending_the_qdevice_is_not_offered_while_the_missing_node_answers() -> None:
     seen = asked(expected, RecordedNodes("two-node-qdevice-node-and-qnetd-down", stopped("pve02"), ("pve02",)))
     assert (seen.data["proposal"], seen.level) == (None, Level.BAD)
-    assert seen.headline.to("en") == "No quorum, with 1 of 3 votes: no number of expected votes helps"
-    by_hand = next(one.fix.to("en") for one in seen.findings if one.fix and "QDevice's" in one.text.en)
-    assert "`corosync-cmapctl -s quorum.device.votes u32 0`, then on one `pvecm expected 1`" in by_hand
+    assert (seen.findings[0].code, seen.findings[0].ask) == ("qdevice.blocks-quorum", "")
 
 
 def test_the_table_says_what_corosync_would_answer() -> None:

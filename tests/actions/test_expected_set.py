@@ -69,16 +69,13 @@ ROW = "0x00000000          0            Qdevice (votes 1)\n"
 
 
 @pytest.mark.parametrize("row", [ROW, ""], ids=["shown", "its daemon does not run"])
-def test_where_the_votes_of_an_absent_qdevice_are_missed_no_number_is_let_through(row: str) -> None:
+def test_absent_qdevice_is_suspended_and_only_the_useful_number_is_accepted(row: str) -> None:
     situation, command = "two-node-qdevice-node-and-qnetd-down", "corosync-quorumtool -siH"
     view = answers(situation, command)[0]
     seen = replace(view, stdout=view.stdout.replace(ROW, row))
     facts = look({("pve02", "*"): same("off"), ("pve01", command): seen}, situation=situation, more=("pve02",))
-    told = (
-        "No number of expected votes brings the quorum back: the QDevice's are expected too, though it gives none. "
-        "2 needed, 1 present"
-    )
-    assert [found(n, facts) for n in (1, 2, 3)] == [[told]] * 3
+    assert facts.suspends_device
+    assert [n for n in (1, 2, 3) if not found(n, facts)] == [1]
 
 
 # Where too little is known

@@ -104,7 +104,7 @@ def test_it_is_good_when_no_node_knows_of_it_any_more() -> None:
     assert report.data["clean"] is True
     (stays,) = report.findings
     assert stays.level is Level.NOTE
-    assert "What stays on 10.0.1.100: root's key" in stays.text.to("en")
+    assert stays.code == "qdevice.host-files-not-checked"
 
 
 @pytest.mark.parametrize(

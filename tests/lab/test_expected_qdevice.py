@@ -1,42 +1,120 @@
-"""expected N on half of a real pair whose QDevice is lost with the other half: no number helps, what is told to do by hand does."""
+"""expected N and qdevice restore on real corosync, after the QDevice host and other nodes lose power."""
 
 from __future__ import annotations
 
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
-import pytest
-
+from bot.action import Level
 from bot.config import load
 from bot.request import State
-from tests.lab import faults, qdevice, removal
-from tests.lab.conftest import config_file
+from tests.lab import qdevice_cases
+from tests.lab.conftest import TOKEN_MS, config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
 from tests.lab.plan import QNETD
-from tests.lab.running_changes import changing, require
+from tests.lab.running_changes import Changing, at, changing, require
+
+DISCONNECTED = "! corosync-qdevice-tool -s | grep -q 'State:.*Connected'"
 
 
-@pytest.mark.parametrize("booted", [{"count": 2, "qnetd": True}], indirect=True)
-def test_no_number_helps_and_the_way_by_hand_leads_to_a_node_without_the_others(booted: Lab, tmp_path: Path) -> None:
-    qdevice.set_up(booted)
-    booted.kill("pve02", QNETD)
-    removal.unplug(booted, "pve02")
-    booted.wait_members(1, ["pve01"], quorate=False)
-    with changing(load(config_file(booted, tmp_path)), connector(booted)) as bot:
-        assert "No number of expected votes brings the quorum back" in bot.refused("expected 1")[0]
-        booted.exec("pve01", "pvecm", "expected", "1", check=True)
-        assert "Quorum:           2 Activity blocked" in booted.exec("pve01", "corosync-quorumtool", "-s").stdout
-        booted.exec("pve01", "corosync-cmapctl", "-s", "quorum.device.votes", "u32", "0", check=True)
-        booted.exec("pve01", "pvecm", "expected", "1", check=True)
-        _wait_writable(booted)
-        assert "Without pve02 there would be no quorum" in bot.refused("remove pve02")[0]
-        faults.move_conf(booted, "pve01", "sed '/^  device {/,/^  }/d' /etc/pve/corosync.conf")
-        booted.wait_members(1, ["pve01"], quorate=False)
-        require(bot.change("expected 1"), State.SUCCEEDED)
-        _wait_writable(booted)
-        require(bot.change("remove pve02"), State.SUCCEEDED)
+@contextmanager
+def cluster(count: int, folder: Path) -> Iterator[tuple[Lab, Changing]]:
+    with Lab(f"bot-{os.getpid()}-expected-qdevice-{count}") as lab:
+        lab.up(count, qnetd=True, token=TOKEN_MS)
+        qdevice_cases.known(lab)
+        setup = lab.ssh("pve01", f"pvecm qdevice setup {lab.address(QNETD)} --force")
+        assert setup.returncode == 0, setup.stderr
+        wait_votes(lab, 2 * count - 1, *lab.members)
+        with changing(load(config_file(lab, folder)), connector(lab)) as bot:
+            yield lab, bot
 
 
-def _wait_writable(lab: Lab) -> None:
-    lab.wait_members(1, ["pve01"])
-    lab.wait_for("pve01", command=f"test -w /etc/pve/priv && {removal.QUORATE}")
+def wait_votes(lab: Lab, votes: int, *nodes: str) -> None:
+    """Wait until *votes* are both expected and present."""
+    lab.wait_for(*nodes, command=f"[ $(corosync-quorumtool -s | grep -cE '^(Total|Expected) votes: +{votes}$') = 2 ]")
+
+
+def power_off(lab: Lab, *hosts: str) -> None:
+    lab.kill(*hosts)
+    survivors = [node for node in lab.members if lab.is_up(node)]
+    lab.wait_members(len(survivors), survivors, quorate=False)
+    lab.wait_for(*survivors, command=DISCONNECTED)
+
+
+def offers(bot: Changing, line: str) -> dict[str, str]:
+    return {finding.code: finding.ask for finding in bot.ask(line).report.findings}
+
+
+def succeed(bot: Changing, line: str) -> None:
+    """Run *line* and compare the plan's prediction with corosync's counts."""
+    request = bot.change(line)
+    require(request, State.SUCCEEDED)
+    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    data, predicted = bot.ask("expected").report.data, request.plan.after
+    assert (data["votes"], data["expected"]) == (predicted.present, predicted.expected)
+
+
+def test_ffsplit_survivor_regains_quorum_and_recovers(tmp_path: Path) -> None:
+    with cluster(2, tmp_path) as (lab, bot):
+        power_off(lab, QNETD, "pve02")
+        assert offers(bot, "expected")["qdevice.blocks-quorum"] == "expected 1"
+        succeed(bot, "expected 1")
+        lab.wait_for("pve01", command="test -w /etc/pve/priv")
+        assert offers(bot, "qdevice status")["qdevice.votes-suspended"] == ""
+        assert "qdevice.restore-loses-quorum" in offers(bot, "qdevice restore")
+
+        # A second outage before the restore: the key is still 0, but corosync counts the device again.
+        lab.start("pve02")
+        lab.wait_members(2)
+        power_off(lab, "pve02")
+        succeed(bot, "expected 1")
+
+        lab.start(QNETD, "pve02")
+        wait_votes(lab, 3, "pve02")
+        assert offers(bot, "qdevice status")["qdevice.votes-not-counted"] == "qdevice restore"
+        succeed(bot, "qdevice restore")
+        wait_votes(lab, 3, "pve01", "pve02")
+        lab.kill("pve02")
+        lab.wait_members(1, ["pve01"], quorate=True)
+
+
+def test_lms_survivors_regain_quorum_and_recover(tmp_path: Path) -> None:
+    with cluster(3, tmp_path) as (lab, bot):
+        power_off(lab, QNETD, "pve02", "pve03")
+        succeed(bot, "expected 1")
+
+        # The returning node brings the device's two votes back while its host is still down.
+        lab.start("pve02")
+        lab.wait_members(2, ["pve01", "pve02"], quorate=False)
+        succeed(bot, "expected 2")
+        wait_votes(lab, 2, "pve01", "pve02")
+
+        lab.start(QNETD)
+        lab.wait_for("pve01", "pve02", command="[ $(corosync-quorumtool -s | grep -c ' A,V,') = 2 ]")
+        assert offers(bot, "qdevice status")["qdevice.votes-suspended"] == "qdevice restore"
+        succeed(bot, "qdevice restore")
+        lab.start("pve03")
+        wait_votes(lab, 5, *lab.members)
+
+
+def test_denied_vote_is_refused_and_interrupted_run_can_be_repeated(tmp_path: Path) -> None:
+    with cluster(2, tmp_path) as (lab, bot):
+        # pve01 wins the tie and keeps running, out of the bot's reach.
+        lab.exec("pve01", "systemctl", "stop", "ssh", check=True)
+        lab.partition("pve01")
+        lab.wait_members(1, ["pve02"], quorate=False)
+        lab.wait_members(1, ["pve01"], quorate=True)
+        assert "qdevice.vote-denied" in offers(bot, "expected 1")
+
+        power_off(lab, QNETD, "pve01")
+        request = bot.file("expected 1")
+        bot.approve(request)
+        ended = bot.run(request, at(1, lambda: lab.exec("pve02", "hostname", "other", check=True)))
+        assert ended.state is not State.SUCCEEDED
+        assert [finding.code for finding in bot.reports[-1].findings] == ["qdevice.votes-suspended"]
+        assert bot.reports[-1].asks == ("expected 1",)
+        lab.exec("pve02", "hostname", "pve02", check=True)
+        succeed(bot, "expected 1")

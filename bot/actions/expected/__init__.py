@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.action import Action, NoArgs, Verb
+from bot.action import Action, Lasting, NoArgs, Verb
 from bot.actions.expected import change, show
 from bot.actions.expected.check import check
 from bot.actions.expected.facts import Args, Facts
@@ -38,7 +38,12 @@ ACTION = Action(
             facts=Facts,
             report=change.report,
             change=replace(
-                planned(change, check), confirm=change.confirm, statement=change.statement, settle_s=change.SETTLE_S
+                planned(change, check),
+                confirm=change.confirm,
+                statement=change.statement,
+                settle_s=change.SETTLE_S,
+                left=change.left,
+                lasts=Lasting(of=lambda _args: "qdevice votes", remind=change.remind),
             ),
         ),
     ),
@@ -46,10 +51,12 @@ ACTION = Action(
         en="pvecm expected without a number is an error: it only sets. Here it shows the arithmetic, by corosync's own rule: "
         "a number below the votes present is refused, and on a quorate cluster also one that would end the quorum. The right "
         "number on a surviving side is the number of votes present, never blindly 1. With a number, a second person must "
-        "approve it, stating how they know that the missing nodes are off; while one of them lives on another side, nobody can.",
+        "approve it, stating how they know that the missing nodes are off; while one of them lives on another side, nobody can. "
+        "If a missing QDevice would still block quorum, the plan first suspends its votes; qdevice restore brings them back.",
         fr="pvecm expected sans nombre est une erreur : il ne sait que régler. Ici il montre le calcul, selon la règle même de "
         "corosync : un nombre inférieur aux voix présentes est refusé et, avec quorum, aussi celui qui le ferait perdre. Le bon "
         "nombre du côté survivant est celui des voix présentes, jamais 1 à l'aveugle. Avec un nombre, une deuxième personne "
-        "doit approuver, en disant comment elle sait les absents éteints ; si l'un d'eux vit d'un autre côté, personne ne le peut.",
+        "doit approuver, en disant comment elle sait les absents éteints ; si l'un d'eux vit d'un autre côté, personne ne le peut. "
+        "Si un QDevice absent bloque encore le quorum, le plan suspend d'abord ses voix ; qdevice restore les rétablit.",
     ),
 )

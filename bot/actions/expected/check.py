@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from bot.action import Finding, Level, no
 from bot.actions.expected.facts import Args, Facts
+from bot.cluster import qdevice_votes
 from bot.cluster.ha import Ha
 from bot.cluster.ha_standing import armed
 from bot.cluster.quorum import View
-from bot.cluster.quorum_findings import stuck
 from bot.cluster.vote_rules import least, outcome, proposal, quorum_of
 from bot.names import NodeName
 from bot.text import Text, same
@@ -16,16 +16,14 @@ from bot.text import Text, same
 def check(args: Args, facts: Facts) -> list[Finding]:
     if facts.views.best is None:
         return [no(STANDALONE if facts.views.standalone else NO_VIEW)]
-    refused = _by_corosync(int(args.n), facts.view)
-    found = [*refused, *_unsure(facts), *_alive(facts), *_half_alive(facts)]
+    refused = _by_corosync(int(args.n), facts.planned_view)
+    found = [*refused, *_unsure(facts), *_alive(facts), *_device_refusals(facts), *_half_alive(facts)]
     # Of a number that corosync refuses, nothing follows.
     return found if refused else [*found, *_consequences(facts)]
 
 
 def _by_corosync(n: int, view: View) -> list[Finding]:
     """Corosync's own rule, before anybody is asked (votequorum.c)."""
-    if without_any := stuck(view):
-        return [no(each.text, each.fix) for each in without_any]
     found, right = outcome(view, n), proposal(view)
     fix = TRY.fill(n=right) if right else None
     needs = {"n": n, "needed": quorum_of(max(n, least(view))), "votes": view.total}
@@ -79,6 +77,11 @@ def _alive(facts: Facts) -> list[Finding]:
     return found
 
 
+def _device_refusals(facts: Facts) -> list[Finding]:
+    unreachable = qdevice_votes.unreachable_members(facts.views) if facts.suspends_device else []
+    return [*qdevice_votes.vote_denied(facts.views, facts.daemon), *unreachable]
+
+
 def _half_alive(facts: Facts) -> list[Finding]:
     stopped = [Finding(Level.WARNING, _stopped(facts, node), KEPT_STOPPED) for node in facts.stopped]
     return [*stopped, *(Finding(Level.WARNING, _silence(facts, node)) for node in facts.silent)]
@@ -102,9 +105,12 @@ def _silence(facts: Facts, node: NodeName) -> Text:
 
 def _consequences(facts: Facts) -> list[Finding]:
     found = [Finding(Level.WARNING, DANGER.fill(nodes=", ".join(facts.absent)))] if facts.absent else []
-    device, view = facts.views.file and facts.views.file.device, facts.view
-    if device and not (view.qdevice and view.qdevice.cast):
+    if device := facts.missing_device:
         found.append(Finding(Level.WARNING, DEVICE.fill(host=device.host)))
+        if facts.suspends_device:
+            found.append(
+                Finding(Level.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
+            )
     if nodes := sorted(armed(facts.ha, facts.lrm)):
         found.append(Finding(Level.WARNING, WATCHDOG.fill(seconds=Ha.WATCHDOG_S, nodes=", ".join(nodes))))
     return [*found, Finding(Level.NOTE, CLIMBS)]
@@ -252,6 +258,22 @@ DEVICE = Text(
     code="expected.qdevice-not-voting",
     en="The QDevice on {host} gives no vote here: either it is away too, or it votes for the nodes that do not answer",
     fr="Le QDevice sur {host} ne vote pas ici : soit il est absent aussi, soit il vote pour les nœuds qui ne répondent pas",
+)
+SUSPENDS = Text(
+    code="expected.suspends-qdevice",
+    en="The QDevice's votes will be suspended. Missing nodes that start and reach the QDevice, but not this side, can form "
+    "a second quorate partition",
+    fr="Les voix du QDevice seront suspendues. Des nœuds absents qui démarrent et joignent le QDevice, mais pas ce côté, "
+    "peuvent former une seconde partition avec quorum",
+)
+RECOVER_FFSPLIT = Text(
+    en="corosync-qdevice will exit on this side. When the nodes are back, run `qdevice restore`",
+    fr="corosync-qdevice s'arrêtera de ce côté. Au retour des nœuds, lancez `qdevice restore`",
+)
+RECOVER_LMS = Text(
+    en="Bring the QDevice back before the nodes: a returning node makes corosync expect its votes again, which can lose quorum",
+    fr="Rétablissez le QDevice avant les nœuds : dès qu'un nœud revient, corosync attend de nouveau ses voix, ce qui peut faire "
+    "perdre le quorum",
 )
 WATCHDOG = Text(
     code="expected.ha-armed",

@@ -2,15 +2,17 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.action import EachNode
+from bot.cluster import qdevice_votes
 from bot.cluster.api_status import ApiStatus
-from bot.cluster.corosync_conf import CorosyncConf
+from bot.cluster.corosync_conf import CorosyncConf, Device
 from bot.cluster.guests import Guests
 from bot.cluster.ha import Ha
 from bot.cluster.lrm import Lrms
 from bot.cluster.members import Members
+from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum, View
 from bot.cluster.views import Views
 from bot.names import NodeName, Number
@@ -30,6 +32,7 @@ class Facts:
     ha: EachNode[Ha]
     lrm: EachNode[Lrms]
     api: EachNode[ApiStatus]
+    daemon: EachNode[QdeviceDaemon] = field(default_factory=lambda: EachNode({}, {}))
 
     @property
     def views(self) -> Views:
@@ -49,6 +52,23 @@ class Facts:
     def view(self) -> View:
         """Of the survivor, whose corosync will judge; on the others of its ring the numbers can differ (seen)."""
         return self.views.counted(self.side[self.survivor])
+
+    @property
+    def suspends_device(self) -> bool:
+        """Whether the QDevice's votes must be suspended first. Members can differ after an interrupted run."""
+        views = self.views
+        return any(qdevice_votes.blocks_quorum(views.counted(view)) for view in self.side.values())
+
+    @property
+    def planned_view(self) -> View:
+        """The votes that `pvecm expected` will act on."""
+        return qdevice_votes.suspended(self.view) if self.suspends_device else self.view
+
+    @property
+    def missing_device(self) -> Device | None:
+        """The configured QDevice, if it does not vote for this side."""
+        file = self.views.file
+        return file.device if file and not qdevice_votes.is_voting(self.view) else None
 
     @property
     def own_conf(self) -> CorosyncConf | None:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.action import Cell, EachNode, Finding, Json, Level, NoArgs, Report, Table
+from bot.cluster import qdevice_votes
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.members import Members
+from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum, View
-from bot.cluster.quorum_findings import stuck
 from bot.cluster.views import Views, findings
 from bot.cluster.views_data import votes_data
 from bot.cluster.vote_rules import Outcome, outcomes, proposal, survived_failures
@@ -22,6 +23,7 @@ class Facts:
     quorum: EachNode[Quorum]
     members: EachNode[Members]
     conf: EachNode[CorosyncConf]
+    daemon: EachNode[QdeviceDaemon] = field(default_factory=lambda: EachNode({}, {}))
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -30,12 +32,14 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if views.best is None:
         level = Level.NOTE if views.standalone else Level.UNKNOWN
         return Report(level, STANDALONE if views.standalone else NO_VIEW, findings=found, data={"quorate": None})
-    view = views.counted(views.best)
+    is_suspended = qdevice_votes.is_suspended(views, views.best)
+    view = qdevice_votes.suspended(views.best) if is_suspended else views.counted(views.best)
+    device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
     return Report(
         level=Level.UNKNOWN if views.unheard else Level.GOOD if view.quorate else Level.BAD,
         headline=_headline(views, view),
         pairs=_pairs(views, view),
-        findings=(*_dangers(views, view), *found),
+        findings=(*device, *_dangers(views, view), *found),
         tables=(_table(view),),
         next=tuple(same(f"/pve-cluster {command}") for command in ("status", "nodes")),
         data=_data(views, view),
@@ -85,7 +89,6 @@ def _dangers(views: Views, view: View) -> tuple[Finding, ...]:
         return (Finding(Level.NOTE, RAISING, None),) if view.expected >= view.total else ()
     answering = [n for n in views.missing() if n in views.quorum.by_node or n in views.members.by_node]
     return (
-        *stuck(view),
         *(Finding(Level.BAD, STILL_ALIVE.fill(node=node), POWER_OFF.fill(node=node)) for node in answering),
         Finding(Level.WARNING, LAST_RESORT, PROVE_OFF.fill(nodes=", ".join(views.missing()) or "—")),
         Finding(Level.NOTE, NOT_LASTING),
@@ -124,8 +127,8 @@ ONLY_ONE_SIDE = Text(
 )
 UNKNOWN = Text(en="unknown", fr="inconnu")
 NOTHING_HELPS = Text(
-    en="No quorum, with {votes} of {expected} votes: no number of expected votes helps",
-    fr="Pas de quorum, avec {votes} voix sur {expected} : aucun nombre de voix attendues n'aide",
+    en="No quorum, with {votes} of {expected} votes: lowering the expected votes is not enough",
+    fr="Pas de quorum, avec {votes} voix sur {expected} : baisser les voix attendues ne suffit pas",
 )
 NO_VIEW = Text(en="No node could say how the votes stand", fr="Aucun nœud n'a pu dire où en sont les voix")
 STANDALONE = Text(

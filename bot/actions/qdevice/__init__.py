@@ -5,7 +5,17 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.action import Action, NoArgs, Verb
-from bot.actions.qdevice import check_remove, check_setup, further, removing, setup, status, told_remove, told_setup
+from bot.actions.qdevice import (
+    check_remove,
+    check_setup,
+    further,
+    removing,
+    restore,
+    setup,
+    status,
+    told_remove,
+    told_setup,
+)
 from bot.actions.qdevice.facts import Facts, RemoveArgs, SetupArgs
 from bot.planned import planned
 from bot.text import Text
@@ -47,6 +57,17 @@ ACTION = Action(
             report=told_remove.report,
             further=further.for_remove,
             change=replace(planned(removing, check_remove.check), settle_s=removing.SETTLE_S, left=told_remove.left),
+        ),
+        Verb(
+            name="restore",
+            summary=Text(
+                en="Restore the QDevice's votes after expected N suspended them; needs approval",
+                fr="Rétablir les voix du QDevice suspendues par expected N ; demande approbation",
+            ),
+            args=NoArgs,
+            facts=status.Facts,
+            report=restore.report,
+            change=replace(planned(restore, restore.check), settle_s=restore.SETTLE_S, left=restore.left),
         ),
     ),
     help=Text(

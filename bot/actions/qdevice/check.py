@@ -8,7 +8,7 @@ from typing import Any
 from bot.action import EachNode, Finding, no
 from bot.actions.qdevice import refusals, words
 from bot.actions.qdevice.standing import Standing
-from bot.cluster.conf_change import EXPIRES_S, LOCK, NEW
+from bot.cluster.conf_change import HELD_MIN, LOCK, NEW
 from bot.cluster.views import side_by_side
 from bot.names import NodeName
 from bot.text import Text
@@ -114,6 +114,6 @@ def _changing(standing: Standing) -> Iterator[Finding]:
     yield from silences(standing, standing.facts.change, words.THE_CHANGE)
     found = standing.facts.change.by_node.get(standing.executor)
     if found is not None and found.locked:
-        yield no(refusals.CHANGING.fill(path=LOCK), words.EXPIRES.fill(seconds=EXPIRES_S))
+        yield no(refusals.CHANGING.fill(path=LOCK), words.EXPIRES.fill(seconds=HELD_MIN * 60))
     if found is not None and found.prepared:
         yield no(refusals.CHANGING.fill(path=NEW), words.FINISH.fill(path=NEW))

@@ -89,11 +89,11 @@ UNSEEN = Text(
     en="No node can say whether the QDevice is removed", fr="Aucun nœud ne peut dire si le QDevice est retiré"
 )
 STAYS = Text(
-    code="qdevice.host-files-kept",
-    en="What stays on {host}: root's key of a node in /root/.ssh/authorized_keys, and the certificate of {cluster} in "
-    "/etc/corosync/qnetd/nssdb. Take them out there if nothing else needs them",
-    fr="Ce qui reste sur {host} : la clé de root d'un nœud dans /root/.ssh/authorized_keys, et le certificat de {cluster} dans "
-    "/etc/corosync/qnetd/nssdb. Enlevez-les là-bas si rien d'autre n'en a besoin",
+    code="qdevice.host-files-not-checked",
+    en="pvecm does not clean up {host}. Not checked: whether a node's root key is still in /root/.ssh/authorized_keys there, "
+    "or the certificate of {cluster} in /etc/corosync/qnetd/nssdb. Remove them if they are there and unused",
+    fr="pvecm ne nettoie pas {host}. Non vérifié : la présence de la clé root d'un nœud dans /root/.ssh/authorized_keys, et du "
+    "certificat de {cluster} dans /etc/corosync/qnetd/nssdb. Supprimez-les s'ils y sont et ne servent plus",
 )
 GONE = Text(
     en="{cluster} has no QDevice any more, and no node has anything of one: {present} of {expected} votes, {needed} needed",

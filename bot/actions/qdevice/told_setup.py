@@ -72,7 +72,7 @@ def _logins(args: SetupArgs, before: Facts, now: Standing) -> Iterator[Finding]:
         yield Finding(Level.NOTE, told_prepare.KEEPS.fill(address=args.address))
     else:
         found = told_prepare.of_login(args, Standing(before), now)
-        yield from (one for one in found if one.text.en != told_prepare.NOT_LET_IN.en)
+        yield from (one for one in found if one.code != told_prepare.NOT_LET_IN.code)
 
 
 def state_of(now: Standing) -> State:

@@ -13,7 +13,7 @@ def quorumtool(now: Situation, node: str, clock: float, *, ips: bool, hexadecima
     members, id_ = now.members(node), now.member_conf(node).member(node).id
     quorate = now.is_quorate(node)
     own = f"0x{id_:08x}" if hexadecimal else str(id_)
-    flags = ("Quorate " if quorate else "") + ("Qdevice " if now.has_daemon(node) else "")
+    flags = ("Quorate " if quorate else "") + ("Qdevice " if now.has_daemon(node) or node in now.failed_daemons else "")
     return (
         "Quorum information\n------------------\n"
         f"Date:             {datetime.fromtimestamp(clock, UTC).strftime('%a %b %e %H:%M:%S %Y')}\n"
@@ -35,7 +35,7 @@ def quorumtool(now: Situation, node: str, clock: float, *, ips: bool, hexadecima
 def membership(now: Situation, node: str, *, ips: bool, hexadecimal: bool) -> str:
     """The table at the end of `-s`; with `-l` all there is, but for an empty line before it."""
     conf = now.member_conf(node)
-    voted, worth = now.has_its_vote(node), conf.qdevice_votes
+    voted, worth = now.has_its_vote(node), now.qdevice_worth(node)
     head = f"    Nodeid      Votes {'   Qdevice ' if conf.has_qdevice else ''}Name\n"
     rows = ""
     for member in (conf.member(name) for name in now.members(node)):
@@ -52,7 +52,8 @@ def membership(now: Situation, node: str, *, ips: bool, hexadecimal: bool) -> st
 def _cell(now: Situation, conf: Conf, member: str) -> str:
     if not conf.has_qdevice:
         return ""
-    state = "NR" if not now.has_daemon(member) else "A,V,NMW" if now.has_its_vote(member) else "A,NV,NMW"
+    down = "NA,NV,NMW" if member in now.failed_daemons else "NR"
+    state = down if not now.has_daemon(member) else "A,V,NMW" if now.has_its_vote(member) else "A,NV,NMW"
     return f"{state:>10} "
 
 

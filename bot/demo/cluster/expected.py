@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 
 from bot.demo.cluster.shared import caught_up
-from bot.demo.cluster.situation import Situation
+from bot.demo.cluster.situation import Service, Situation
 
 
 def accepts(now: Situation, node: str, n: int) -> bool:
@@ -23,7 +23,7 @@ def force(now: Situation, node: str, n: int) -> Situation:
 def least(now: Situation, node: str) -> int:
     """Of the ring's members and of the QDevice, whether it gives its votes or not (votequorum.c)."""
     conf = now.member_conf(node)
-    return sum(conf.member(n).votes for n in now.members(node)) + conf.qdevice_votes
+    return sum(conf.member(n).votes for n in now.members(node)) + now.qdevice_worth(node)
 
 
 def settled(now: Situation) -> Situation:
@@ -31,7 +31,7 @@ def settled(now: Situation) -> Situation:
 
     It lives in the memory of corosync: a node on which that stopped has none.
     """
-    now = caught_up(now)
+    now = _expire_suspensions(caught_up(now))
     found: dict[str, int] = {}
     for ring in {now.members(node) for node in now.layout.nodes if now.has_corosync(node)}:
         set_ = [n for node, n in now.forced if node in ring]
@@ -39,3 +39,34 @@ def settled(now: Situation) -> Situation:
         expected = max(min(set_), least(now, ring[0])) if set_ else listed
         found |= dict.fromkeys(ring, expected) if expected != listed else {}
     return replace(now, forced=tuple(sorted(found.items())))
+
+
+def suspend_qdevice(now: Situation, node: str) -> Situation:
+    """Set the QDevice's votes to 0 on *node*. The rules and their sources are in `bot.cluster.qdevice_votes`."""
+    failed = {node} if now.has_daemon(node) and not now.member_conf(node).is_lms else set()
+    suspended = tuple(sorted({**dict(now.suspended), node: now.members(node)}.items()))
+    return _recount(replace(now, suspended=suspended, failed_daemons=now.failed_daemons | failed), node)
+
+
+def restore_qdevice(now: Situation, node: str) -> Situation:
+    """Restore the QDevice's votes, which the whole ring adopts, and start the daemon on *node*."""
+    suspended = tuple(entry for entry in now.suspended if entry[0] not in now.members(node))
+    stopped = now.stopped - {(node, Service.QDEVICE)}
+    return _recount(
+        replace(now, suspended=suspended, stopped=stopped, failed_daemons=now.failed_daemons - {node}), node
+    )
+
+
+def _recount(now: Situation, node: str) -> Situation:
+    return force(now, node, sum(member.votes for member in now.member_conf(node).members))
+
+
+def _expire_suspensions(now: Situation) -> Situation:
+    """A joining node brings the QDevice's votes back, but does not restart a failed daemon."""
+    running = {node for node in now.layout.nodes if now.has_corosync(node) and now.member_conf(node).has_qdevice}
+    suspended = tuple(
+        (node, now.members(node))
+        for node, ring in now.suspended
+        if node in running and set(now.members(node)) <= set(ring)
+    )
+    return replace(now, suspended=suspended, failed_daemons=now.failed_daemons & running)

@@ -8,8 +8,9 @@ from dataclasses import replace
 from bot.actions.qdevice import undo
 from bot.cluster import apt
 from bot.cluster.qdevice_store import FOLDER, QdeviceStore
+from bot.cluster.qdevice_votes import RESTORE_NAME, SUSPEND_NAME
 from bot.cluster.ssh_trust import LOGIN
-from bot.demo.cluster import networks, outside, shared
+from bot.demo.cluster import expected, networks, outside, shared
 from bot.demo.cluster.acting import PACE, Act, Asked, Effect, GivenUp, Scripts, Stage, act
 from bot.demo.cluster.conf import Conf
 from bot.demo.cluster.host import Argv, Host, Topic
@@ -160,5 +161,9 @@ NOT_READY = "cluster not ready - no quorum?\n"
 NO_CONF = "Error: Corosync config '/etc/pve/corosync.conf' does not exist - is this node part of a cluster?\n"
 USAGE = "ERROR: no command specified\nUSAGE: pvecm qdevice <COMMAND> [ARGS] [OPTIONS]\n"
 
-SCRIPTS: Scripts = {undo.NAME: _undo}
+SCRIPTS: Scripts = {
+    SUSPEND_NAME: lambda _asked: act(lambda now, node, _clock: (Said(), expected.suspend_qdevice(now, node))),
+    RESTORE_NAME: lambda _asked: act(lambda now, node, _clock: (Said(), expected.restore_qdevice(now, node))),
+    undo.NAME: _undo,
+}
 TOPIC = Topic(_answer, guarded=_guarded)

@@ -22,7 +22,9 @@ def write(now: Situation, node: str, **changed: Any) -> Situation:
     new = replace(old, revision=old.revision + 1, **changed)
     stay = [n for n in now.members(node) if new.conf is None or n in new.conf.names]
     if new.conf is not None and new.conf != old.conf:
-        listed = dict.fromkeys(stay, sum(member.votes for member in new.conf.members))
+        votes = new.conf.expected if new.conf.is_lms else sum(member.votes for member in new.conf.members)
+        listed = dict.fromkeys(stay, votes)
+        now = replace(now, suspended=tuple(entry for entry in now.suspended if entry[0] not in stay))
         now = replace(now, forced=tuple(sorted({**dict(now.forced), **listed}.items())))
     return _put(now, dict.fromkeys(stay, new))
 

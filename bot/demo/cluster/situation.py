@@ -42,6 +42,7 @@ class Situation:
     *traces*: nodes with certificates of a QDevice whose setup broke off. *lacking*: those without the package of its daemon.
     *outside*: its host.
     *trials*: the last test of a link on each node that had one.
+    *suspended*: nodes where the QDevice is worth 0 votes, each with its ring. *failed_daemons*: where corosync-qdevice exited over that.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -60,6 +61,8 @@ class Situation:
     starts: tuple[tuple[str, int], ...] = ()
     trials: tuple[Trial, ...] = ()
     changes: int = 0
+    suspended: tuple[tuple[str, tuple[str, ...]], ...] = ()
+    failed_daemons: frozenset[str] = frozenset()
 
     def pve_of(self, node: str) -> Pve:
         return self._pve.get(node) or self.layout.begins_as(node)
@@ -121,7 +124,7 @@ class Situation:
 
     def has_daemon(self, node: str) -> bool:
         """Whether the QDevice's daemon runs there."""
-        conf, is_stopped = self.conf_of(node), (node, Service.QDEVICE) in self.stopped
+        conf, is_stopped = self.conf_of(node), (node, Service.QDEVICE) in self.stopped or node in self.failed_daemons
         return conf is not None and conf.has_qdevice and self.has_corosync(node) and not is_stopped
 
     def connected(self, one: str, other: str, link: int) -> bool:
@@ -177,10 +180,14 @@ class Situation:
         """Whether *node* counts the QDevice's vote: without its daemon it has none, whatever its partition gets."""
         return self.has_daemon(node) and self.qdevice_votes_for(node)
 
+    def qdevice_worth(self, node: str) -> int:
+        """Return the QDevice's votes in the running corosync of *node*."""
+        return 0 if node in dict(self.suspended) else self.member_conf(node).qdevice_votes
+
     def votes(self, node: str) -> int:
         conf = self.member_conf(node)
         return sum(conf.member(n).votes for n in self.members(node)) + (
-            conf.qdevice_votes if self.has_its_vote(node) else 0
+            self.qdevice_worth(node) if self.has_its_vote(node) else 0
         )
 
     def expected(self, node: str) -> int:

@@ -91,6 +91,7 @@ GUARDED: tuple[tuple[str, ...], ...] = (
     *(("corosync-quorumtool", option) for option in ("-s", "-siH", "-l")),
     *(("corosync-cfgtool", option) for option in ("-s", "-n")),
     ("corosync-cmapctl", "-g", "totem.config_version"),
+    ("corosync-qdevice-tool", "-s"),
     *(("pvecm", verb) for verb in ("status", "nodes")),
 )
 """What a guard may ask."""
