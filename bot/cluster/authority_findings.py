@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from bot.action import Finding, no
-from bot.cluster.certificate_findings import days
+from bot.cluster.certificate_findings import CA_SIGNS_DAYS, days
 from bot.cluster.certificates import CA, Certificates
 from bot.text import Text
 
-TOO_LATE_DAYS = 14  # gen_pve_ssl_cert, Setup.pm
+TOO_LATE_DAYS = CA_SIGNS_DAYS
 
 
 def broken(seen: Iterable[Certificates]) -> Iterator[Finding]:

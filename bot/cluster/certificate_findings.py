@@ -3,33 +3,78 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 
-from bot.action import EachNode, Finding, Level
+from bot.action import NOT_ASKED, EachNode, Finding, Level
 from bot.cluster.certificates import CA, CUSTOM, Certificate, Certificates
 from bot.cluster.certificates import NODE as OWN
+from bot.cluster.members import Members
 from bot.cluster.node_acme import NodeAcme
 from bot.names import NodeName
 from bot.text import Text, counted
 
 # Proxmox VE renews its own 14 days before the end, ACME's 30 days, but only when its daily timer runs (pveupdate): up to 29 h later.
 SOON_DAYS, URGENT_DAYS = 30, 12
+CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
 
 
-def findings(by_node: Mapping[NodeName, Certificates], acme: EachNode[NodeAcme]) -> Iterator[Finding]:
-    """*acme*: of the nodes of `maybe_ordered`."""
+def findings(
+    by_node: Mapping[NodeName, Certificates], acme: EachNode[NodeAcme], members: EachNode[Members] = NOT_ASKED
+) -> Iterator[Finding]:
+    """*acme*: of the nodes of `maybe_ordered`. Without *members*, the nodes are taken to be one quorate cluster.
+
+    Nodes where /etc/pve is not mounted are skipped: the caller reports that cause.
+    """
+    clusters: dict[str, dict[NodeName, Certificates]] = {}
     for node, found in by_node.items():
-        settings = acme.by_node.get(node)
-        is_ordered = settings is not None and bool(settings.plugin_of)
-        for certificate in found.by_file.values():
-            if certificate.file != CA:
-                yield from ending(node, certificate, found, is_ordered=is_ordered)
-        if found.signed is False:
-            fix = UNSIGNED_FIX.fill(node=node)
-            yield Finding(Level.BAD, UNSIGNED.fill(node=node), fix, ask=f"certs renew --node {node}")
-        if found.served is None:
-            fix = NONE_SERVED_FIX.fill(node=node)
-            yield Finding(Level.BAD, NONE_SERVED.fill(node=node), fix, ask=f"certs renew --node {node}")
-    yield from _authorities(by_node)
+        state = members.by_node.get(node)
+        if state is None or state.mounted:
+            yield from (_with_usable_fix(each, node, found, state) for each in _of_node(node, found, acme))
+            if state is not None and not state.cluster:
+                yield from _standalone_authority(node, found)
+            else:
+                clusters.setdefault(state.cluster if state else "", {})[node] = found
+    told: list[Finding] = []
+    for name, nodes in clusters.items():
+        states = [members.by_node[node] for node in nodes if node in members.by_node]
+        is_whole = all(state.quorate and all(peer.online for peer in state.nodes.values()) for state in states)
+        for each in _authorities(nodes, is_one_cluster=bool(name) or members is NOT_ASKED):
+            if all(each.text != earlier.text for earlier in told):
+                told.append(each if is_whole or each.code == DIFFERENT_CA.code else replace(each, fix=ALL_NODES_FIRST))
+    yield from told
+
+
+def _of_node(node: NodeName, found: Certificates, acme: EachNode[NodeAcme]) -> Iterator[Finding]:
+    settings = acme.by_node.get(node)
+    is_ordered = settings is not None and bool(settings.plugin_of)
+    for certificate in found.by_file.values():
+        if certificate.file != CA:
+            yield from ending(node, certificate, found, is_ordered=is_ordered)
+    ask = f"certs renew --node {node}"
+    if found.signed is False:
+        yield Finding(Level.BAD, UNSIGNED.fill(node=node), UNSIGNED_FIX.fill(node=node), ask=ask)
+    if found.served is None:
+        yield Finding(Level.BAD, NONE_SERVED.fill(node=node), NONE_SERVED_FIX.fill(node=node), ask=ask)
+
+
+def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
+    """The bot renews certificates only on a quorate cluster member, and pve-ssl.pem only while the CA can sign."""
+    is_custom = finding.text.values.get("file") == CUSTOM
+    if state is not None and state.cluster and not state.quorate:
+        fix = QUORUM_FIRST
+    elif not is_custom and (CA not in found.by_file or found.days_left(found.by_file[CA]) < CA_SIGNS_DAYS):
+        fix = CA_FIRST
+    elif state is not None and not state.cluster:
+        fix = STANDALONE_CUSTOM_FIX if is_custom else STANDALONE_FIX
+    else:
+        return finding
+    return replace(finding, fix=fix.fill(node=node), ask="")
+
+
+def _standalone_authority(node: NodeName, found: Certificates) -> Iterator[Finding]:
+    for each in _authorities({node: found}, is_one_cluster=False):
+        text = ON_NODE.fill(**{**each.text.values, "node": node, "problem": each.text}).with_code(each.code)
+        yield replace(each, text=text, fix=STANDALONE_CA_FIX.fill(node=node))
 
 
 def maybe_ordered(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
@@ -54,13 +99,16 @@ def ending(
         yield Finding(level, said, fix.fill(node=node), ask=ask)
 
 
-def _authorities(by_node: Mapping[NodeName, Certificates]) -> Iterator[Finding]:
+def _authorities(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
     """The cluster's CA is one file in /etc/pve: that nodes see different ones means that they are not in one cluster."""
     broken = next((found.broken_ca for found in by_node.values() if found.broken_ca), "")
     if broken:
         yield Finding(Level.BAD, CA_BROKEN.fill(why=broken), CA_FIX)
+    missing = [node for node, found in by_node.items() if CA not in found.by_file and not found.broken_ca]
+    if missing:
+        yield Finding(Level.BAD, CA_MISSING.fill(file=CA, nodes=", ".join(missing)), CA_MISSING_FIX)
     seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
-    if len(seen) > 1:
+    if is_one_cluster and len(seen) > 1:
         yield Finding(Level.BAD, DIFFERENT_CA, DIFFERENT_CA_FIX)
     once = {found.by_file[CA].fingerprint: (node, found) for node, found in by_node.items() if CA in found.by_file}
     for node, found in once.values():
@@ -130,3 +178,39 @@ DIFFERENT_CA = Text(
     fr="Les nœuds n'ont pas la même CA : ils ne voient pas le même /etc/pve",
 )
 DIFFERENT_CA_FIX = Text(en="Look at /pve-cluster status first", fr="Regardez d'abord /pve-cluster status")
+CA_MISSING = Text(
+    code="cert.ca-missing",
+    en="The CA certificate /etc/pve/{file} is missing on {nodes}",
+    fr="Le certificat de la CA /etc/pve/{file} est absent sur {nodes}",
+)
+CA_MISSING_FIX = Text(
+    en="Restore the file from a backup, or create a new CA, which changes every fingerprint: /pve-cluster certs renew-ca",
+    fr="Restaurez le fichier depuis une sauvegarde, ou créez une nouvelle CA, ce qui change toutes les empreintes : "
+    "/pve-cluster certs renew-ca",
+)
+ON_NODE = Text(en="{node} (standalone): {problem}", fr="{node} (autonome) : {problem}")
+CA_FIRST = Text(
+    en="Fix the CA first: it cannot sign a new certificate",
+    fr="Corrigez d'abord la CA : elle ne peut pas signer de nouveau certificat",
+)
+QUORUM_FIRST = Text(
+    en="Restore quorum on {node}, then renew the certificate",
+    fr="Rétablissez le quorum sur {node}, puis renouvelez le certificat",
+)
+ALL_NODES_FIRST = Text(
+    en="Bring all nodes online, then renew the CA", fr="Remettez tous les nœuds en ligne, puis renouvelez la CA"
+)
+STANDALONE_FIX = Text(
+    en="On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy",
+    fr="Sur {node} : pvecm updatecerts --force ; systemctl reload-or-restart pveproxy",
+)
+STANDALONE_CUSTOM_FIX = Text(
+    en="Upload or order a new certificate in the web interface of {node}",
+    fr="Téléversez ou commandez un nouveau certificat dans l'interface web de {node}",
+)
+STANDALONE_CA_FIX = Text(
+    en="On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
+    "systemctl reload-or-restart pveproxy",
+    fr="Sur {node}, déplacez /etc/pve/pve-root-ca.pem s'il existe, puis lancez : pvecm updatecerts --force ; "
+    "systemctl reload-or-restart pveproxy",
+)

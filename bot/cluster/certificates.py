@@ -21,6 +21,7 @@ _FILES = (f"/etc/pve/{CA}", f"/etc/pve/local/{NODE}", f"/etc/pve/local/{CUSTOM}"
 _HEADER = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
 _PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
 _US = 1_000_000
+_ABSENT = ("No such file", "Transport endpoint is not connected")  # the latter: the mount outlived pmxcfs
 
 
 @dataclass(frozen=True)
@@ -54,7 +55,7 @@ class Certificates:
     @classmethod
     def parse(cls, output: Output) -> Self:
         """Raise `Unreadable` for a file but the CA's that holds no certificate; one that does not exist is left out."""
-        if output.exit != 0 and "No such file" not in output.stderr:
+        if output.exit != 0 and not any(reason in output.stderr for reason in _ABSENT):
             raise Unreadable(output.stderr.strip() or f"exit code {output.exit}")
         contents = _contents(output.stdout)
         broken_ca = _flaw(*contents[CA]) if CA in contents else ""

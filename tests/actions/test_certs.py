@@ -10,6 +10,7 @@ from bot.action import EachNode, Level, NoArgs, Report
 from bot.actions.certs.status import Facts, report
 from bot.cluster import certificate_findings
 from bot.cluster.certificates import CA, CUSTOM, NODE, Certificate, Certificates
+from bot.cluster.members import Listed, Members
 from bot.names import NodeName
 from bot.text import Text, same
 
@@ -109,3 +110,54 @@ def test_a_silent_node_is_shown_and_nobody_at_all_is_unknown() -> None:
     assert "pve02" in found.findings[-1].text.to("en")
     assert seen({}, {A: same("timed out"), B: same("timed out")}).level is Level.UNKNOWN
     assert CA in cells(found)
+
+
+MEMBER = Members(mounted=True, cluster="prod", quorate=True)
+STANDALONE = Members(mounted=True)
+WITHOUT_CA = Certificates({NODE: certificate(NODE, 700)}, NOW_US)
+
+
+def of_hosts(*hosts: tuple[Certificates, Members]) -> Report:
+    certificates, members = (EachNode(dict(zip((A, B), each, strict=False)), {}) for each in zip(*hosts, strict=True))
+    facts = Facts(certificates, members=members)
+    return report(NoArgs(), facts, facts)
+
+
+def test_a_missing_ca_is_one_problem_that_names_the_file() -> None:
+    (finding,) = of_hosts((WITHOUT_CA, MEMBER), (WITHOUT_CA, MEMBER)).findings
+    assert (finding.code, finding.level, finding.text.values["file"]) == ("cert.ca-missing", Level.BAD, CA)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "codes"),
+    [
+        (MEMBER, MEMBER, ["cert.ca-mismatch"]),
+        (STANDALONE, STANDALONE, []),
+        (MEMBER, STANDALONE, []),
+        (MEMBER, replace(MEMBER, cluster="test"), []),
+    ],
+)
+def test_cas_are_compared_only_within_a_cluster(first: Members, second: Members, codes: list[str]) -> None:
+    assert [each.code for each in of_hosts((node(), first), (node(ca="00:11"), second)).findings] == codes
+
+
+def test_an_unmounted_etc_pve_is_not_a_missing_certificate() -> None:
+    found = of_hosts((node(), MEMBER), (Certificates({}, NOW_US), Members(mounted=False)))
+    assert [(each.code, each.text.values["node"]) for each in found.findings] == [("cert.pmxcfs-not-mounted", B)]
+
+
+@pytest.mark.parametrize(
+    ("certificates", "state", "code"),
+    [
+        (node(5), STANDALONE, "cert.expiring"),
+        (node(custom=5), STANDALONE, "cert.expiring"),
+        (node(5), replace(MEMBER, quorate=False), "cert.expiring"),
+        (Certificates({NODE: certificate(NODE, 5)}, NOW_US), MEMBER, "cert.expiring"),
+        (WITHOUT_CA, STANDALONE, "cert.ca-missing"),
+        (WITHOUT_CA, replace(MEMBER, nodes={B: Listed(2, online=False)}), "cert.ca-missing"),
+    ],
+)
+def test_no_renewal_is_suggested_that_would_be_refused(certificates: Certificates, state: Members, code: str) -> None:
+    finding = of_hosts((certificates, state)).findings[0]
+    assert (finding.code, finding.ask) == (code, "")
+    assert "/pve-cluster" not in finding.fix.to("en")

@@ -94,3 +94,12 @@ def test_the_first_word_of_a_verb_alone_gets_those_that_begin_with_it() -> None:
     with pytest.raises(Refused) as why:
         parse("certs acme", ACTIONS)
     assert "acme" in why.value.text.to("en")
+
+
+def test_the_eab_limit_is_stated_for_other_cas_before_approval_and_after_a_failure() -> None:
+    facts = with_acme(REGISTER)
+    default = account.Args(typed.AcmeId("second"), typed.Mail("ops@example.com"))
+    other = replace(default, directory=typed.Directory("https://acme.example.com/directory"))
+    assert "acme.eab-unsupported" not in [each.code for each in account.check(default, facts)]
+    assert "acme.eab-unsupported" in [each.code for each in account.check(other, facts)]
+    assert [each.code for each in account.left(other, facts, facts, 0).findings] == ["acme.eab-unsupported"]

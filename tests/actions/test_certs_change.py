@@ -209,3 +209,9 @@ def test_a_renewal_beside_a_custom_certificate_warns_that_nothing_changes_on_por
 
 def test_a_renewal_that_is_whole_although_its_step_failed_is_said_so() -> None:
     assert renew.left(RENEW, NOW, renewed(), 1).headline.en == renew.ALL_THE_SAME.en
+
+
+def test_before_pve_cluster_8_0_6_the_exit_code_proves_an_update() -> None:
+    old = replace(NOW, files=EachNode(dict.fromkeys((A, B, C), NodeFiles(None)), {}))
+    assert update.report(ALL, old, old).level is Level.GOOD
+    assert update.left(ALL, old, old, 1).data["left"] == [step.on for step in update.plan(ALL, old)[1:]]

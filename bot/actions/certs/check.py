@@ -33,7 +33,9 @@ def of_cluster(facts: Facts) -> Iterator[Finding]:
 
 def of_authority(facts: Facts) -> Iterator[Finding]:
     """That no `updatecerts` would make a new one."""
-    for found in facts.authority.by_node.values():
+    for node, found in facts.authority.by_node.items():
+        if node in facts.members.by_node and not facts.members.by_node[node].mounted:
+            continue  # every file looks missing there; `of_nodes` refuses such a node
         missing = ", ".join(file for file in FILES if file not in found.files)
         if missing:
             yield no(refusals.NO_CA.fill(missing=missing), authority_findings.RENEW_CA)

@@ -6,9 +6,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from bot.action import NOT_ASKED, Asked, EachNode, Json, Level, NoArgs, Report, Table
+from bot.action import NOT_ASKED, Asked, EachNode, Finding, Json, Level, NoArgs, Report, Table
 from bot.cluster.certificate_findings import days, findings, maybe_ordered
 from bot.cluster.certificates import Certificate, Certificates
+from bot.cluster.members import Members
 from bot.cluster.node_acme import NodeAcme
 from bot.cluster.silence import silent
 from bot.cluster.worst import worst_of
@@ -20,19 +21,28 @@ from bot.text import Text, counted, same
 class Facts:
     certificates: EachNode[Certificates]
     acme: EachNode[NodeAcme] = NOT_ASKED
+    members: EachNode[Members] = NOT_ASKED
 
 
 def further(_args: NoArgs, facts: Facts) -> Asked:
-    return {"acme": maybe_ordered(facts.certificates.by_node)}
+    by_node = facts.certificates.by_node
+    return {"acme": maybe_ordered(by_node), "members": dict.fromkeys(by_node, Members.ARGV)}
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     by_node = facts.certificates.by_node
-    found = (*findings(by_node, facts.acme), *(silent(node, why) for node, why in facts.certificates.silent.items()))
+    unmounted = [node for node, state in facts.members.by_node.items() if not state.mounted]
+    unread = {**facts.members.silent, **facts.certificates.silent}
+    found = (
+        *findings(by_node, facts.acme, facts.members),
+        *(Finding(Level.WARNING, NOT_MOUNTED.fill(node=node), CHECK_PMXCFS.fill(node=node)) for node in unmounted),
+        *(silent(node, why) for node, why in unread.items()),
+    )
+    is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
     level = worst_of((finding.level for finding in found), answered=bool(by_node))
     return Report(
         level,
-        _headline(level, by_node),
+        NOT_CHECKED.fill(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
         findings=found,
         tables=(_table(by_node), _fingerprints(by_node)) if by_node else (),
         next=(same("/pve-cluster nodes"), same("/pve-cluster help certs")),
@@ -102,6 +112,13 @@ NOT_ALL_GOOD = Text(
     en="Not all certificates are in order; the first ends in {days} ({nodes})",
     fr="Tous les certificats ne sont pas en ordre ; le premier expire dans {days} ({nodes})",
 )
+NOT_CHECKED = Text(en="Certificates not checked on {nodes}", fr="Certificats non vérifiés sur {nodes}")
+NOT_MOUNTED = Text(
+    code="cert.pmxcfs-not-mounted",
+    en="/etc/pve is not mounted on {node}, so its certificates cannot be read",
+    fr="/etc/pve n'est pas monté sur {node} : ses certificats ne peuvent pas être lus",
+)
+CHECK_PMXCFS = Text(en="On {node}: systemctl status pve-cluster", fr="Sur {node} : systemctl status pve-cluster")
 NOBODY = Text(en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu")
 NODE = Text(en="Node", fr="Nœud")
 FILE = Text(en="File", fr="Fichier")

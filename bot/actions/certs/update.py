@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from dataclasses import dataclass, field
 
 from bot.action import Finding, Json, Level, Report, Step, Votes
@@ -94,7 +94,7 @@ def undo(_args: Args, _facts: Facts) -> Text:
 def report(args: Args, before: Facts, after: Facts) -> Report:
     nodes = targets(args, before)
     silent = [node for node in nodes if node not in after.files.by_node]
-    undone = [node for node in nodes if node not in silent and not _is_written(node, before, after)]
+    undone = [node for node in nodes if node not in silent and not _is_written(node, before, after, nodes)]
     unshown = [node for node in nodes if node not in silent and not _is_shown(node, before, after)]
     if silent:
         level, text = Level.UNKNOWN, UNSEEN.fill(nodes=", ".join(silent))
@@ -107,16 +107,17 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     return Report(level, text, findings=findings, next=(same("/pve-cluster certs"),), data=data)
 
 
-def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+def left(args: Args, before: Facts, after: Facts, number: int) -> Report:
     """Each step is whole, or did nothing that a second time does not mend."""
     nodes = targets(args, before)
-    done = [node for node in nodes if _is_written(node, before, after) and _is_shown(node, before, after)]
+    succeeded = {step.on for step in plan(args, before)[:number]}
+    done = [node for node in nodes if _is_written(node, before, after, succeeded) and _is_shown(node, before, after)]
     rest = [node for node in nodes if node not in done]
     undone = [node for node in rest if node in after.files.by_node]
     if not rest:
         return Report(Level.WARNING, ALL_THE_SAME.fill(nodes=", ".join(done)), next=(same("/pve-cluster certs"),))
     text = (SOME if done else NONE).fill(done=", ".join(done), rest=", ".join(undone))
-    findings = tuple(found for node in rest for found in _lacks(node, before, after))
+    findings = tuple(found for node in rest for found in _lacks(node, before, after, succeeded))
     again = (same(f"/pve-cluster certs update --node {node}") for node in rest)
     level, headline = (Level.BAD, text) if undone else (Level.UNKNOWN, UNSEEN.fill(nodes=", ".join(rest)))
     return Report(
@@ -124,15 +125,20 @@ def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
     )
 
 
-def _lacks(node: NodeName, before: Facts, after: Facts) -> Iterator[Finding]:
+def _lacks(node: NodeName, before: Facts, after: Facts, succeeded: Collection[NodeName]) -> Iterator[Finding]:
     if node not in after.files.by_node:
         yield Finding(Level.UNKNOWN, UNSEEN.fill(nodes=node))
-    elif _is_written(node, before, after):
+    elif _is_written(node, before, after, succeeded):
         yield Finding(Level.BAD, NOT_SHOWN.fill(nodes=node), said.RESTART.fill(node=node))
 
 
-def _is_written(node: NodeName, before: Facts, after: Facts) -> bool:
+def _is_written(node: NodeName, before: Facts, after: Facts, succeeded: Collection[NodeName]) -> bool:
+    """*succeeded*: the nodes on which the `pvecm updatecerts` step succeeded."""
     was, now = before.files.by_node.get(node), after.files.by_node.get(node)
+    if was and now and was.written_us is None and now.written_us is None:
+        # pve-cluster before 8.0.6 never writes ssh_known_hosts (changelog, #4886). Through a pipe the command
+        # prints nothing either, which leaves its exit code.
+        return node in succeeded
     return now is not None and now.written_us is not None and now.written_us > ((was and was.written_us) or 0)
 
 

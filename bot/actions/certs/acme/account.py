@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
+from shlex import join
 
 from bot.action import Finding, Json, Level, Report, Step, Votes, no
 from bot.actions.certs import steps
@@ -18,6 +19,7 @@ from bot.cluster import guard
 from bot.text import Text, same
 
 LETS_ENCRYPT = Directory("https://acme-v02.api.letsencrypt.org/directory")
+LETS_ENCRYPT_STAGING = Directory("https://acme-staging-v02.api.letsencrypt.org/directory")
 LIMIT_S = 120
 # pvenode asks on its standard input whether the authority's terms are agreed to; a unit has none to type on.
 _SCRIPT = """printf 'y\\n' | pvenode acme account register "$1" "$2" --directory "$3\""""
@@ -36,7 +38,16 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_there(args, facts),
         Finding(Level.WARNING, TERMS),
         Finding(Level.NOTE, CONTACT),
+        *_binding_limit(args, facts),
     ]
+
+
+def _binding_limit(args: Args, facts: Facts) -> tuple[Finding, ...]:
+    """Pvenode prompts for a key ID and a key when the CA requires them (pve-manager, acme_register in CLI/pvenode.pm)."""
+    if args.directory in {LETS_ENCRYPT, LETS_ENCRYPT_STAGING}:
+        return ()
+    command = join(("pvenode", "acme", "account", "register", args.name, args.mail, "--directory", args.directory))
+    return (Finding(Level.NOTE, NO_EAB, REGISTER_MANUALLY.fill(node=facts.one, command=command)),)
 
 
 def _there(args: Args, facts: Facts) -> Iterator[Finding]:
@@ -72,7 +83,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     if not after.accounts.by_node:
         return Report(Level.UNKNOWN, said.NO_ANSWER.fill(node=before.one), next=(said.LOOK,), data=data)
     if args.name not in after.account_names:
-        return Report(Level.BAD, said.NOT_DONE, next=(said.LOOK,), data=data)
+        return Report(Level.BAD, said.NOT_DONE, findings=_binding_limit(args, before), next=(said.LOOK,), data=data)
     return Report(Level.GOOD, DONE.fill(name=args.name), next=(same("/pve-cluster certs acme list"),), data=data)
 
 
@@ -97,6 +108,15 @@ CONTACT = Text(
     code="acme.contact-stored",
     en="The authority keeps the address, and the account's key lies in /etc/pve/priv/acme, where only root reads it",
     fr="L'autorité garde l'adresse, et la clé du compte est dans /etc/pve/priv/acme, où seul root la lit",
+)
+NO_EAB = Text(
+    code="acme.eab-unsupported",
+    en="The bot does not support external account binding (EAB). Registration fails if this CA requires it",
+    fr="Le bot ne prend pas en charge la liaison de compte externe (EAB). L'enregistrement échoue si cette CA l'exige",
+)
+REGISTER_MANUALLY = Text(
+    en="In that case, run this in a terminal on {node}: {command}",
+    fr="Dans ce cas, lancez ceci dans un terminal sur {node} : {command}",
 )
 UNDO = Text(
     en="On {node}: pvenode acme account deactivate {name}", fr="Sur {node} : pvenode acme account deactivate {name}"
