@@ -31,6 +31,7 @@ from bot.config_tables import (
 from bot.config_values import NAMED, REFERENCE, FeedName, named
 from bot.names import ClusterName, Secret
 from bot.text import Refused, Text
+from bot.user_files import read_text
 
 CREDENTIALS = "/run/credentials/pve-cluster-bot.service"  # so that commands beside the service find its own
 
@@ -64,10 +65,12 @@ class BadConfig(Refused):
 def load(path: Path, actions: Collection[str] | None = None) -> Config:
     """Raise `BadConfig` with every mistake in the file. *actions*: those that a rule may speak of, if that is known."""
     try:
-        document = tomllib.loads(path.read_text(encoding="utf-8"))
+        document = tomllib.loads(read_text(path))
     except OSError as error:
         raise BadConfig((NO_FILE.fill(path=path, why=error.strerror),)) from None
-    except (tomllib.TOMLDecodeError, UnicodeDecodeError) as error:
+    except UnicodeDecodeError as error:
+        raise BadConfig((NOT_UTF8.fill(path=path, line=error.object.count(b"\n", 0, error.start) + 1),)) from None
+    except tomllib.TOMLDecodeError as error:
         raise BadConfig((NOT_TOML.fill(path=path, why=error),)) from None
     return parse(document, path.absolute().parent, actions)
 
@@ -98,7 +101,7 @@ def secret(reference: str, folder: Path) -> Secret:
     kind, _, name = reference.partition(":")
     places = {"file": folder, "credential": Path(os.environ.get("CREDENTIALS_DIRECTORY", CREDENTIALS))}
     try:
-        value = os.environ[name] if kind == "env" else (places[kind] / name).read_text(encoding="utf-8")
+        value = os.environ[name] if kind == "env" else read_text(places[kind] / name)
     except (KeyError, OSError, ValueError):  # ValueError: not UTF-8, or a name that no file can have
         raise BadConfig((NO_SECRET.fill(reference=reference),)) from None
     first = value.partition("\n")[0].removesuffix("\r")
@@ -152,4 +155,8 @@ NOT_TOML = Text(en="{path} is not TOML: {why}", fr="{path} n'est pas du TOML : {
 NO_SECRET = Text(
     en="{reference} holds no secret: set it, or point the key elsewhere",
     fr="{reference} ne contient aucun secret : définissez-le, ou changez la référence",
+)
+NOT_UTF8 = Text(
+    en="{path}, line {line}: invalid text encoding. Save the file as UTF-8",
+    fr="{path}, ligne {line} : encodage non valide. Enregistrez le fichier en UTF-8",
 )

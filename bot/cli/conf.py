@@ -20,6 +20,7 @@ from bot.cluster.corosync_lint import worst
 from bot.cluster.corosync_verdict import as_data, table, verdict
 from bot.conf_command import changed
 from bot.text import Refused, Text, clean
+from bot.user_files import is_utf16
 
 app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=True)
 ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="A corosync.conf.")]
@@ -66,10 +67,13 @@ def _real(file: Path) -> Path:
 
 def _read(file: Path) -> str:
     try:
-        # corosync takes any bytes in a comment: what is no UTF-8 comes out again as it went in.
-        return file.read_bytes().decode(errors="surrogateescape")
+        content = file.read_bytes()
     except OSError as error:
         raise Refused(NOT_READ.fill(file=file, why=error)) from None
+    if is_utf16(content):
+        raise Refused(UTF16.fill(file=file))
+    # corosync takes any bytes in a comment: what is no UTF-8 comes out again as it went in.
+    return content.decode(errors="surrogateescape")
 
 
 def _replace(file: Path, text: str) -> None:
@@ -105,4 +109,8 @@ NOT_READ = Text(en="{file}: {why}", fr="{file} : {why}")
 NOT_ONE = Text(en="{file} is not a corosync.conf: {why}", fr="{file} n'est pas un corosync.conf : {why}")
 NOT_WRITTEN = Text(
     en="Nothing was written: {file} would be broken by it", fr="Rien n'est écrit : {file} en serait cassé"
+)
+UTF16 = Text(
+    en="{file} is encoded as UTF-16, which corosync cannot read. Save it as UTF-8 without a byte-order mark",
+    fr="{file} est encodé en UTF-16, que corosync ne sait pas lire. Enregistrez-le en UTF-8 sans BOM",
 )
