@@ -12,6 +12,7 @@ from typing import Self
 
 from bot.action import Output, Unreadable
 from bot.cluster.login_keys import FILE, LoginKey, read_key
+from bot.cluster.shell_wait import RETRY_FOR
 
 HOURS = 1
 
@@ -49,15 +50,9 @@ replaced() {
   fi
   sync "$new" && mv -f "$new" "$list"
 }
-for _ in $(seq 60); do
-  if replaced "$@"; then
-    echo "$2: let in no more"
-    exit 0
-  fi
-  sleep 0.5
-done
-exit 1
-"""
+@RETRY_FOR@retry_for 30 replaced "$@"
+echo "$2: let in no more"
+""".replace("@RETRY_FOR@", RETRY_FOR)
 
 
 @dataclass(frozen=True)

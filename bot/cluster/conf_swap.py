@@ -15,6 +15,7 @@ from bot.cluster.conf_change import LOCK, NEW
 from bot.cluster.conf_holds import FUNCTIONS as HOLDS
 from bot.cluster.conf_holds import IN_FORCE, WAIT_S
 from bot.cluster.ha_pause import FREEZE, FUNCTIONS, KEEP
+from bot.cluster.shell_wait import RETRY_FOR
 from bot.run import KEPT
 
 CONF = "/etc/pve/corosync.conf"
@@ -54,12 +55,12 @@ trap ended EXIT
 trap 'exit 143' TERM
 if [ "$ha" = {FREEZE} ] && ! is_disarmed; then disarmed=yes; disarm; fi
 at="taking the lock; nothing was changed"
-for _ in $(seq 10); do
-  mkdir {LOCK} 2>/dev/null && locked=yes && break
+{RETRY_FOR}take_lock() {{
+  mkdir {LOCK} 2>/dev/null && locked=yes && return 0
   find {LOCK} -maxdepth 0 -mmin +2 -exec touch -d @0 {{}} + 2>/dev/null || :
-  sleep 1
-done
-[ -n "$locked" ] || {{ say "somebody else holds {LOCK}" >&2; exit 1; }}
+  return 1
+}}
+retry_for 10 take_lock || {{ say "somebody else holds {LOCK}" >&2; exit 1; }}
 at="comparing; nothing was changed"
 [ "$(sha256sum <"$conf" | cut -c -64)" = "$approved" ] || {{ say "$conf is not the approved one any more" >&2; exit 1; }}
 at="keeping a copy; nothing was changed"

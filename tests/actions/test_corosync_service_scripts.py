@@ -18,7 +18,7 @@ TOOLS = {
     "systemctl": 'echo "$*" >>units; case "$*" in is-enabled*) [ ! -e disabled ] ;; esac',
     "corosync-quorumtool": "printf 'Nodes:            3\\nQuorate:          Yes\\nTotal votes:      3\\n'",
     "find": "echo pve",
-    "sleep": ":",
+    "sleep": 'read -r up _ <uptime; echo "$((${up%.*} + $1)).00 0.00" >uptime',
     "ha-manager": """echo "$*" >>asked
 case "$*" in
   status) echo "fencing $(cat fencing)" ;;
@@ -48,7 +48,7 @@ class Host:
         return [line for line in self.lines("asked") if line != "status"]
 
     def run(self, argv: tuple[str, ...]) -> tuple[int, str]:
-        script = argv[2].replace("/etc/", f"{self.root}/")
+        script = argv[2].replace("/etc/", f"{self.root}/").replace("/proc/uptime", f"{self.root}/uptime")
         env = {"PATH": f"{self.root}/bin:{os.environ['PATH']}"}
         done = subprocess.run(
             [*argv[:2], script, *argv[3:]], check=False, env=env, text=True, capture_output=True, timeout=60
@@ -68,6 +68,7 @@ def host(tmp_path: Path) -> Host:
     one.put("pve/.members", '"quorate": 1\n')
     one.put("corosync/corosync.conf", DEVICE)
     one.put("fencing", "armed\n")
+    one.put("uptime", "1000.00 0.00\n")
     return one
 
 
@@ -159,3 +160,15 @@ def test_a_stop_does_not_begin_while_ha_holds_the_watchdog_without_services(
     os.utime(path, (path.stat().st_mtime - age_s,) * 2)
     lines = "set -eu\n" + guards._NO_HA.replace("@NODE@", "pve03")
     assert host.run(("sh", "-c", lines))[0] == code
+
+
+@pytest.mark.parametrize(
+    "argv",
+    [scripts.start(members=3, quorate=True), scripts.restart("pve02", members=3, votes=3, disarms=False)],
+    ids=["start", "restart"],
+)
+def test_slow_probes_do_not_extend_the_wait(host: Host, argv: tuple[str, ...]) -> None:
+    host.put("uptime", "0.00 0.00\n")
+    host.put("bin/corosync-quorumtool", "#!/bin/sh\nsleep 4\nexit 1\n")
+    assert host.run(argv)[0] == 1
+    assert scripts.WAIT_S <= float(host.lines("uptime")[0].split()[0]) <= scripts.WAIT_S + 5

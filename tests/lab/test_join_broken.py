@@ -35,7 +35,7 @@ STEPS = {
     0: Break(NEW, "sync", "nothing changed", is_admitted=False),
     1: Break("pve01", "readlink", "nothing changed", is_admitted=False),
     2: Break(NEW, "ssh-copy-id", "nothing changed", is_admitted=True),
-    3: Break("pve01", "seq", "joined", is_admitted=True),
+    3: Break("pve01", "readlink", "joined", is_admitted=True),
     4: Break(NEW, "grep", "joined", is_admitted=False),
 }
 

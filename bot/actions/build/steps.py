@@ -12,13 +12,14 @@ from bot.cluster.creating.steps import step
 from bot.cluster.joining.joining import Joining
 from bot.cluster.joining.steps import brought_in, member_of
 from bot.cluster.seen_there import SEEN
+from bot.cluster.shell_wait import RETRY_FOR
 from bot.text import Text
 
 WAIT_S = 60  # /etc/pve takes writes some 5 s after corosync has quorum (seen)
 STAND_S = WAIT_S + 30
 _STAND = f"""set -eu
 votes=$1
-{SEEN}stands() {{
+{SEEN}{RETRY_FOR}stands() {{
   found="corosync has no quorum here"
   said=$(corosync-quorumtool -siH 2>&1) || return 1
   found="the ring has $(field 'Total votes') of $votes votes"
@@ -26,12 +27,8 @@ votes=$1
   found="/etc/pve is read-only"
   writes || return 1
 }}
-for _ in $(seq {WAIT_S}); do
-  if stands; then say "$votes votes, /etc/pve takes writes"; exit 0; fi
-  sleep 1
-done
-say "after {WAIT_S} s: $found" >&2
-exit 1
+retry_for {WAIT_S} stands || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
+say "$votes votes, /etc/pve takes writes"
 """
 
 

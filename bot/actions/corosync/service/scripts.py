@@ -8,6 +8,7 @@ from __future__ import annotations
 from bot.cluster.ha_pause import ARMED, FREEZE, FUNCTIONS, KEEP, LONGEST_S
 from bot.cluster.identity import CONF
 from bot.cluster.seen_there import SEEN
+from bot.cluster.shell_wait import RETRY_FOR
 
 BACK, JOINED = "is back in the ring", "corosync runs"
 WAIT_S = 60  # a ring forms in seconds, and pmxcfs looks for corosync every ten
@@ -20,7 +21,7 @@ START_S = _STOP_S + WAIT_S
 # found     said at the end by who gave up waiting
 _RESTART = f"""set -eu
 node=$1 members=$2 votes=$3 ha=$4
-{SEEN}{FUNCTIONS}{ARMED}ended() {{
+{SEEN}{RETRY_FOR}{FUNCTIONS}{ARMED}ended() {{
   code=$?
   trap - EXIT
   trap '' TERM
@@ -46,23 +47,16 @@ is_back() {{
 at="restarting corosync"
 systemctl restart corosync
 at="waiting for corosync to be as it was"
-for _ in $(seq {WAIT_S}); do
-  if is_back; then
-    say "$node {BACK}: $members nodes, $votes votes, /etc/pve takes writes"
-    at="having HA armed again"
-    if [ -n "$disarmed" ]; then arm; disarmed=""; armed; fi
-    exit 0
-  fi
-  sleep 1
-done
-say "after {WAIT_S} s: $found" >&2
-exit 1
+retry_for {WAIT_S} is_back || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
+say "$node {BACK}: $members nodes, $votes votes, /etc/pve takes writes"
+at="having HA armed again"
+if [ -n "$disarmed" ]; then arm; disarmed=""; armed; fi
 """
 
 # --no-block  it gives up by itself, and corosync's members do not wait for it
 _START = f"""set -eu
 members=$1 quorate=$2
-{SEEN}
+{SEEN}{RETRY_FOR}
 joined() {{
   found="corosync does not run"
   systemctl is-active --quiet corosync || return 1
@@ -80,12 +74,8 @@ systemctl start corosync
 if grep -Eq '^[[:space:]]*device[[:space:]]*[{{]' {CONF} && systemctl is-enabled --quiet corosync-qdevice; then
   systemctl start --no-block corosync-qdevice || say "corosync-qdevice was not started" >&2
 fi
-for _ in $(seq {WAIT_S}); do
-  if joined; then say "{JOINED}: $(field Nodes) nodes, quorate: $(field Quorate)"; exit 0; fi
-  sleep 1
-done
-say "after {WAIT_S} s: $found" >&2
-exit 1
+retry_for {WAIT_S} joined || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
+say "{JOINED}: $(field Nodes) nodes, quorate: $(field Quorate)"
 """
 
 
