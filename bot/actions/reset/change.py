@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+from shlex import quote
+
 from bot.action import Finding, Json, Level, Report, Step, Votes
+from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
 from bot.actions.reset.script import BACKUPS, separate
 from bot.cluster import guard
@@ -21,14 +25,16 @@ _NODE_ID = (
     "'"
 )
 # `find` fails where /etc/pve is away, and that ends the guard; findmnt(8): 1 is "nothing found".
-_NOTHING_THERE = f"""\
-found=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
-found=$found$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
-[ -z "$found" ] || {{ echo "guests: $found" >&2; exit 1; }}
-! pgrep -x 'kvm|lxc-start' >/dev/null || {{ echo "guests run" >&2; exit 1; }}
-found=$(findmnt --raw --noheadings --output TARGET --types {",".join(SHARED)}) || [ "$?" -eq 1 ]
-[ -z "$found" ] || {{ echo "shared storage is mounted: $found" >&2; exit 1; }}
-! grep -q '"node" *: *"%s"' /etc/pve/ha/manager_status 2>/dev/null || {{ echo "HA has services here" >&2; exit 1; }}"""
+_FIND_GUESTS = """\
+vms=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
+cts=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
+found=$(printf '%%s\\n' $vms $cts)"""
+_NO_GUESTS = """\
+[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }
+! pgrep -x 'kvm|lxc-start' >/dev/null || { echo "guests run" >&2; exit 1; }"""
+_FIND_MOUNTS = f'found=$(findmnt --raw --noheadings --output TARGET --types {",".join(SHARED)}) || [ "$?" -eq 1 ]'
+_NO_MOUNTS = '[ -z "$found" ] || { echo "shared storage is mounted: $found" >&2; exit 1; }'
+_NO_SERVICES = """! grep -q '"node" *: *"%s"' /etc/pve/ha/manager_status 2>/dev/null || { echo "HA has services here" >&2; exit 1; }"""
 
 
 def words(args: Args, facts: Facts) -> Text:
@@ -37,7 +43,8 @@ def words(args: Args, facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     title = SEPARATE.fill(node=args.node)
-    argv = separate(args.node, *_own_key(args.node, facts))
+    guests, storages = stale.guests(args.node, facts), stale.storages(args.node, facts).values()
+    argv = separate(args.node, *_own_key(args.node, facts), guests=guests, storages=storages)
     return (Step(args.node, title, argv, _guard(args.node, facts), timeout_s=TIMEOUT_S),)
 
 
@@ -50,13 +57,28 @@ def _own_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
 def _guard(node: NodeName, facts: Facts) -> str:
     """That it is still the approved node, that nothing is on it, and that it is no quorate member."""
     own, view = facts.own(node), facts.view(node)
+    moved = stale.guests(node, facts)
     return guard.guard(
         guard.host(node),
         *guard.conf(own.cluster, own.conf.version if own.conf else 0, CONF),
         guard.same("node id", _NODE_ID % node, "" if own.node_id is None else own.node_id),
         *(guard.ring(view) if view else (guard.corosync_is_down(),)),
-        _NOTHING_THERE % (node, node, node),
+        _FIND_GUESTS % (node, node),
+        *_ignore(f".*/{id_}[.]conf" for id_ in moved),
+        _NO_GUESTS,
+        _FIND_MOUNTS,
+        *_ignore(target.replace(".", "[.]") for target in stale.storages(node, facts)),
+        _NO_MOUNTS,
+        # An outdated manager_status proves nothing; a new service would bring its guest's file.
+        *(() if stale.services(node, facts) else (_NO_SERVICES % node,)),
     )
+
+
+def _ignore(patterns: Iterable[str]) -> tuple[str, ...]:
+    """Return the guard line that drops the approved entries from $found, if there are any."""
+    approved = "|".join(patterns)
+    line = f"""found=$(printf '%s\\n' "$found" | grep -Evx {quote(approved)}) || [ "$?" -eq 1 ]"""
+    return (line,) if approved else ()
 
 
 def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
@@ -98,6 +120,9 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     if not after.is_standalone(node):
         return Report(Level.BAD, NOT_ALONE.fill(node=node), data={"standalone": False})
     level, text = (Level.GOOD, ALONE) if _keys(node, after) >= _keys(node, before) else (Level.WARNING, FEWER_KEYS)
+    mounts = after.mounts.by_node.get(node)
+    if mounts and mounts.shared:
+        level, text = Level.WARNING, STILL_MOUNTED.fill(mounts=", ".join(mount.target for mount in mounts.shared))
     listed = node in after.rest(node).ids
     return Report(
         level,
@@ -148,6 +173,10 @@ NOT_ALONE = Text(
 )
 ALONE = Text(
     en="{node} stands alone, and {keys} keys may log in there", fr="{node} est autonome, et {keys} clés y donnent accès"
+)
+STILL_MOUNTED = Text(
+    en="{node} stands alone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there",
+    fr="{node} est autonome, mais du stockage partagé est encore monté : {mounts}. Démontez-le avant d'y créer des machines",
 )
 FEWER_KEYS = Text(
     en="{node} stands alone, but only {keys} keys may log in there; before, {before}",

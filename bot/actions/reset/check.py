@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from bot.action import EachNode, Finding, Level, no
+from bot.actions.reset import stale
 from bot.actions.reset.facts import Args, Facts
 from bot.cluster.identity import Identity
 from bot.cluster.views import Views
@@ -41,36 +42,60 @@ def _another(node: NodeName, identity: Identity, rest: Views) -> list[Finding]:
     return found
 
 
+def _sources(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
+    """Whose copies of /etc/pve count: the node's and the quorate cluster's, or all if there is no quorum."""
+    return (node, *(stale.quorate_members(node, facts) or facts.nodes))
+
+
+def _is_quorate_member(node: NodeName, facts: Facts) -> bool:
+    view = facts.view(node)
+    return view is not None and view.quorate and len(view.members) > 1
+
+
 def _guests(node: NodeName, facts: Facts) -> list[Finding]:
-    """By its own copy of /etc/pve or by anybody's."""
-    own = facts.guests.by_node.get(node)
-    ids = sorted({id_ for each in facts.guests.by_node.values() for id_ in each.on(node)})
-    found = [no(GUESTS.fill(node=node, ids=", ".join(map(str, ids))), MOVE_AWAY.fill(node=node))] if ids else []
+    own, moved, sources = facts.guests.by_node.get(node), stale.guests(node, facts), _sources(node, facts)
+    placed = {id_ for name, each in facts.guests.by_node.items() if name in sources for id_ in each.on(node)}
+    ids = ", ".join(map(str, sorted(placed - moved.keys())))
+    fix = MOVE_AWAY if _is_quorate_member(node, facts) else RECOVER_GUESTS
+    found = [no(GUESTS.fill(node=node, ids=ids), fix.fill(node=node))] if ids else []
+    if moved:
+        found.append(_moved_guests(node, facts, moved))
     if own is not None and not own.mounted:
         found.append(no(NO_PMXCFS.fill(node=node), START_PMXCFS.fill(node=node)))
     return found + _unknown(node, facts.guests, WHICH_GUESTS)
 
 
+def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Finding:
+    """Refuse early if pvestatd reports a running guest. The guard checks the processes themselves."""
+    states = facts.guest_states.by_node.get(node)
+    guests = ", ".join(f"{id_} ({owner})" for id_, owner in moved.items())
+    if states and (count := states.on(node).running):
+        return no(RUNNING.fill(node=node, count=count, guests=guests), STOP_GUESTS.fill(node=node))
+    return Finding(Level.WARNING, STALE_GUESTS.fill(node=node, guests=guests))
+
+
 def _mounts(node: NodeName, facts: Facts) -> list[Finding]:
-    own = facts.mounts.by_node.get(node)
-    shared = ", ".join(f"{mount.target} ({mount.type})" for mount in own.shared) if own else ""
+    own, detached = facts.mounts.by_node.get(node), stale.storages(node, facts)
+    kept = [mount for mount in own.shared if mount.target not in detached] if own else []
+    shared = ", ".join(f"{mount.target} ({mount.type})" for mount in kept)
     found = [no(SHARED.fill(node=node, mounts=shared), DETACH.fill(node=node))] if shared else []
+    if detached:
+        found.append(Finding(Level.WARNING, STALE_STORAGES.fill(node=node, storages=", ".join(detached.values()))))
     return found + _unknown(node, facts.mounts, WHAT_IS_MOUNTED)
 
 
 def _services(node: NodeName, facts: Facts) -> list[Finding]:
-    placed = {sid for ha in facts.ha.by_node.values() for sid, (on, _) in ha.services.items() if on == node}
-    found = (
-        [no(SERVICES.fill(node=node, services=", ".join(sorted(placed))), MOVE_SERVICES.fill(node=node))]
-        if placed
-        else []
-    )
+    placed = ", ".join(sorted(stale.services_on(node, facts, *_sources(node, facts)) - stale.services(node, facts)))
+    fix = MOVE_SERVICES.fill(node=node) if _is_quorate_member(node, facts) else AWAIT_RECOVERY
+    found = [no(SERVICES.fill(node=node, services=placed), fix)] if placed else []
     return found + _unknown(node, facts.ha, WHICH_SERVICES)
 
 
 def _ring(node: NodeName, facts: Facts) -> list[Finding]:
     view, best = facts.view(node), facts.rest(node).best
-    is_member = best is not None and facts.node_id(node) in best.member_ids
+    # A replacement node may have been given the ID of a removed one.
+    is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.rest(node).ids.items() if name != node)
+    is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
     if _is_all_of_it(node, facts):
         found = [Finding(Level.NOTE, ENDS.fill(node=node, cluster=facts.own(node).cluster))]
     elif (view and view.quorate) or (best and best.quorate and is_member):
@@ -147,10 +172,39 @@ OTHER_CLUSTER = Text(
 )
 GUESTS = Text(code="reset.has-guests", en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
 MOVE_AWAY = Text(
-    en="/pve-cluster evacuate {node} while it is in the ring with quorum, or stop them and move their files to another node in /etc/pve. If that was done while this node was cut "
-    "off, its own copy is out of date: only a person at its console may decide",
-    fr="/pve-cluster evacuate {node} tant qu'il est dans l'anneau avec quorum, ou arrêtez-les et déplacez leurs fichiers vers un autre nœud dans /etc/pve. Si cela a été fait pendant que "
-    "ce nœud était coupé, sa copie est périmée : seule une personne à sa console peut en décider",
+    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
+)
+RECOVER_GUESTS = Text(
+    en="No quorate member reports them on another node. Stop them on {node}, then restore them or move their configuration "
+    "files to another node of the quorate cluster. If they are no longer needed, reinstall {node}",
+    fr="Aucun membre ayant le quorum ne les signale sur un autre nœud. Arrêtez-les sur {node}, puis restaurez-les ou déplacez leurs "
+    "fichiers de configuration vers un autre nœud du cluster qui a le quorum. Si elles ne servent plus, réinstallez {node}",
+)
+STALE_GUESTS = Text(
+    code="reset.stale-guests",
+    en="{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
+    "deleted on {node} only. No disk is deleted",
+    fr="{node} a des fichiers de configuration périmés pour des machines désormais sur d'autres nœuds : {guests}. Ces fichiers "
+    "sont sauvegardés puis supprimés sur {node} uniquement. Aucun disque n'est supprimé",
+)
+RUNNING = Text(
+    code="reset.guests-running",
+    en="{node} reports {count} running {count:guest|guests}. These are on other nodes now and may be running twice: {guests}",
+    fr="{node} signale {count} {count:machine|machines} en marche. Celles-ci sont désormais sur d'autres nœuds et tournent "
+    "peut-être en double : {guests}",
+)
+STOP_GUESTS = Text(
+    en="Stop the guests on {node} or reboot it, then try again",
+    fr="Arrêtez les machines sur {node} ou redémarrez-le, puis réessayez",
+)
+STALE_STORAGES = Text(
+    code="reset.storage-detached",
+    en="{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
+    fr="{node} monte encore le stockage partagé du cluster : {storages}. Le plan le désactive et le démonte sur {node} uniquement",
+)
+AWAIT_RECOVERY = Text(
+    en="Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status",
+    fr="Attendez que le cluster qui a le quorum les ait repris sur un autre nœud : /pve-cluster ha status",
 )
 NO_PMXCFS = Text(
     code="reset.pmxcfs-not-mounted",
@@ -190,9 +244,9 @@ HEALTHY = Text(
     fr="{node} est un membre sain d'un anneau qui a le quorum",
 )
 USE_REMOVE = Text(
-    en="To take it out for good: power it off, then /pve-cluster remove {node}. "
+    en="To take it out for good: power it off, then run `remove {node}`. "
     "This is for a node that is stuck or was removed",
-    fr="Pour le retirer : éteignez-le, puis /pve-cluster remove {node}. Ceci est pour un nœud bloqué ou déjà retiré",
+    fr="Pour le retirer : éteignez-le, puis lancez `remove {node}`. Ceci est pour un nœud bloqué ou déjà retiré",
 )
 IN_RING = Text(
     code="reset.inquorate-member",

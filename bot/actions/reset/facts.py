@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from bot.action import EachNode
 from bot.cluster.corosync_conf import CorosyncConf
+from bot.cluster.guests import Guests
 from bot.cluster.ha import Ha
 from bot.cluster.identity import Identity
 from bot.cluster.local_guests import LocalGuests
@@ -14,6 +15,7 @@ from bot.cluster.members import Members
 from bot.cluster.mounts import Mounts
 from bot.cluster.others import without
 from bot.cluster.quorum import Quorum, View
+from bot.cluster.storages import Storages
 from bot.cluster.views import Views
 from bot.names import NodeName
 
@@ -33,6 +35,8 @@ class Facts:
     mounts: EachNode[Mounts]
     ha: EachNode[Ha]
     keys: EachNode[LoginKeys]
+    guest_states: EachNode[Guests] = field(default_factory=lambda: EachNode({}, {}))
+    storages: EachNode[Storages] = field(default_factory=lambda: EachNode({}, {}))
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:

@@ -5,6 +5,8 @@ It is the documented sequence (pvecm.adoc, "Separate a Node Without Reinstalling
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from bot.names import NodeName
 
 BACKUPS = "/var/lib/pve-cluster-bot/backup-"
@@ -15,19 +17,31 @@ PROVED = "may log in again, and one did"
 # etc-pve   before pve-cluster stops; the database only afterwards, when nobody writes it
 # pkill     killall is not on every node (psmisc); as long as one pmxcfs lives, pve-cluster cannot start
 # ha, nodes what is left of the others would be taken over by this node's own HA, and forbids it to join again
+# signal    local mode counts as quorum, for which HA and the start of onboot guests are waiting (pve-manager 9.2.11,
+#           API2/Nodes.pm, startall). They are paused until the outdated files are gone; pve-guests refuses a manual stop
+# guests    before corosync.conf, so that a failure never leaves a standalone node with another node's guests
+# umount    late, so that pvestatd has seen the storage disabled and does not mount it again
 # $@        a join that broke before there was quorum has left a list without anybody, the bot too
 # ssh       the node's own key lies beside the bot's: if it is let in, so is the bot
 SCRIPT = """set -eu
 umask 077
 node=$1
 shift
+guests="" storages=""
+if [ "${1:-}" = --stale-guests ]; then guests=$2; shift 2; fi
+if [ "${1:-}" = --detach-storages ]; then storages=$2; shift 2; fi
 backup=@BACKUPS@$(date -u +%Y%m%dT%H%M%SZ)
 keys=/root/.ssh/authorized_keys
 at="before the first step" touched="" todo="nothing was changed"
 say() { echo "pve-cluster-bot: $*"; }
-gone() {
-  for _ in $(seq 100); do pgrep -x pmxcfs >/dev/null || return 0; sleep 0.1; done
-  return 1
+wait_for() {
+  deadline=$(($(date +%s) + 15))
+  until "$@"; do [ "$(date +%s)" -lt "$deadline" ] || return 1; sleep 0.1; done
+}
+no_pmxcfs() { ! pgrep -x pmxcfs >/dev/null; }
+gone() { wait_for no_pmxcfs; }
+signal() {
+  for unit in pve-guests pve-ha-lrm pve-ha-crm; do systemctl kill --signal="$1" "$unit" 2>/dev/null || true; done
 }
 alone() { [ -s /etc/pve/.members ] && ! grep -q '"cluster"' /etc/pve/.members; }
 ended() {
@@ -42,6 +56,7 @@ ended() {
     gone
     systemctl reset-failed pve-cluster
     systemctl start pve-cluster
+    signal CONT
   fi
   say "what to do: $todo" >&2
   exit "$code"
@@ -73,8 +88,14 @@ at="removing what makes it a member"
 todo="put the backup back, or finish by hand on its console: systemctl stop pve-cluster; pmxcfs -l; \
 rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey; pkill -x pmxcfs; \
 systemctl start pve-cluster; rm -rf /var/lib/corosync/*"
+[ -z "$guests$storages" ] || todo="put the backup back and run reset again"
+signal STOP
 pmxcfs -l
 alone
+for id in $guests; do
+  rm -f "/etc/pve/nodes/$node/qemu-server/$id.conf" "/etc/pve/nodes/$node/lxc/$id.conf"
+done
+for id in $storages; do pvesm set "$id" --disable 1; done
 rm -f /etc/pve/corosync.conf
 rm -f /etc/pve/ha/manager_status /etc/pve/ha/resources.cfg /etc/pve/ha/crm_commands
 for other in /etc/pve/nodes/*; do
@@ -87,8 +108,8 @@ pkill -x pmxcfs
 gone
 systemctl reset-failed pve-cluster
 systemctl start pve-cluster
-for _ in $(seq 100); do alone && break; sleep 0.1; done
-alone
+wait_for alone
+signal CONT
 rm -rf /var/lib/corosync/*
 
 at="letting the keys in again"
@@ -99,6 +120,9 @@ if [ -s "$backup/authorized_keys" ]; then
   cmp -s "$backup/keys" "$keys" || cat "$backup/keys" >"$keys"
   cmp "$backup/keys" "$keys"
 fi
+for id in $storages; do
+  timeout 30 umount "/mnt/pve/$id" || say "could not unmount /mnt/pve/$id" >&2
+done
 count=$(grep -c . "$keys" || true)
 port=$(sshd -T 2>/dev/null | sed -n 's/^port //p' | head -n 1)
 if ssh -F none -i /root/.ssh/id_rsa -p "${port:-22}" -o BatchMode=yes -o ConnectTimeout=5 -o LogLevel=ERROR \
@@ -110,6 +134,11 @@ fi
 """.replace("@BACKUPS@", BACKUPS).replace("@PROVED@", PROVED)
 
 
-def separate(node: NodeName, *keys: str) -> tuple[str, ...]:
-    """*keys*: lines of authorized_keys that are in the list afterwards, whatever was in it before."""
-    return ("sh", "-c", SCRIPT, "separate", node, *keys)
+def separate(node: NodeName, *keys: str, guests: Iterable[int] = (), storages: Iterable[str] = ()) -> tuple[str, ...]:
+    """*keys*: lines of authorized_keys that are in the list afterwards, whatever was in it before.
+
+    *guests*: those whose outdated configuration files are deleted. *storages*: those to disable and unmount.
+    """
+    lists = {"--stale-guests": " ".join(map(str, guests)), "--detach-storages": " ".join(storages)}
+    options = (word for option, ids in lists.items() if ids for word in (option, ids))
+    return ("sh", "-c", SCRIPT, "separate", node, *options, *keys)
