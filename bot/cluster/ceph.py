@@ -10,6 +10,7 @@ from bot.action import Output, Unreadable
 from bot.cluster.json_answer import read_json
 
 KINDS = ("mon", "mgr", "mds", "osd")
+_REQUIRED = ("mon", "osd")
 _NOT_SET_UP = "error calling conf_read_file"  # its tools come with every Proxmox VE, its configuration does not
 _NOT_FOUND = 127
 
@@ -41,6 +42,8 @@ class Ceph:
 def _by_node(document: Any) -> dict[str, tuple[str, ...]]:
     found: dict[str, tuple[str, ...]] = {}
     for kind in KINDS:
-        for node, daemons in document[kind].items():
+        # Without CephFS there is no "mds" key (Ceph 16.2.15, src/mon/MDSMonitor.cc, print_nodes).
+        listed = document[kind] if kind in _REQUIRED else document.get(kind, {})
+        for node, daemons in listed.items():
             found[str(node)] = (*found.get(str(node), ()), *(f"{kind}.{daemon}" for daemon in daemons))
     return found

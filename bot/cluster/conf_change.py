@@ -11,6 +11,7 @@ NEW = "/etc/pve/corosync.conf.new"
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 EXPIRES_S = 120  # pmxcfs gives an older lock to whoever wants it (Cluster.pm, cfs_lock)
 HELD_MIN = 3
+HELD_S = HELD_MIN * 60  # how long an abandoned lock blocks the bot
 _ABSENT = "No such file or directory"
 
 

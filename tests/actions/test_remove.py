@@ -43,6 +43,7 @@ from tests.actions.dead_node import (
     votes,
     without_quorum,
 )
+from tests.actions.gone_node import gone
 from tests.actions.two_of_five import status
 from tests.recorded import answers, members, stopped
 
@@ -206,11 +207,23 @@ def test_where_no_other_node_has_a_view_nobody_can_remove_it() -> None:
     ]
 
 
-def test_a_node_that_there_is_not_is_named_and_the_way_to_clean_up_after_it() -> None:
+def test_an_unknown_node_without_leftovers_gets_no_cleanup_suggestion() -> None:
     (found,) = findings(look(node="pve09"), "pve09")
     assert found.text.to("en") == "The cluster pve-lab has no node “pve09”: it has pve01, pve02, pve03, pve04, pve05"
+    assert found.fix is None
+
+
+def test_a_removed_node_with_leftovers_gets_a_cleanup_suggestion() -> None:
+    (found,) = findings(gone())
     assert found.fix is not None
-    assert "remove pve09 --cleanup" in found.fix.to("fr")
+    assert "/pve-cluster remove pve05 --cleanup" in found.fix.to("fr")
+
+
+def test_evacuate_is_not_suggested_for_a_dead_node() -> None:
+    facts = look({("pve01", FILES): "/etc/pve/nodes/pve05/lxc/7.conf\n"})
+    (found,) = (each for each in findings(facts) if each.code == "remove.has-guests")
+    assert found.fix is not None
+    assert "/pve-cluster" not in found.fix.to("en")
 
 
 def test_a_node_that_the_bot_was_never_told_of_cannot_be_tried() -> None:

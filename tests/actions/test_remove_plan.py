@@ -203,8 +203,7 @@ def test_what_is_left_is_told_each_with_the_command_that_takes_it_away() -> None
         "when no guest is left in it: rm -r /etc/pve/nodes/pve05",
         "/etc/pve/priv/authorized_keys still has the key of pve05 (lines: 1)": "By hand: sed -i '/ root@pve05$/d' "
         "/etc/pve/priv/authorized_keys",
-        "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "By hand: ssh-keygen -R pve05 -f "
-        "/etc/pve/priv/known_hosts",
+        "/etc/pve/priv/known_hosts still has the key of pve05 (lines: 1)": "`remove pve05 --cleanup` deletes this key",
     }
     nothing = gone({("pve01", FOLDERS): "/etc/pve/nodes/pve01\n", ("pve01", KEYS): headed(KEYS, "", "")})
     assert [words.to("en") for words in told(nothing).next] == ["/pve-cluster status"]

@@ -141,6 +141,11 @@ def test_ceph_says_which_daemons_are_where() -> None:
     assert found.on("pve02") == ()
 
 
+def test_ceph_without_cephfs_has_no_mds_key() -> None:
+    found = Ceph.parse(said('{"mon":{"pve01":["pve01"]},"osd":{},"mgr":{}}'))
+    assert found.by_node == {"pve01": ("mon.pve01",)}
+
+
 @pytest.mark.parametrize(
     "answer",
     [

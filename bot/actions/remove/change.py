@@ -43,7 +43,20 @@ def words(args: Args, facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     removal = facts.of(args.node)
-    return cleanup.plan(removal) if args.cleanup else (_delnode(removal),)
+    if args.cleanup:
+        return cleanup.plan(removal)
+    delnode = _delnode(removal)
+    return (_end_maintenance(removal, delnode.guard), delnode) if removal.in_maintenance else (delnode,)
+
+
+def _end_maintenance(removal: Removal, preconditions: str) -> Step:
+    """ha-manager accepts only members' names, so this comes first.
+
+    There is no need to wait: the manager also applies a queued command to a node that has since been removed
+    (pve-ha-manager 5.2.0, Manager.pm, update_crm_commands).
+    """
+    argv = ("ha-manager", "crm-command", "node-maintenance", "disable", removal.node)
+    return Step(removal.executor, END_MAINTENANCE.fill(node=removal.node), argv, preconditions, timeout_s=TIMEOUT_S)
 
 
 def _delnode(removal: Removal) -> Step:
@@ -59,7 +72,7 @@ def _delnode(removal: Removal) -> Step:
     )
     argv = lowering.argv(removal.node, n) if n else ("pvecm", "delnode", removal.node)
     text = (DELNODE_AND_EXPECT if n else DELNODE).fill(node=removal.node, n=n)
-    return Step(removal.executor, text, argv, guard.guard(*lines), timeout_s=TIMEOUT_S)
+    return Step(removal.executor, text, argv, guard.guard(*lines), timeout_s=TIMEOUT_S + (lowering.EXTRA_S if n else 0))
 
 
 def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
@@ -115,6 +128,7 @@ CLEAN_UP = Text(
     en="Take away what the removed node {node} left in the cluster {cluster} (on {executor})",
     fr="Enlever ce que le nœud retiré {node} a laissé dans le cluster {cluster} (sur {executor})",
 )
+END_MAINTENANCE = Text(en="End HA maintenance mode for {node}", fr="Sortir {node} du mode maintenance HA")
 DELNODE = Text(
     en="Take {node} out of corosync.conf, on all nodes", fr="Ôter {node} de corosync.conf, sur tous les nœuds"
 )

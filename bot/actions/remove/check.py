@@ -32,11 +32,13 @@ def _check(removal: Removal) -> list[Finding]:
 def _no_such_node(removal: Removal) -> Finding:
     known = ", ".join(removal.views.ids)
     text = refusals.NO_SUCH_NODE.fill(cluster=removal.views.name, node=removal.node, known=known)
-    return no(text, CLEANUP.fill(node=removal.node))
+    can_clean_up = not any(found.blocks for found in cleanup_check.check(removal))
+    return no(text, CLEANUP.fill(node=removal.node) if can_clean_up else None)
 
 
 def _notes(removal: Removal) -> list[Finding]:
-    return [Finding(Level.NOTE, HARMLESS), Finding(Level.NOTE, LEAVES.fill(node=removal.node))]
+    maintenance = [Finding(Level.NOTE, IN_MAINTENANCE.fill(node=removal.node))] if removal.in_maintenance else []
+    return [*maintenance, Finding(Level.NOTE, HARMLESS), Finding(Level.NOTE, LEAVES.fill(node=removal.node))]
 
 
 START_COROSYNC = Text(
@@ -55,4 +57,9 @@ LEAVES = Text(
     code="remove.leftovers-expected",
     en="It leaves /etc/pve/nodes/{node} and the node's keys; the report says what, and --cleanup takes it away",
     fr="Cela laisse /etc/pve/nodes/{node} et les clés du nœud ; le rapport le dit, et --cleanup l'enlève",
+)
+IN_MAINTENANCE = Text(
+    code="remove.in-maintenance",
+    en="{node} is in HA maintenance mode. The plan ends it first, so that a new node with this name does not inherit it",
+    fr="{node} est en mode maintenance HA. Le plan l'en sort d'abord, pour qu'un nouveau nœud du même nom n'en hérite pas",
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.action import Finding, Level, no
-from bot.actions.remove import cleanup, holdings, refusals_cleanup, standing
+from bot.actions.remove import cleanup, holdings, offline, refusals_cleanup, standing
 from bot.actions.remove.facts import Removal
 from bot.cluster.views import side_by_side
 from bot.text import Text
@@ -44,7 +44,7 @@ def _elsewhere(removal: Removal) -> list[Finding]:
 
 def _still_there(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
-    remove_first = REMOVE_FIRST.fill(node=node)
+    remove_first = (REMOVE_FIRST if _looks_removable(removal) else PREPARE_REMOVAL).fill(node=node)
     listed = [name for name, conf in facts.conf.by_node.items() if node in conf.nodes and name != node]
     known = [name for name, members in facts.members.by_node.items() if node in members.nodes and name != node]
     own = facts.members.by_node.get(node)
@@ -54,6 +54,11 @@ def _still_there(removal: Removal) -> list[Finding]:
     if own is not None and own.cluster == removal.views.name and not (listed or known):
         found.append(no(refusals_cleanup.THINKS_IT_IS_A_MEMBER.fill(node=node), RESET.fill(node=node)))
     return found
+
+
+def _looks_removable(removal: Removal) -> bool:
+    is_off = removal.is_listed and not removal.is_online and not offline.is_heard(removal)
+    return is_off and not standing.check(removal) and not holdings.check(removal)
 
 
 def _silent(removal: Removal) -> list[Finding]:
@@ -84,7 +89,7 @@ def _unknown(removal: Removal) -> list[Finding]:
 def _notes(removal: Removal) -> list[Finding]:
     """What is told, and not touched."""
     alone = [id_ for id_, left in holdings.storages(removal).items() if not left]
-    lonely = [rule for rule in holdings.rules(removal) if not rule.without(removal.node)]
+    lonely = [rule for rule in holdings.rules(removal) if not rule.negative and not rule.without(removal.node)]
     found = [
         Finding(
             Level.NOTE,
@@ -95,11 +100,13 @@ def _notes(removal: Removal) -> list[Finding]:
     ]
     return [
         *found,
+        *holdings.obsolete_rules(removal),
         *(
             Finding(Level.WARNING, LONELY_RULE.fill(node=removal.node, rule=r.name), holdings.give_it_another(r))
             for r in lonely
         ),
         *([Finding(Level.NOTE, HA_FORGETS.fill(node=removal.node))] if _is_in_ha(removal) else []),
+        *([Finding(Level.NOTE, IN_MAINTENANCE.fill(node=removal.node))] if removal.in_maintenance else []),
     ]
 
 
@@ -133,4 +140,14 @@ HA_FORGETS = Text(
     code="remove.ha-still-lists-node",
     en="HA still lists {node}; it forgets a removed node by itself after a while",
     fr="La HA liste encore {node} ; elle oublie d'elle-même un nœud retiré au bout d'un moment",
+)
+PREPARE_REMOVAL = Text(
+    en="Remove the node first: once it is empty and powered off, run `remove {node}`",
+    fr="Retirez d'abord le nœud : une fois qu'il est vide et éteint, lancez `remove {node}`",
+)
+IN_MAINTENANCE = Text(
+    code="remove.leftover-maintenance",
+    en="HA still has a maintenance request for {node}. If a node joins with this name, run `maintenance leave {node}` afterwards",
+    fr="La HA a encore une demande de maintenance pour {node}. Si un nœud de ce nom rejoint le cluster, lancez ensuite "
+    "`maintenance leave {node}`",
 )

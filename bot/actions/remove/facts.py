@@ -110,6 +110,16 @@ class Removal:
         return self.node in self.views.ids
 
     @property
+    def is_online(self) -> bool:
+        return self.views.ids.get(self.node) in self.view.member_ids
+
+    @property
+    def in_maintenance(self) -> bool:
+        """Whether HA holds a maintenance request for the node."""
+        ha = self.facts.ha.by_node.get(self.executor)
+        return ha is not None and self.node in ha.asked
+
+    @property
     def addresses(self) -> tuple[str, ...]:
         """Everything by which the others know the node on the network."""
         facts = self.facts

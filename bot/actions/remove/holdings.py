@@ -9,6 +9,7 @@ from bot.actions.remove import refusals
 from bot.actions.remove.facts import Facts, Removal
 from bot.cluster.ha_rules import GROUP, HaRule
 from bot.cluster.replication import Job
+from bot.names import NodeName
 from bot.text import Text, counted, same
 
 Asked: TypeAlias = tuple[EachNode[Any], Text]
@@ -30,7 +31,8 @@ def check(removal: Removal) -> list[Finding]:
 def guests(removal: Removal, text: Text) -> list[Finding]:
     """By the files and by the list, of whichever member has them: the highest number counts."""
     found = _guests(removal)
-    return [no(text.fill(node=removal.node, guests=found), MOVE_GUESTS.fill(node=removal.node))] if found else []
+    fix = EVACUATE if removal.is_online and removal.view.quorate else MOVE_GUESTS
+    return [no(text.fill(node=removal.node, guests=found), fix.fill(node=removal.node))] if found else []
 
 
 def _guests(removal: Removal) -> Text | None:
@@ -58,14 +60,31 @@ def rules(removal: Removal) -> tuple[HaRule, ...]:
 
 
 def _only_node_of_a_rule(removal: Removal) -> list[Finding]:
-    lonely = [rule for rule in rules(removal) if not rule.without(removal.node)]
+    own = removal.facts.rules.by_node.get(removal.executor)
+    lonely = [rule for rule in own.rules if _selected(rule, removal) == {removal.node}] if own else []
     return [
         no(refusals.ONLY_NODE_OF_RULE.fill(node=removal.node, rule=rule.name), give_it_another(rule)) for rule in lonely
     ]
 
 
+def _selected(rule: HaRule, removal: Removal) -> set[NodeName]:
+    """Return the cluster's nodes that a rule selects. It may still name nodes that were removed earlier."""
+    return {node for node in removal.views.ids if rule.priority(node) is not None}
+
+
+def obsolete_rules(removal: Removal) -> list[Finding]:
+    """Report the negative rules that avoid only this node. They cannot be emptied, and do no harm."""
+    return [
+        Finding(Level.NOTE, OBSOLETE_RULE.fill(node=removal.node, rule=rule.name), TO_COPY.fill(command=_remove(rule)))
+        for rule in rules(removal)
+        if rule.negative and not rule.without(removal.node)
+    ]
+
+
 def give_it_another(rule: HaRule) -> Text:
-    return GIVE_IT_ANOTHER.fill(command=_set_nodes(rule, "…"), remove=_remove(rule))
+    return (AVOID_FEWER if rule.negative else GIVE_IT_ANOTHER).fill(
+        command=" ".join(_set_nodes(rule, "…")), remove=_remove(rule)
+    )
 
 
 def jobs(removal: Removal) -> tuple[Job, ...]:
@@ -119,7 +138,8 @@ def named(removal: Removal) -> list[Finding]:
         for rule in rules(removal)
         if rule.without(removal.node)
     ]
-    return [*in_rules, *(_in_storage(removal, id_, left) for id_, left in storages(removal).items())]
+    in_storages = (_in_storage(removal, id_, left) for id_, left in storages(removal).items())
+    return [*in_rules, *obsolete_rules(removal), *in_storages]
 
 
 def storages(removal: Removal) -> dict[str, tuple[str, ...]]:
@@ -142,24 +162,29 @@ def set_storage(id_: str, left: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def set_nodes(rule: HaRule, removal: Removal) -> tuple[str, ...]:
+    return _set_nodes(rule, ",".join(rule.without(removal.node)))
+
+
+def _set_nodes(rule: HaRule, nodes: str) -> tuple[str, ...]:
     """Until Proxmox VE 8 a group, since then a rule."""
-    begin = ("groupset", rule.name) if rule.kind == GROUP else ("rules", "set", rule.kind, rule.name)
-    return ("ha-manager", *begin, "--nodes", ",".join(rule.without(removal.node)))
-
-
-def _set_nodes(rule: HaRule, nodes: str) -> str:
-    begin = f"groupset {rule.name}" if rule.kind == GROUP else f"rules set {rule.kind} {rule.name}"
-    return f"ha-manager {begin} --nodes {nodes}"
+    if rule.kind == GROUP:
+        return ("ha-manager", "groupset", rule.name, "--nodes", nodes)
+    # pve-ha-manager 5.1.3 rejects an update without --resources (API2/HA/Rules.pm; fixed in 5.2.0).
+    resources = ("--resources", ",".join(rule.resources)) if rule.resources else ()
+    return ("ha-manager", "rules", "set", rule.kind, rule.name, "--nodes", nodes, *resources)
 
 
 def _remove(rule: HaRule) -> str:
     return f"ha-manager groupremove {rule.name}" if rule.kind == GROUP else f"ha-manager rules remove {rule.name}"
 
 
+EVACUATE = Text(
+    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
+)
 MOVE_GUESTS = Text(
-    en="While {node} is up: /pve-cluster evacuate {node}. If it is dead: once no doubt is left about their disks, move their files on another node, "
+    en="If {node} is dead: once no doubt is left about their disks, move their files on another node, "
     "mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)",
-    fr="Tant que {node} tourne : /pve-cluster evacuate {node}. S'il est mort : quand aucun doute ne reste sur leurs disques, déplacez leurs fichiers sur "
+    fr="Si {node} est mort : quand aucun doute ne reste sur leurs disques, déplacez leurs fichiers sur "
     "un autre nœud, mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/AUTRE/qemu-server/ (conteneurs : lxc)",
 )
 MOVE_SERVICES = Text(
@@ -169,6 +194,15 @@ MOVE_SERVICES = Text(
 GIVE_IT_ANOTHER = Text(
     en="Give it another node: {command}; or remove it: {remove}",
     fr="Donnez-lui un autre nœud : {command} ; ou supprimez-la : {remove}",
+)
+AVOID_FEWER = Text(
+    en="The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}",
+    fr="La règle évite tous les autres nœuds. Réduisez sa liste : {command} ; ou supprimez-la : {remove}",
+)
+OBSOLETE_RULE = Text(
+    code="remove.obsolete-rule",
+    en="The HA rule {rule} avoids only {node}, so it has no effect without that node",
+    fr="La règle HA {rule} n'évite que {node} : elle est sans effet sans ce nœud",
 )
 DELETE_JOBS = Text(
     en="On a member: {commands} (with --force, since the node cannot clean up; without it, the jobs stay for ever)",

@@ -9,7 +9,7 @@ from bot.actions.remove import cleanup, standing
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.outcome import NOT_SEEN, lagging, reload
 from bot.actions.remove.remains import remains
-from bot.cluster.conf_change import EXPIRES_S
+from bot.cluster.conf_change import HELD_S
 from bot.text import Text, same
 
 STATUS = "/pve-cluster status"
@@ -19,7 +19,13 @@ def left(args: Args, before: Facts, after: Facts, number: int) -> Report:
     removal = after.of(args.node)
     if not removal.ring:
         return Report(Level.UNKNOWN, NOT_SEEN.fill(node=args.node), next=(same(STATUS),))
-    return _of_cleanup(removal, number) if args.cleanup else _of_removal(before.of(args.node), removal)
+    if args.cleanup:
+        return _of_cleanup(removal, number)
+    report = _of_removal(before.of(args.node), removal)
+    if number == 0:
+        return report
+    ended = Finding(Level.NOTE, MAINTENANCE_ENDED.fill(node=args.node))
+    return replace(report, findings=(*report.findings, ended))
 
 
 def _of_removal(before: Removal, after: Removal) -> Report:
@@ -50,7 +56,7 @@ def _unchanged(after: Removal) -> Report:
     if not after.view.quorate:
         return _told(Level.BAD, LOST_QUORUM.fill(node=after.node), after, "/pve-cluster expected")
     if change is not None and (change.locked or change.prepared):
-        return _told(Level.WARNING, LOCKED.fill(node=after.node, seconds=EXPIRES_S), after, _again(after))
+        return _told(Level.WARNING, LOCKED.fill(node=after.node, seconds=HELD_S), after, _again(after))
     if not standing.can_write(after):
         return _told(Level.WARNING, READ_ONLY.fill(node=after.node), after, _again(after))
     return _told(Level.WARNING, UNCHANGED.fill(node=after.node), after, _again(after))
@@ -116,4 +122,9 @@ STOPPED_AT = Text(
 NOTHING_LEFT = Text(
     en="Step {number} did not end well, but nothing is left of {node}",
     fr="L'étape {number} a mal fini, mais il ne reste rien de {node}",
+)
+MAINTENANCE_ENDED = Text(
+    code="remove.maintenance-ended",
+    en="Step 1 did run: HA was told to end maintenance mode for {node}",
+    fr="L'étape 1 a bien été exécutée : la HA a reçu l'ordre de sortir {node} du mode maintenance",
 )

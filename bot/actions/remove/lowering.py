@@ -9,26 +9,50 @@ from bot.action import Finding, Level
 from bot.actions.remove import standing
 from bot.actions.remove.facts import Removal
 from bot.cluster import ha_standing
+from bot.cluster.conf_change import HELD_S, LOCK
 from bot.cluster.ha import Ha
 from bot.names import NodeName
 from bot.text import Text
 
 NAME = "delnode-and-expect"
 _WAIT_S = 30
+EXTRA_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
 
 # Comments would be shown on the card as commands; why each line stands here:
 # while     set before the reload, the number would be gone with it
 # sleep 1   each node of a ring counts anew for itself, and the last word holds
+# own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
+#           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
+#           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
+# rmdir     is retried: pmxcfs rejected writes for 4 s after quorum returned (recorded on Proxmox VE 9.2)
 _SCRIPT = f"""set -eu
+conf=/etc/pve/corosync.conf lock={LOCK}
+version() {{ awk '$1 == "config_version:" {{ print $2 }}' "$conf"; }}
+own_lock() {{
+  taken=$(stat -c %Y "$lock" 2>/dev/null) && [ "$taken" -ge "$started" ] &&
+    [ "$taken" -le "$(stat -c %Y "$conf")" ] && [ "$(version)" = "$next_version" ]
+}}
+started=$(date +%s) next_version=$(($(version) + 1))
 pvecm delnode "$1"
-waited=0
+deadline=$(($(date +%s) + {_WAIT_S}))
 while corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
-  [ "$waited" -lt {_WAIT_S} ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
-  waited=$((waited + 1))
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
   sleep 1
 done
 sleep 1
 pvecm expected "$2"
+deadline=$(($(date +%s) + {_WAIT_S}))
+while own_lock; do
+  if rmdir "$lock" 2>/dev/null; then
+    echo "pve-cluster-bot: released the lock left by pvecm delnode"
+    break
+  fi
+  if [ "$(date +%s)" -ge "$deadline" ]; then
+    echo "pve-cluster-bot: could not release $lock in {_WAIT_S} s; it blocks changes for up to {HELD_S} s" >&2
+    break
+  fi
+  sleep 1
+done
 """
 
 

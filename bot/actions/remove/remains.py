@@ -37,7 +37,7 @@ def _keys(removal: Removal) -> Iterator[Finding]:
         yield Finding(
             Level.NOTE,
             KEY.fill(node=removal.node, count=len(found.hosts), file=HOSTS),
-            DROP_HOST.fill(node=removal.node, file=HOSTS),
+            DROP_HOST.fill(node=removal.node),
         )
 
 
@@ -65,7 +65,8 @@ KEY = Text(
     fr="{file} a encore la clé de {node} (lignes : {count})",
 )
 DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
-DROP_HOST = Text(en="By hand: ssh-keygen -R {node} -f {file}", fr="À la main : ssh-keygen -R {node} -f {file}")
+# `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
+DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
 JOB = Text(
     code="remove.leftover-replication-job",
     en="The replication job {job} still goes to or from {node}",

@@ -9,7 +9,7 @@ from bot.action import Finding, Level, Votes, no
 from bot.actions.remove import refusals
 from bot.actions.remove.facts import Removal
 from bot.cluster import vote_rules
-from bot.cluster.conf_change import EXPIRES_S, LOCK, NEW
+from bot.cluster.conf_change import HELD_S, LOCK, NEW
 from bot.cluster.old_conf import ALSO_OFF
 from bot.cluster.quorum import View
 from bot.cluster.quorum_findings import stuck
@@ -126,7 +126,7 @@ def changing(removal: Removal, text: Text) -> list[Finding]:
     found = removal.facts.change.by_node.get(removal.executor)
     if found is None:
         return []
-    locked = [no(text.fill(path=LOCK), EXPIRES.fill(seconds=EXPIRES_S))] if found.locked else []
+    locked = [no(text.fill(path=LOCK), EXPIRES.fill(seconds=HELD_S))] if found.locked else []
     return [*locked, *([no(text.fill(path=NEW), FINISH.fill(path=NEW))] if found.prepared else [])]
 
 
@@ -169,8 +169,8 @@ REPAIR = Text(
     fr="Ramenez-le dans l'anneau (/pve-cluster corosync log {other}), ou éteignez-le",
 )
 EXPIRES = Text(
-    en="Wait until that `pvecm` is done; what a dead one left expires after {seconds} s",
-    fr="Attendez la fin de ce `pvecm` ; ce qu'un `pvecm` mort a laissé expire après {seconds} s",
+    en="Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken",
+    fr="Attendez la fin de ce `pvecm`. Un verrou abandonné est ignoré {seconds} s après sa création",
 )
 FINISH = Text(
     en="Ask who prepares it, or remove it: rm {path}", fr="Demandez qui le prépare, ou supprimez-le : rm {path}"
