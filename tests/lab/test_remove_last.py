@@ -8,6 +8,7 @@ import pytest
 
 from bot.action import Level
 from bot.actions.remove.left import OUT_WITHOUT_QUORUM
+from bot.cluster.conf_change import HELD_S, LOCK
 from bot.config import load
 from bot.request import State
 from tests.lab import removal
@@ -34,6 +35,9 @@ def test_the_last_node_removes_all_others_one_by_one(booted: Lab, tmp_path: Path
         assert bot.reports[-1].headline.en == OUT_WITHOUT_QUORUM.en
         assert bot.reports[-1].next[0].to("en") == "/pve-cluster expected"
         _succeeds(booted, bot, "expected 1")
+        # The failed step could not release its lock, and no later step may: it has to expire.
+        assert [LOCK in reason for reason in bot.refused("remove pve02")] == [True]
+        removal.run(booted, "pve01", f"touch -d '-{HELD_S} seconds' {LOCK}")
         _succeeds(booted, bot, "remove pve02")
 
 

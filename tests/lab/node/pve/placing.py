@@ -1,16 +1,21 @@
 """Where HA's services are to run."""
 
+import time
+
 from .files import read, write
-from .guests import all_guests, move, status_file
+from .guests import SHORT, all_guests, move, status_file
 from .ha import rules, words
+from .settings import setting
 
 STATES = {"enabled": "started", "disabled": "stopped"}
 STATUS = {"started": "running", "stopped": "stopped"}  # of the guest
 MOVING = {"qemu": "migrate", "lxc": "relocate"}
+OFFLINE_SINCE: dict[str, float] = {}
 
 
 def place(status, resources: dict[str, dict[str, str]], known) -> None:
     """At most one service moves in a turn, and none while HA is disarmed."""
+    _recover(status, known)
     services, guests, may_move = status["service_status"], all_guests(), not status.get("disarm")
     for sid in [sid for sid in services if sid not in resources]:
         del services[sid]
@@ -33,6 +38,27 @@ def place(status, resources: dict[str, dict[str, str]], known) -> None:
         else:
             _turn(service, MOVING[kind])
             service["target"] = target
+
+
+def _recover(status, known) -> None:
+    """Move the guests of a node that has been offline for `fence_delay` seconds, in labs that set it.
+
+    As pve-ha-manager 5.2.0, Manager.pm, next_state_recovery: only the cluster's copy of the guest's file moves.
+    """
+    delay, now = setting("fence_delay"), time.monotonic()
+    if delay is None or status.get("disarm"):
+        return
+    for node, entry in known.items():
+        if entry["online"]:
+            OFFLINE_SINCE.pop(node, None)
+        else:
+            OFFLINE_SINCE.setdefault(node, now)
+    for vmid, (node, kind) in all_guests().items():
+        sid = f"{SHORT[kind]}:{vmid}"
+        is_fenced = sid in status["service_status"] and now - OFFLINE_SINCE.get(node, now) > delay
+        if is_fenced and (targets := _possible(sid, status["node_status"], known)):
+            move(vmid, kind, node, min(targets))
+            write(status_file(vmid, node), "stopped")
 
 
 def _target(service, wanted: str, states: dict[str, str], possible: set[str]):

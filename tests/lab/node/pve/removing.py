@@ -1,12 +1,13 @@
 """`pvecm delnode`: a node leaves the cluster's corosync.conf."""
 
 import os
+from contextlib import suppress
 
 from .command import Failure
-from .conf_change import ConfChange, wait_until_loaded
+from .conf_change import LOCK, ConfChange, wait_until_loaded
 from .files import CONF, NODE
 from .members import need_quorum
-from .programs import show
+from .programs import run, show
 
 
 def remove(name: str) -> None:
@@ -24,4 +25,10 @@ def remove(name: str) -> None:
             raise Failure(unknown)
         show("corosync-cfgtool", "-k", found[0]["nodeid"])
         nodes.remove(found[0])
+        change.leaves_lock = True
+    # pmxcfs reloads corosync before the write returns (pve-cluster 9.1.6, dcdb.c). If that costs the quorum, the unlock
+    # fails silently (recording: delnode-on-lone-survivor-leaves-lock.txt).
     wait_until_loaded()
+    if run("corosync-quorumtool", "-s").returncode == 0:
+        with suppress(OSError):
+            os.rmdir(LOCK)

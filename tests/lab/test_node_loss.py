@@ -1,0 +1,87 @@
+"""Recovery from lost nodes on real corosync, from the slash command through approval to the audit log."""
+
+from __future__ import annotations
+
+import asyncio
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.conf_change import LOCK
+from tests.demo.asking import until
+from tests.lab import removal
+from tests.lab.lab import Lab
+from tests.lab.plan import CLUSTER
+from tests.lab.remove_cases import instead
+from tests.lab.served import served
+from tests.lab.story import Story
+from tests.lab.test_whole_story import is_whole
+
+OLD_CONFIG = "nodes/pve03/qemu-server/100.conf"
+NAS = "nfs: nas\n\tpath /mnt/pve/nas\n\tserver 10.77.0.1\n\texport /nas\n\n"
+# The lab has no NFS server, so findmnt reports a tmpfs as one for as long as it is mounted.
+FINDMNT = """mountpoint -q /mnt/pve/nas || exec /usr/bin/findmnt "$@"
+case "$*" in *--types*) echo /mnt/pve/nas ;; *) /usr/bin/findmnt "$@"; echo nfs4 /mnt/pve/nas ;; esac"""
+# Like pve-guests at boot: waits for a writable /etc/pve, then records the guests that it would start.
+STARTALL = (
+    "until [ -s /etc/pve/.members -a -w /etc/pve/priv ]; do :; done; ls /etc/pve/nodes/pve03/qemu-server >/run/started"
+)
+
+
+class NodeLoss(Story):
+    def replace_recovered_node(self) -> None:
+        lab = self.lab
+        lab.guests("pve03", "vm:100")
+        removal.write(lab, "/etc/pve/storage.cfg", NAS)
+        removal.run(lab, "pve01", "ha-manager add vm:100")
+        lab.wait_for("pve03", command="grep -q running /var/lib/pve-cluster/db/ha/manager_status")
+        removal.power_off(lab)
+        lab.wait_for("pve01", command="ha-manager status | grep -q 'vm:100 (pve01, started)'")
+        self._done("remove pve03", "pve03")
+
+        removal.power_on_as_it_was(lab)
+        assert lab.exec("pve03", "test", "-f", f"/etc/pve/{OLD_CONFIG}").returncode == 0
+        removal.run(lab, "pve03", "mkdir -p /mnt/pve/nas && mount -t tmpfs nas /mnt/pve/nas")
+        with instead("pve03", "findmnt", FINDMNT)(lab):
+            until(lambda: "100 (pve01)" in self.site.types("reset pve03 --dry-run") or None)
+            lab.exec("pve03", "systemd-run", "--unit=pve-guests", "sh", "-c", STARTALL, check=True)
+            self._done("reset pve03", "pve03")
+        assert removal.run(lab, "pve03", "cat /run/started") == ""
+        assert "disable 1" in removal.run(lab, "pve03", "cat /etc/pve/storage.cfg")
+        assert "/mnt/pve/nas" not in removal.run(lab, "pve03", "cat /proc/mounts")
+        assert "vm100" in removal.run(lab, "pve03", f"cat /var/lib/pve-cluster-bot/backup-*/etc-pve/{OLD_CONFIG}")
+
+        self._joined("pve03", "")
+        lab.wait_members(3)
+        assert removal.run(lab, "pve03", "cd /etc/pve/nodes; ls */qemu-server/*") == "pve01/qemu-server/100.conf\n"
+        assert removal.run(lab, "pve03", "cat /etc/pve/storage.cfg") == NAS
+
+    def remove_two_dead_nodes(self) -> None:
+        """One of them dies in maintenance mode."""
+        lab = self.lab
+        lab.wait_for("pve01", command="""grep -q '"pve02": *"online"' /etc/pve/ha/manager_status""")
+        removal.run(lab, "pve01", "ha-manager crm-command node-maintenance enable pve02")
+        requested = """grep -q '"maintenance": *1' /etc/pve/ha/manager_status"""
+        lab.wait_for("pve01", command=requested)
+        lab.kill("pve02", "pve03")
+        for node in ("pve02", "pve03"):
+            removal.unplug(lab, node)
+        lab.wait_members(1, ["pve01"], quorate=False)
+        self._done("expected 1", CLUSTER)
+        self._done("remove pve03", "pve03")
+        self._done("remove pve02", "pve02")
+        assert (
+            "released the lock left by pvecm delnode" in self.site.shell("audit", "show", self.chapters[-2].id).stdout
+        )
+        lab.wait_for("pve01", command=f"{removal.QUORATE} && ! test -d {LOCK} && ! {requested}")
+
+
+@pytest.mark.parametrize("booted", [{"count": 3, "links": 2, "fence_delay": 2}], indirect=True)
+async def test_a_lost_node_rejoins_then_a_lone_survivor_removes_two_nodes(booted: Lab, tmp_path: Path) -> None:
+    async with served(booted, tmp_path) as site:
+        story = NodeLoss(booted, site)
+        await asyncio.to_thread(story.replace_recovered_node)
+        await asyncio.to_thread(story.remove_two_dead_nodes)
+    events = site.ask("audit", "list", "--json", "--limit", "10000")["events"]
+    for chapter in story.chapters:
+        is_whole([event for event in events if event["request_id"] == chapter.id])
