@@ -62,19 +62,26 @@ _DEVICE = re.compile(r"dev\d+:\s*(.*)")
 _EVERYWHERE = frozenset({"/dev/net/tun", "/dev/fuse"})  # made at each boot, whatever the hardware (kmod static-nodes)
 # local-lvm:base-9-disk-0/vm-100-disk-0, local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2 (Storage, parse_volname)
 _BASE = re.compile(r"([^:]+:(?:\d+/)?base-\d+-[^/]+)/(?:\d+/)?[^/]+")
-_SIZE = re.compile(r"(?:^|,)size=(\d{1,12})([KMGT]?)(?:,|$)")
+_SIZE = re.compile(r"(?:^|,)size=(\d{1,15}(?:\.\d+)?)([KMGT]?)(?:,|$)")
+_UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
 _FACTORS = {"": 1, "K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
 _NOT_YET = "No 'get' handler defined"  # of containers only since Proxmox VE 9
 
 
 @dataclass(frozen=True)
 class Disk:
-    """*volume*: as `local-lvm:vm-101-disk-0`. *size*: in bytes, 0 where nobody says."""
+    """*volume*: as `local-lvm:vm-101-disk-0`. *size*: in bytes, 0 where nobody says.
+
+    *cdrom_snapshots*: for a CD image, the snapshots in which it is inserted.
+    """
 
     volume: str
     size: int = 0
     is_cdrom: bool = False
     in_snapshot: bool = False
+    replicate: bool = True
+    is_attached: bool = True
+    cdrom_snapshots: tuple[str, ...] = ()
 
     @property
     def storage(self) -> str:
@@ -183,19 +190,30 @@ def _conditions(lines: list[str]) -> Conditions:
 
 
 def _of_file(begun: Conditions, lines: Sequence[str]) -> Conditions:
-    """What only the file says: who has locked it, and what a container mounts; sections are snapshots."""
+    """What only the file says: who has locked it, and what a container mounts."""
     sections = [number for number, line in enumerate(lines) if line.startswith("[")]
     now = lines[: sections[0]] if sections else lines
     lock = next((line.partition(":")[2].strip() for line in now if line.startswith("lock:")), "")
     if begun.kind != LXC:
         return replace(begun, lock=lock)
     used = [mount for line in now if (mount := _MOUNT.fullmatch(line))]
-    before = {_volume(mount[2]) for line in lines[len(now) :] if (mount := _MOUNT.fullmatch(line))}
-    disks = [_disk(mount[2], before) for mount in used if not _is_of_node(mount)]
     local = tuple(f"{mount[1]} ({_volume(mount[2])})" for mount in used if _is_of_node(mount) and not _is_shared(mount))
     handed = [_volume(device[1]) for line in now if (device := _DEVICE.fullmatch(line))]
     wants = tuple(path for path in handed if path not in _EVERYWHERE)
-    return replace(begun, lock=lock, disks=tuple(disks), mounts=local, wants=wants)
+    return replace(begun, lock=lock, disks=_container_disks(lines), mounts=local, wants=wants)
+
+
+def _container_disks(lines: Sequence[str]) -> tuple[Disk, ...]:
+    """Volumes that only a snapshot or a pending change names migrate too (pve-container 6.1.10, LXC/Migrate.pm)."""
+    disks: dict[str, Disk] = {}
+    is_snapshot = False
+    for line in lines:
+        if line.startswith("["):
+            is_snapshot = line.strip().lower() != "[pve:pending]"
+        elif (mount := _MOUNT.fullmatch(line)) and not _is_of_node(mount):
+            disk = disks.setdefault(_volume(mount[2]), _disk(mount[2]))
+            disks[disk.volume] = replace(disk, in_snapshot=disk.in_snapshot or is_snapshot)
+    return tuple(disk for disk in disks.values() if not _UNALLOCATED.fullmatch(disk.volume))
 
 
 def _is_of_node(mount: re.Match[str]) -> bool:
@@ -210,10 +228,10 @@ def _volume(value: str) -> str:
     return value.split(",", maxsplit=1)[0].removeprefix("volume=").removeprefix("path=")
 
 
-def _disk(value: str, in_snapshots: set[str]) -> Disk:
+def _disk(value: str) -> Disk:
     size = _SIZE.search(value)
-    volume = _volume(value)
-    return Disk(volume, int(size[1]) * _FACTORS[size[2]] if size else 0, in_snapshot=volume in in_snapshots)
+    size_bytes = int(float(size[1]) * _FACTORS[size[2]]) if size else 0
+    return Disk(_volume(value), size_bytes, replicate="replicate=0" not in value.split(","))
 
 
 def _answered(begun: Conditions, answer: Any) -> Conditions:
@@ -234,9 +252,19 @@ def _answered(begun: Conditions, answer: Any) -> Conditions:
 
 
 def _local_disk(row: Mapping[str, Any]) -> Disk:
-    is_cdrom = bool(int(row.get("cdrom") or 0)) and "cloudinit" not in str(row["volid"])
-    in_snapshot = bool(row.get("referenced_in_snapshot")) and not int(row.get("is_vmstate") or 0)
-    return Disk(str(row["volid"]), int(row.get("size") or 0), is_cdrom, in_snapshot)
+    """Cloud-init images and saved VM states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm)."""
+    is_cloudinit = bool(re.search(r"vm-\d+-cloudinit", str(row["volid"])))
+    is_cdrom = bool(int(row.get("cdrom") or 0)) and not is_cloudinit
+    snapshots = tuple(sorted(row.get("referenced_in_snapshot") or ()))
+    return Disk(
+        str(row["volid"]),
+        int(row.get("size") or 0),
+        is_cdrom,
+        in_snapshot=bool(snapshots) and not is_cloudinit and not int(row.get("is_vmstate") or 0),
+        replicate=bool(int(row.get("replicate", 1))),
+        is_attached=bool(int(row.get("is_attached", 1))),
+        cdrom_snapshots=snapshots if is_cdrom else (),
+    )
 
 
 def _devices(known: Mapping[str, Any]) -> tuple[str, ...]:

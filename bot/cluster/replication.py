@@ -21,6 +21,8 @@ class Job:
     guest: int
     target: NodeName
     source: str = ""
+    is_enabled: bool = True
+    is_being_removed: bool = False
 
 
 @dataclass(frozen=True)
@@ -33,9 +35,19 @@ class Replication:
     def parse(cls, output: Output) -> Self:
         return cls(tuple(map(_job, of_file(output))))
 
+    def find(self, guest: int, target: NodeName) -> Job | None:
+        return next((job for job in self.jobs if job.guest == guest and job.target == target), None)
+
 
 def _job(entry: Entry) -> Job:
     found = _ID.fullmatch(entry.id)
     if found is None or "target" not in entry.keys:
         raise Unreadable(f"line {entry.line}: not a replication job: {entry.id!r}")
-    return Job(entry.id, int(found[1]), node_name(entry.keys["target"], entry.line), entry.keys.get("source", ""))
+    return Job(
+        entry.id,
+        int(found[1]),
+        node_name(entry.keys["target"], entry.line),
+        entry.keys.get("source", ""),
+        is_enabled=not entry.has("disable"),
+        is_being_removed="remove_job" in entry.keys,
+    )

@@ -52,6 +52,10 @@ class Room:
     is_there: bool = True
     is_shared: bool = False
 
+    @property
+    def free(self) -> int:
+        return self.size - self.used
+
 
 @dataclass(frozen=True)
 class Resources:

@@ -50,7 +50,7 @@ def entries(text: str) -> tuple[Entry, ...]:
     """Raise `Unreadable`, naming the line, for one that is neither a head nor a key."""
     found: list[Entry] = []
     for number, line in enumerate(text.splitlines(), 1):
-        if not line.strip() or line.startswith("#"):
+        if not line.strip() or line.lstrip().startswith("#"):  # pve-common, SectionConfig.pm: parse_config
             continue
         if head := _HEAD.fullmatch(line):
             found.append(Entry(head[1], head[2], number))

@@ -2,21 +2,28 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import ClassVar, Self
 
 from bot.action import Output
-from bot.cluster.section_config import of_file
+from bot.cluster.section_config import Entry, of_file
 from bot.names import NodeName
 
 
 @dataclass(frozen=True)
 class Storage:
-    """*nodes* empty: it may be used on every node."""
+    """*nodes* empty: it may be used on every node. *bwlimit*: for migrations, in bytes per second; 0 for none.
+
+    *has_snapshot_chains*: snapshots are volumes of their own (`snapshot-as-volume-chain`).
+    """
 
     type: str
     nodes: tuple[NodeName, ...] = ()
+    is_sparse: bool = False
+    has_snapshot_chains: bool = False
+    bwlimit: int = 0
 
 
 @dataclass(frozen=True)
@@ -27,7 +34,7 @@ class Storages:
 
     @classmethod
     def parse(cls, output: Output) -> Self:
-        return cls({entry.id: Storage(entry.type, entry.nodes()) for entry in of_file(output)})
+        return cls({entry.id: _storage(entry) for entry in of_file(output)})
 
     def naming(self, node: str) -> dict[str, tuple[NodeName, ...]]:
         """The storages that name *node*, and which nodes would be left."""
@@ -36,3 +43,14 @@ class Storages:
             for id_, storage in self.by_id.items()
             if node in storage.nodes
         }
+
+
+def _storage(entry: Entry) -> Storage:
+    bwlimit = migration_limit(entry.keys.get("bwlimit", ""))
+    return Storage(entry.type, entry.nodes(), entry.has("sparse"), entry.has("snapshot-as-volume-chain"), bwlimit)
+
+
+def migration_limit(bwlimit: str) -> int:
+    """Convert a `bwlimit` option (KiB/s by operation) to bytes per second (pve-storage, Storage.pm: get_bandwidth_limit)."""
+    limits = dict(re.findall(r"(migration|default)=(\d{1,15}(?:\.\d+)?)", bwlimit))
+    return int(float(limits.get("migration", limits.get("default", 0))) * 1024)

@@ -83,6 +83,7 @@ class Nodes:
     )
     files: Mapping[str, str] = field(default_factory=dict)
     rules: str = ""
+    settings: str = ""
     free_gib: float = 500
     silent: frozenset[str] = frozenset()
     mute: str = ""
@@ -110,6 +111,8 @@ class Nodes:
             own = [guest for guest in self.guests if guest.node == node]
             own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
             return "".join(guest.told for guest in own) + f"all {len(own)}\n"
+        if "migration-settings" in words:
+            return self.settings
         if "rules.cfg" in words:
             return f"==> /etc/pve/ha/rules.cfg <==\n{self.rules}\n==> /etc/pve/ha/groups.cfg <==\n"
         known = {"storages": STORAGES, **self.files}

@@ -145,3 +145,27 @@ def test_guests_that_run_apart_go_apart() -> None:
     there = G(300, node="pve02")
     refused = blocking(look(G(100), G(101), there, files=TWO, rules=affinity("negative")))
     assert refused == ["No target can take them: 101 g101 (pve02: the HA rule pair; pve03: the HA rule pair)"]
+
+
+@pytest.mark.parametrize("strict", [0, 1])
+@pytest.mark.parametrize(("avoided", "target"), [("pve02", "pve03"), ("pve03", "pve02")])
+def test_a_negative_node_rule_selects_the_other_nodes(avoided: str, target: str, strict: int) -> None:
+    rules = f"node-affinity: avoid\n\tresources vm:100\n\tnodes {avoided}\n\taffinity negative\n\tstrict {strict}\n"
+    assert blocking(look(G(100), files=HA, rules=rules)) == []
+    assert homes(G(100), files=HA, rules=rules) == {100: target}
+
+
+@pytest.mark.parametrize(
+    ("nodes", "code", "detail"),
+    [
+        ("pve01", "evacuate.ha-pinned", "(tied)"),
+        ("pve02,pve03\n\taffinity negative", "evacuate.ha-pinned", "(tied)"),
+        ("pve01,pve02", "evacuate.ha-migrating", "(started)"),
+    ],
+)
+def test_a_guest_that_maintenance_cannot_move_names_its_rule(nodes: str, code: str, detail: str) -> None:
+    rules = f"node-affinity: tied\n\tresources vm:100\n\tstrict 1\n\tnodes {nodes}\n"
+    facts = look(G(100), files=HA | {"manager": manager(nodes={"pve01": "maintenance"})}, rules=rules)
+    (refusal,) = (one for one in check(facts) if one.blocks)
+    assert refusal.code == code
+    assert detail in refusal.text.to("en")

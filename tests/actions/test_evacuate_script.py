@@ -16,16 +16,19 @@ cd "$(dirname "$0")/.."
 [ "$1" = status ] || { echo "$*" >>asked; exit 0; }
 echo "service ct:1000 (pve09, started)"
 cat others
+echo >>polls
 state=$(head -n 1 states)
 [ "$(wc -l <states)" -eq 1 ] || sed -i 1d states
 [ -z "$state" ] || echo "service vm:100 ($state)"
 """
+# Each poll takes 5 s by this clock.
+DATE = '#!/bin/sh\necho $((5 * $(wc -l <"$(dirname "$0")/../polls")))\n'
 
 
 def run(folder: Path, *states: str, wait_s: int = 300, along: str = "") -> tuple[int, str, list[str]]:
     tools = folder / "bin"
     tools.mkdir()
-    for name, script in (("ha-manager", HA_MANAGER), ("sleep", "#!/bin/sh\n:\n")):
+    for name, script in (("ha-manager", HA_MANAGER), ("date", DATE), ("sleep", "#!/bin/sh\n:\n")):
         (tools / name).write_text(script)
         (tools / name).chmod(0o755)
     (folder / "states").write_text("\n".join(states) + "\n")
@@ -91,6 +94,7 @@ def test_what_ha_does_not_begin_is_a_failure_that_says_what_may_still_come(tmp_p
 def test_what_takes_too_long_is_a_failure_that_says_that_it_goes_on(tmp_path: Path) -> None:
     code, said, _ = run(tmp_path, HERE, GOES, wait_s=20)
     assert (code, "after 20 s HA still moves vm:100; it goes on" in said) == (1, True)
+    assert (tmp_path / "polls").read_text().count("\n") == 1 + 20 // 5
 
 
 def test_what_ha_does_not_know_is_never_asked_for(tmp_path: Path) -> None:

@@ -142,6 +142,13 @@ def rule(nodes: str, *more: str) -> str:
     return f"node-affinity: near\n\tresources vm:100\n\tnodes {nodes}\n" + "".join(f"\t{one}\n" for one in more) + "\n"
 
 
+@contextmanager
+def pinned_in_maintenance(lab: Lab) -> Iterator[None]:
+    maintenance = f's/"{NODE}": "online"/"{NODE}": "maintenance"/'
+    with in_ha_saying(lab, maintenance), saying("ha/rules.cfg", rule(NODE, "strict 1"))(lab):
+        yield
+
+
 def of_state(state: str) -> World:
     return partial(in_ha_saying, sed=f's/"state": "started"/"state": "{state}"/')
 
@@ -169,6 +176,9 @@ REFUSALS: Mapping[str, Refusal] = {
     "NOTHING": Refusal(LINE, without_guests),
     "STATE_UNKNOWN": Refusal(LINE, UNCLEAR),
     "LOCKED": Refusal(LINE, vm("lock: backup")),
+    "HIBERNATED": Refusal(LINE, vm("lock: suspended")),
+    "CDROM_IN_SNAPSHOT": Refusal(LINE, vm("ide2: none,media=cdrom", "[before]", "ide2: local:iso/a.iso,media=cdrom")),
+    "HA_PINNED": Refusal(LINE, pinned_in_maintenance),
     "CANNOT_TELL": Refusal(LINE, BROKEN),
     "DEVICES": Refusal(LINE, vm("hostpci0: 0000:01:00.0")),
     "MOUNTS": Refusal(LINE, container("mp0: /srv/data,mp=/data")),

@@ -176,6 +176,18 @@ WHICH_RULES = Text(en="what HA's rules say", fr="ce que disent les règles HA")
 WHICH_STORAGES = Text(en="which storages are where", fr="quels stockages sont où")
 WHICH_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
 FIXES = {
+    refusals.HIBERNATED.code: Text(
+        en="Resume the VM with qm start ID, or leave it on {node} with --keep",
+        fr="Réveillez la VM avec qm start ID, ou laissez-la sur {node} avec --keep",
+    ),
+    refusals.CDROM_IN_SNAPSHOT.code: Text(
+        en="Delete the snapshot with qm delsnapshot ID NAME, or leave the VM on {node} with --keep",
+        fr="Supprimez l'instantané avec qm delsnapshot ID NOM, ou laissez la VM sur {node} avec --keep",
+    ),
+    refusals.HA_PINNED.code: Text(
+        en="Change the rule to allow another node, or leave the guest on {node} with --keep",
+        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez la machine sur {node} avec --keep",
+    ),
     refusals.LOCKED.code: Text(
         en="Wait for its end. Of a task that has died the lock stays: on the node, when nothing works on it any more, qm unlock ID "
         "or pct unlock ID",
@@ -202,8 +214,8 @@ FIXES = {
         fr="Éjectez-la : qm set ID --ide2 none,media=cdrom (le lecteur qui nomme l'image)",
     ),
     refusals.SNAPSHOTS.code: Text(
-        en="Stop it if the storage takes them along (ZFS, Btrfs, qcow2), move the disks to a shared storage, or delete the snapshots",
-        fr="Arrêtez-la si le stockage les emmène (ZFS, Btrfs, qcow2), déplacez les disques sur un stockage partagé, ou supprimez les "
+        en="Stop it if the storage takes them along (ZFS, Btrfs, qcow2 without volume chains), move the disks to a shared storage, or delete the snapshots",
+        fr="Arrêtez-la si le stockage les emmène (ZFS, Btrfs, qcow2 sans chaîne de volumes), déplacez les disques sur un stockage partagé, ou supprimez les "
         "instantanés",
     ),
     refusals.CLONES.code: Text(

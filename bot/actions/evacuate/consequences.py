@@ -6,9 +6,9 @@ from collections.abc import Iterator
 
 from bot.action import Finding, Level
 from bot.actions.evacuate.facts import Evacuation
-from bot.actions.evacuate.obstacles import local_disks
 from bot.actions.evacuate.spread import MOST, Spread
 from bot.actions.evacuate.told import gib, names
+from bot.actions.evacuate.transfer import UNKNOWN_SIZE_H, copied_disks, has_replica, unsized_disks
 from bot.cluster.resources import LXC
 from bot.text import Text
 
@@ -28,6 +28,7 @@ def consequences(plan: Spread) -> Iterator[Finding]:
     if stopped := [guest for guest in moving if not guest.runs]:
         yield Finding(Level.NOTE, STOPPED.fill(guests=names(stopped)))
     yield from _copies(plan)
+    yield from _unverified(plan)
     yield from _to_older(plan)
     if turned := [guest for guest in moving if any(job.guest == guest.id for job in evac.replication.jobs)]:
         yield Finding(Level.NOTE, TURNS.fill(guests=names(turned), node=evac.node))
@@ -36,10 +37,27 @@ def consequences(plan: Spread) -> Iterator[Finding]:
 
 
 def _copies(plan: Spread) -> Iterator[Finding]:
-    copied = [guest for guest, _ in plan.moves if local_disks(plan.evac, guest)]
-    if copied:
-        size = sum(disk.size for guest in copied for disk in local_disks(plan.evac, guest))
-        yield Finding(Level.WARNING, COPIES.fill(guests=names(copied), size=gib(size)))
+    evac = plan.evac
+    sizes = {guest.id: sum(disk.size for disk in copied_disks(evac, guest, target)) for guest, target in plan.moves}
+    if copied := [guest for guest, _ in plan.moves if sizes[guest.id]]:
+        yield Finding(Level.WARNING, COPIES.fill(guests=names(copied), size=gib(sum(sizes.values()))))
+    for target in evac.targets:
+        for storage, size in plan.overfilled(target, count_thin=True).items():
+            free = gib(evac.resources.rooms[target, storage].free)
+            text = THIN_OVERCOMMITTED.fill(storage=storage, target=target, free=free, size=gib(size))
+            yield Finding(Level.WARNING, text, CHECK_USAGE)
+
+
+def _unverified(plan: Spread) -> Iterator[Finding]:
+    evac = plan.evac
+    if unsized := [disk.volume for guest, _ in plan.moves for disk in unsized_disks(evac, guest)]:
+        yield Finding(Level.WARNING, UNKNOWN_SIZE.fill(disks=", ".join(unsized), hours=UNKNOWN_SIZE_H))
+    replicated = [guest for guest, target in plan.moves if has_replica(evac, guest, target)]
+    if replicated and evac.settings.synced is None:
+        text = REPLICA_UNVERIFIED.fill(guests=names(replicated))
+        yield Finding(Level.WARNING, text, CHECK_REPLICATION.fill(node=evac.node))
+    if why := evac.facts.settings.silent.get(evac.node):
+        yield Finding(Level.NOTE, SETTINGS_UNREAD.fill(why=why))
 
 
 def _to_older(plan: Spread) -> Iterator[Finding]:
@@ -85,6 +103,32 @@ COPIES = Text(
     code="evacuate.disks-copied",
     en="Their disks are on local storages and are copied over the network, {size} in all: {guests}",
     fr="Leurs disques sont sur des stockages locaux et sont copiés par le réseau, {size} en tout : {guests}",
+)
+UNKNOWN_SIZE = Text(
+    code="evacuate.disk-size-unknown",
+    en="These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
+    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque machine concernée "
+    "dispose de {hours} h de plus",
+)
+THIN_OVERCOMMITTED = Text(
+    code="evacuate.storage-overcommitted",
+    en="Storage {storage} on {target} has {free} free and receives disks of up to {size}. It fills up if the thin volumes hold too much data",
+    fr="Le stockage {storage} de {target} a {free} de libre et reçoit jusqu'à {size} de disques. Il sera saturé si les volumes à allocation "
+    "dynamique contiennent trop de données",
+)
+CHECK_USAGE = Text(
+    en="Check their actual usage before approving", fr="Vérifiez leur occupation réelle avant d'approuver"
+)
+REPLICA_UNVERIFIED = Text(
+    code="evacuate.replica-not-checked",
+    en="The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
+    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces machines sont copiés en entier : {guests}",
+)
+CHECK_REPLICATION = Text(en="On {node}: pvesr status", fr="Sur {node} : pvesr status")
+SETTINGS_UNREAD = Text(
+    code="evacuate.settings-not-checked",
+    en="Not checked: bandwidth limits, replication state and containers' unused volumes. {why}",
+    fr="Non vérifiés : limites de bande passante, état de la réplication et volumes inutilisés des conteneurs. {why}",
 )
 TO_OLDER = Text(
     code="evacuate.older-target",

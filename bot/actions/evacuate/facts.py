@@ -12,11 +12,12 @@ from bot.cluster.ha import Ha
 from bot.cluster.ha_resources import HaResources
 from bot.cluster.ha_rules import HaRules
 from bot.cluster.members import Members
-from bot.cluster.move_conditions import Conditions, MoveConditions
+from bot.cluster.migration_settings import MigrationSettings
+from bot.cluster.move_conditions import Conditions, Disk, MoveConditions
 from bot.cluster.quorum import Quorum, View
 from bot.cluster.replication import Replication
 from bot.cluster.resources import QEMU, Resource, Resources
-from bot.cluster.storages import Storages
+from bot.cluster.storages import Storage, Storages
 from bot.cluster.versions import PveVersion
 from bot.cluster.views import Views
 from bot.names import NodeName
@@ -42,6 +43,7 @@ class Facts:
     versions: EachNode[PveVersion]
     resources: EachNode[Resources] = NOT_ASKED
     conditions: EachNode[MoveConditions] = NOT_ASKED
+    settings: EachNode[MigrationSettings] = NOT_ASKED
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -51,7 +53,11 @@ def further(args: Args, facts: Facts) -> Asked:
     """Of the node itself, if it is in the ring: only there is known what runs."""
     if args.node not in facts.of(args).views.ring:
         return {}
-    return {"resources": {args.node: Resources.ARGV}, "conditions": {args.node: MoveConditions.argv(args.node)}}
+    return {
+        "resources": {args.node: Resources.ARGV},
+        "conditions": {args.node: MoveConditions.argv(args.node)},
+        "settings": {args.node: MigrationSettings.argv(args.node)},
+    }
 
 
 @dataclass(frozen=True)
@@ -143,6 +149,13 @@ class Evacuation:
     def storages(self) -> Storages:
         return self.facts.storages.by_node.get(self.node) or Storages()
 
+    def storage_of(self, disk: Disk) -> Storage:
+        return self.storages.by_id.get(disk.storage, Storage(""))
+
+    @cached_property
+    def settings(self) -> MigrationSettings:
+        return self.facts.settings.by_node.get(self.node) or MigrationSettings()
+
     @cached_property
     def replication(self) -> Replication:
         return self.facts.replication.by_node.get(self.node) or Replication()
@@ -154,16 +167,29 @@ class Evacuation:
         return tuple(self._guest(known.by_id[id_]) for id_ in sorted(known.by_id))
 
     def _guest(self, conditions: Conditions) -> Guest:
+        if conditions.kind != QEMU:  # the API lists a VM's detached disks itself
+            known = {disk.volume for disk in conditions.disks}
+            unused = (Disk(volume) for volume in self.settings.unused.get(conditions.id, ()) if volume not in known)
+            conditions = replace(conditions, disks=(*conditions.disks, *unused))
         guest = Guest(conditions, self.resources.guests.get(conditions.id))
         sid = guest.sid
         return replace(guest, is_in_ha=sid in self.services.by_sid, is_ha=self.services.manages(sid))
+
+    @cached_property
+    def base_volumes(self) -> frozenset[str]:
+        """The volumes that linked clones on this node depend on."""
+        return frozenset(disk.base for guest in self.guests for disk in guest.conditions.disks if disk.is_linked)
+
+    @cached_property
+    def service_nodes(self) -> dict[str, str]:
+        return {sid: node for sid, (node, _) in self.ha.services.items()}
 
     @cached_property
     def kept(self) -> tuple[Guest, ...]:
         """Those that were said to stay."""
         return tuple(guest for guest in self.guests if self.args.keep and guest.id in self.args.keep.ids)
 
-    @property
+    @cached_property
     def leaving(self) -> tuple[Guest, ...]:
         return tuple(guest for guest in self.guests if not self.args.keep or guest.id not in self.args.keep.ids)
 
@@ -180,10 +206,10 @@ class Evacuation:
     def targets(self) -> tuple[NodeName, ...]:
         """Who may take guests: in the ring, with memory to speak of, not in maintenance, and wanted."""
         wanted = self.args.to.names if self.args.to else tuple(self.views.ids)
-        return tuple(sorted(name for name in wanted if name != self.node and self._can_take(name)))
+        return tuple(sorted(name for name in wanted if name != self.node and self.can_take(name)))
 
     def is_there(self, node: NodeName) -> bool:
         return bool(self.views.online(node)) and node in self.resources.nodes
 
-    def _can_take(self, node: NodeName) -> bool:
+    def can_take(self, node: NodeName) -> bool:
         return self.is_there(node) and not self.in_maintenance(node)

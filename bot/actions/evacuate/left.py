@@ -49,7 +49,7 @@ def _of_guest(evac: Evacuation, guest: Guest, target: NodeName) -> list[Finding]
         found.append(
             Finding(Level.BAD, DOWN.fill(guest=guest.named, node=evac.node), START.fill(command=_start(guest)))
         )
-    if guest.is_ha:
+    if guest.is_ha or now.is_ha:  # `qm migrate` of an HA guest only queues a request
         found.append(Finding(Level.WARNING, MAY_STILL.fill(guest=guest.named), ASK_HA))
     return found or [Finding(Level.NOTE, AS_BEFORE.fill(guest=guest.named, node=evac.node), WHY)]
 

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import groupby
 
 from bot.action import Step
-from bot.actions.evacuate import script
+from bot.actions.evacuate import script, transfer
 from bot.actions.evacuate.facts import Evacuation, Guest
 from bot.actions.evacuate.obstacles import local_disks
 from bot.actions.evacuate.spread import Group
@@ -19,7 +19,6 @@ from bot.text import Text, same
 FOLDERS = {QEMU: "qemu-server", LXC: "lxc"}
 DONE = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
 _AT_LEAST_S = 900
-_SLOWEST = 20 * 1024**2  # bytes a second: what is slower is stuck
 
 
 def step(evac: Evacuation, group: Group, target: NodeName) -> Step:
@@ -51,8 +50,7 @@ def _how(evac: Evacuation, guest: Guest) -> tuple[str, ...]:
 
 
 def timeout_s(evac: Evacuation, group: Group) -> int:
-    disks = sum(disk.size for guest in group for disk in local_disks(evac, guest))
-    return _AT_LEAST_S + (disks + sum(guest.memory for guest in group if guest.runs)) // _SLOWEST
+    return _AT_LEAST_S + sum(transfer.duration_s(evac, guest) for guest in group)
 
 
 def title(group: Group, target: NodeName) -> Text:

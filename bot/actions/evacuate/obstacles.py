@@ -6,10 +6,9 @@ from collections.abc import Iterator
 
 from bot.actions.evacuate import refusals
 from bot.actions.evacuate.facts import Evacuation, Guest
-from bot.cluster.ha_rules import GROUP, HaRule
+from bot.cluster.ha_rules import HaRule
 from bot.cluster.move_conditions import Disk
 from bot.cluster.resources import LXC
-from bot.cluster.storages import Storage
 from bot.names import NodeName
 from bot.text import Text
 
@@ -33,7 +32,9 @@ def _is_shared(evac: Evacuation, disk: Disk) -> bool:
 def hindrances(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     """Each refusal, and what of the guest it is about; none: it may leave."""
     one = guest.conditions
-    if one.lock:
+    if one.lock == "suspended":  # held until the VM resumes (qemu-server 9.2.6, API2/Qemu.pm)
+        yield refusals.HIBERNATED, ""
+    elif one.lock:
         yield refusals.LOCKED, one.lock
     elif one.said:  # of one that is locked Proxmox VE says nothing else
         yield refusals.CANNOT_TELL, one.said
@@ -51,10 +52,12 @@ def hindrances(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
 
 def _of_disks(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     local = local_disks(evac, guest)
-    cdroms = [disk.volume for disk in guest.conditions.disks if disk.is_cdrom]
-    if cdroms:
-        yield refusals.LOCAL_CDROM, ", ".join(cdroms)
-    linked = [disk.volume for disk in local if disk.is_linked or disk.volume in _bases(evac)]
+    cdroms = [disk for disk in guest.conditions.disks if disk.is_cdrom]
+    if inserted := [disk.volume for disk in cdroms if disk.is_attached or not disk.cdrom_snapshots]:
+        yield refusals.LOCAL_CDROM, ", ".join(inserted)
+    if held := [f"{snapshot}: {disk.volume}" for disk in cdroms for snapshot in disk.cdrom_snapshots]:
+        yield refusals.CDROM_IN_SNAPSHOT, ", ".join(held)
+    linked = [disk.volume for disk in local if disk.is_linked or disk.volume in evac.base_volumes]
     if linked:
         yield refusals.CLONES, ", ".join(linked)
     stuck = [disk.volume for disk in local if disk.in_snapshot and not _takes_snapshots(evac, guest, disk)]
@@ -62,20 +65,16 @@ def _of_disks(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
         yield refusals.SNAPSHOTS, ", ".join(stuck)
 
 
-def _bases(evac: Evacuation) -> set[str]:
-    """What clones on this node share, and so cannot leave either; on a local storage there are no others."""
-    clones = (disk for guest in evac.guests for disk in guest.conditions.disks if disk.is_linked)
-    return {disk.base for disk in clones}
-
-
 def _takes_snapshots(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
     """A container restarts, so it is stopped meanwhile; a virtual machine that runs takes along what is replicated."""
-    type_ = evac.storages.by_id.get(disk.storage, Storage("")).type
+    type_ = evac.storage_of(disk).type
     if guest.kind == LXC:
         return type_ in _WITH_SNAPSHOTS
     if guest.runs:
-        return type_ == ZFS and bool(_copies(evac, guest))
-    return type_ in _WITH_SNAPSHOTS or disk.volume.endswith(".qcow2")
+        return type_ == ZFS and disk.replicate and bool(_copies(evac, guest))
+    return type_ in _WITH_SNAPSHOTS or (
+        disk.volume.endswith(".qcow2") and not evac.storage_of(disk).has_snapshot_chains
+    )
 
 
 def _copies(evac: Evacuation, guest: Guest) -> set[NodeName]:
@@ -87,15 +86,28 @@ def _of_ha(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     state = evac.ha.services.get(guest.sid, ("", ""))[1]
     if evac.ha.disarm:
         yield refusals.HA_DISARMED, evac.ha.disarm
-    if state in _MOVING or (evac.in_maintenance(evac.node) and state not in evac.ha.AT_REST):
+    if state in _MOVING:
         yield refusals.HA_MOVES, state
+    elif evac.in_maintenance(evac.node) and state not in evac.ha.AT_REST:
+        pinning = _pinning_rules(evac, guest)
+        yield (refusals.HA_PINNED, ", ".join(pinning)) if pinning else (refusals.HA_MOVES, state)
     elif state not in _AT_REST:
         yield refusals.HA_ERROR, state
+
+
+def _pinning_rules(evac: Evacuation, guest: Guest) -> list[str]:
+    """Name the rules that leave HA no other node (pve-ha-manager 5.2.0, Manager.pm: select_service_node)."""
+    group = evac.services.by_sid[guest.sid].group
+    others = (node for node in evac.views.ids if node != evac.node and evac.can_take(node))
+    by_node = [evac.rules.excluding(guest.sid, node, evac.service_nodes, group) for node in others]
+    return sorted({name for names in by_node for name in names}) if all(by_node) else []
 
 
 def obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
     """Why *target* cannot take it, whatever else goes there."""
     one = guest.conditions
+    if strict := [rule.name for rule in rules_of(evac, guest) if not rule.allows(target)]:
+        return BY_RULE.fill(target=target, rule=strict[0])
     if target in one.forbidden or (one.allowed is not None and target not in one.allowed):
         return FORBIDDEN.fill(target=target, why=one.forbidden.get(target, "?"))
     for disk in guest.conditions.disks:
@@ -104,8 +116,10 @@ def obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
     copies = _copies(evac, guest)
     if copies and target not in copies:
         return NOT_REPLICATED.fill(target=target, copies=", ".join(sorted(copies)))
-    strict = [rule.name for rule in rules_of(evac, guest) if rule.strict and target not in rule.nodes]
-    return BY_RULE.fill(target=target, rule=strict[0]) if strict else None
+    job = evac.replication.find(guest.id, target)
+    if job and job.is_being_removed and guest.kind != LXC:  # qemu-server 9.2.6, QemuMigrate.pm: prepare
+        return JOB_BEING_REMOVED.fill(target=target, job=job.id)
+    return None
 
 
 def _has_storage(evac: Evacuation, target: NodeName, storage: str) -> bool:
@@ -125,12 +139,7 @@ def rules_of(evac: Evacuation, guest: Guest) -> tuple[HaRule, ...]:
     """HA's rules on where it may run."""
     if not guest.is_ha:
         return ()
-    group = evac.services.by_sid[guest.sid].group
-    return tuple(
-        rule
-        for rule in evac.rules.rules
-        if rule.is_on and (guest.sid in rule.resources or (rule.kind == GROUP and rule.name == group))
-    )
+    return evac.rules.for_service(guest.sid, evac.services.by_sid[guest.sid].group)
 
 
 def rank(evac: Evacuation, guest: Guest, node: NodeName) -> int:
@@ -153,3 +162,7 @@ NOT_REPLICATED = Text(
     en="{target}: it is replicated to {copies} only", fr="{target} : elle est répliquée vers {copies} seulement"
 )
 BY_RULE = Text(en="{target}: the HA rule {rule}", fr="{target} : la règle HA {rule}")
+JOB_BEING_REMOVED = Text(
+    en="{target}: replication job {job} is marked for removal, wait until it is gone",
+    fr="{target} : la tâche de réplication {job} est en cours de suppression, attendez qu'elle disparaisse",
+)

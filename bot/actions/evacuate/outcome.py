@@ -17,7 +17,7 @@ Moves = tuple[tuple[Guest, NodeName], ...]
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
     evac = after.of(args)
-    if evac.node in after.resources.silent or not after.resources.by_node:
+    if not after.resources.by_node or not after.conditions.by_node:
         return Report(Level.UNKNOWN, NOT_SEEN.fill(node=args.node), next=(same("/pve-cluster nodes"),))
     moves = spread(before.of(args)).moves
     level, headline = _verdict(evac, moves)

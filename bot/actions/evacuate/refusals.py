@@ -65,6 +65,11 @@ LOCKED = Text(
     en="Locked, so something is at work on them: {guests}",
     fr="Verrouillées, donc en cours d'opération : {guests}",
 )
+HIBERNATED = Text(
+    code="evacuate.guest-hibernated",
+    en="Hibernated VMs cannot migrate: {guests}",
+    fr="Les VM en hibernation ne peuvent pas migrer : {guests}",
+)
 CANNOT_TELL = Text(
     code="evacuate.preconditions-unknown",
     en="Proxmox VE does not say whether they can be moved: {guests}",
@@ -84,6 +89,11 @@ LOCAL_CDROM = Text(
     code="evacuate.local-cdrom",
     en="Their CD is an image on a storage of {node} alone: {guests}",
     fr="Leur CD est une image sur un stockage propre à {node} : {guests}",
+)
+CDROM_IN_SNAPSHOT = Text(
+    code="evacuate.cdrom-in-snapshot",
+    en="Snapshots refer to a CD image that is local to {node}: {guests}",
+    fr="Des instantanés font référence à une image CD locale à {node} : {guests}",
 )
 SNAPSHOTS = Text(
     code="evacuate.local-snapshots",
@@ -109,6 +119,11 @@ HA_MOVES = Text(
     code="evacuate.ha-migrating",
     en="HA is moving them itself now: {guests}",
     fr="La HA est en train de les déplacer elle-même : {guests}",
+)
+HA_PINNED = Text(
+    code="evacuate.ha-pinned",
+    en="HA rules allow no other available node, so these guests stay on {node} during maintenance: {guests}",
+    fr="Les règles HA n'autorisent aucun autre nœud disponible, ces machines restent donc sur {node} pendant la maintenance : {guests}",
 )
 KEPT_TOGETHER = Text(
     code="evacuate.ha-affinity",

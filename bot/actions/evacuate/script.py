@@ -13,7 +13,7 @@ shift 3
 home() {{ ha-manager status | sed -n "s/^service $1 (\\([^,]*\\), \\([^,)]*\\).*/\\1 \\2/p"; }}
 say() {{ echo "pve-cluster-bot: $*"; }}
 arrives() {{
-  begun=no last= waited=0
+  begun=no last= waited=0 start=$(date +%s)
   while [ "$waited" -lt "$wait_s" ]; do
     now=$(home "$1")
     [ "$now" = "$last" ] || say "$1: ${{now:-gone}}"
@@ -28,7 +28,7 @@ arrives() {{
         ;;
     esac
     sleep {EVERY_S}
-    waited=$((waited + {EVERY_S}))
+    waited=$(($(date +%s) - start))
   done
   say "after $wait_s s HA still moves $1; it goes on" >&2
   exit 1

@@ -6,13 +6,15 @@ in use has a say only where the plan would be refused for it.
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from functools import reduce
 from itertools import accumulate
 
 from bot.actions.evacuate.facts import Evacuation, Guest
-from bot.actions.evacuate.obstacles import hindrances, local_disks, obstacle, rank, together
+from bot.actions.evacuate.obstacles import hindrances, obstacle, rank, together
+from bot.actions.evacuate.transfer import copied_disks, is_thin
 from bot.cluster.ha_rules import Affinity
 from bot.names import NodeName
 from bot.text import Text
@@ -63,7 +65,7 @@ class Spread:
     def _with(self, group: Group, target: NodeName) -> Spread:
         return replace(self, homes={**self.homes, **dict.fromkeys((guest.id for guest in group), target)})
 
-    def _order(self, group: Group, target: NodeName) -> tuple[int, bool, bool, int, NodeName]:
+    def _order(self, group: Group, target: NodeName) -> tuple[int, bool, bool, bool, int, NodeName]:
         """How much HA wants them there; one that is not too full now; one with room, and no older version for what runs on; then what
         is left there.
 
@@ -73,7 +75,9 @@ class Spread:
         left = self._left(target, stopped_too=not _runs(group))
         is_risky = self.evac.is_older(target) and any(guest.goes_live for guest in group)
         is_worse = is_risky or left < sum(guest.memory for guest in group)
-        return -wanted, self._with(group, target).free(target) < 0, is_worse, -left, target
+        placed = self._with(group, target)
+        may_not_fit = any(placed._overfilled_by(guest, target, count_thin=True) for guest in group)
+        return -wanted, placed.free(target) < 0, may_not_fit, is_worse, -left, target
 
     def _left(self, target: NodeName, *, stopped_too: bool) -> int:
         there = [one.memory for one in self.evac.resources.on(target) if one.runs or stopped_too]
@@ -90,14 +94,22 @@ class Spread:
 
     def _too_full(self, guest: Guest, target: NodeName) -> Text | None:
         """By what is copied there with all that goes there."""
-        coming = [disk for one in self.arriving(target) for disk in local_disks(self.evac, one)]
-        own = local_disks(self.evac, guest)
-        for storage in sorted({disk.storage for disk in own}):
-            room = self.evac.resources.rooms[target, storage]
-            needed = sum(disk.size for disk in (*own, *coming) if disk.storage == storage)
-            if needed > room.size - room.used:
-                return NO_ROOM.fill(target=target, storage=storage)
-        return None
+        full = self._with((guest,), target)._overfilled_by(guest, target, count_thin=False)
+        return NO_ROOM.fill(target=target, storage=full[0]) if full else None
+
+    def _overfilled_by(self, guest: Guest, target: NodeName, *, count_thin: bool) -> list[str]:
+        own = {disk.storage for disk in copied_disks(self.evac, guest, target)}
+        return sorted(own.intersection(self.overfilled(target, count_thin=count_thin))) if own else []
+
+    def overfilled(self, target: NodeName, *, count_thin: bool) -> dict[str, int]:
+        """Return the bytes needed on each storage of *target* that has fewer free."""
+        needed = Counter[str]()
+        for guest in self.arriving(target):
+            for disk in copied_disks(self.evac, guest, target):
+                if count_thin or not is_thin(self.evac, guest, disk):
+                    needed[disk.storage] += disk.size
+        rooms = self.evac.resources.rooms
+        return {storage: size for storage, size in sorted(needed.items()) if size > rooms[target, storage].free}
 
     def _apart(self, guest: Guest, target: NodeName) -> Text | None:
         """By HA's rules on which guests run together, and which never."""

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from bot.actions.evacuate import script
+from bot.cluster import migration_settings
 from bot.cluster.ha import Ha
 from bot.cluster.resources import LXC, QEMU, Resources
 from bot.demo.cluster import maintaining, shared
@@ -50,6 +51,8 @@ def _answer(host: Host, argv: Argv) -> Said | None:
             own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
             own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
             return Said("".join(_conditions(host, guest) for guest in own) + f"all {len(own)}\n")
+        case ("sh", "-c", _, migration_settings.NAME, _):
+            return Said("")  # no bandwidth limits, unused volumes or replication
     return None
 
 

@@ -46,12 +46,15 @@ def _migration(kind: str, vmid: str):
             "allowed-nodes": targets,
             "not-allowed-nodes": {},
         }
-    snapshots = disks.in_snapshots(guest)
+    volumes = {disk["volid"]: _disk(drive, disk) for drive, disk in disks.local_disks(guest).items()}
+    for snapshot, drive, disk in disks.snapshot_drives(guest):  # qemu-server 9.2.6, QemuServer.pm: foreach_volid
+        volume = volumes.setdefault(disk["volid"], _disk(drive, disk) | {"is_attached": 0})
+        volume.setdefault("referenced_in_snapshot", {})[snapshot] = 1
     return {
         "running": running,
         "allowed_nodes": targets,
         "not_allowed_nodes": {name: {} for name in targets},
-        "local_disks": [_disk(drive, disk, snapshots) for drive, disk in disks.local_disks(guest).items()],
+        "local_disks": list(volumes.values()),
         "local_resources": disks.local_resources(guest),
         "mapped-resource-info": {},
         "mapped-resources": [],
@@ -59,11 +62,10 @@ def _migration(kind: str, vmid: str):
     }
 
 
-def _disk(drive: str, disk: dict[str, str], snapshots: set[str]):
+def _disk(drive: str, disk: dict[str, str]):
     told = {
         "volid": disk["volid"],
         "drivename": drive,
-        "size": disks.bytes_of(disk.get("size", "")),
         "cdrom": int(disks.is_cdrom(disk)),
         "shared": 0,
         "is_attached": 1,
@@ -71,6 +73,6 @@ def _disk(drive: str, disk: dict[str, str], snapshots: set[str]):
         "is_tpmstate": int(drive == "tpmstate0"),
         "is_unused": 0,
         "is_vmstate": 0,
-        "replicate": 1,
+        "replicate": int(disk.get("replicate", 1)),
     }
-    return told | ({"referenced_in_snapshot": {"before": 1}} if disk["volid"] in snapshots else {})
+    return told | ({"size": size} if (size := disks.bytes_of(disk.get("size", ""))) else {})

@@ -32,6 +32,15 @@ def in_snapshots(guest) -> set[str]:
     return {line.partition(": ")[2].split(",")[0] for line in snapshots.splitlines() if ": " in line}
 
 
+def snapshot_drives(guest):
+    """Yield the snapshot name, drive and disk for every local disk in a snapshot."""
+    _, *parts = re.split(r"^\[(.+)\]$", read(file_of(guest["vmid"], guest["node"], guest["type"])), flags=re.MULTILINE)
+    for name, text in zip(parts[::2], parts[1::2], strict=True):
+        if name != "PENDING" and ":" not in name:
+            conf = dict(line.partition(": ")[::2] for line in text.splitlines())
+            yield from ((name, drive, disk) for drive, disk in local_disks({"conf": conf}).items())
+
+
 def bytes_of(size: str) -> int:
     """Of `32G` and the like; 0 if it is none."""
     found = re.fullmatch(r"(\d+)([KMGT]?)", size)
