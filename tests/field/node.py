@@ -32,6 +32,7 @@ class Node:
         self.files = {
             "/etc/hostname": f"{name}\n",
             "/etc/pve/pve-root-ca.pem": _CA.own,
+            "/etc/pve/priv/pve-root-ca.key": "",
             f"/etc/pve/nodes/{name}/pve-ssl.pem": _CA.of_node(name),
             "/proc/sys/kernel/hostname": f"{name}\n",
             "/proc/sys/kernel/osrelease": "6.14.8-2-pve\n",
@@ -103,9 +104,46 @@ class Node:
         return 2 if stderr else int(not stdout), stdout, stderr
 
     def do_find(self, args):
+        if "*.conf" in args:
+            return _ok("".join(f"{path}\n" for path in self.files if re.fullmatch(rf"{args[0]}/.*\.conf", path)))
+        if "-mmin" in args:
+            status, texts, stderr = self._open(args[: args.index("-maxdepth")], "find: '{}'")
+            return status, "".join(f"{path}\n" for path in texts), stderr
         if "-writable" not in args:
             return None
         return _ok(f"{args[0]}\n" if '"quorate": 1' in self.files["/etc/pve/.members"] else "")
+
+    def do_ls(self, args):
+        _, texts, stderr = self._open(_paths(args), "ls: cannot access '{}'")
+        return 2 if stderr else 0, "".join(f"{path}\n" for path in texts), stderr
+
+    def do_stat(self, args):
+        status, texts, stderr = self._open(_paths(args), "stat: cannot statx '{}'")
+        return (status, f"{NOW - 86400}.000000000\n" * len(texts), stderr) if "%.9Y" in args else None
+
+    def do_corosync(self, args):
+        """Real corosync ran with the corosync.conf of every case, so only a missing key fails the test."""
+        if args != ["-t"]:
+            return None
+        if "/etc/corosync/authkey" not in self.files:
+            return 8, "", "[MAIN  ] Could not open /etc/corosync/authkey: No such file or directory\n"
+        return 0, "", "[MAIN  ] Corosync Cluster Engine exiting normally\n"
+
+    def do_ss(self, args):
+        """No other program uses a UDP port. Corosync's own sockets are not modelled."""
+        return _ok("")
+
+    def do_pvesh(self, args):
+        """Only the nodes of /cluster/resources."""
+        if args[:2] != ["get", "/cluster/resources"]:
+            return None
+        if not self.mounted:
+            return 111, "", "ipcc_send_rec[1] failed: Connection refused\n"
+        rows = [
+            {"type": "node", "node": name, "status": "online" if member["online"] else "offline", "maxmem": 64 << 30}
+            for name, member in json.loads(self.files["/etc/pve/.members"]).get("nodelist", {}).items()
+        ]
+        return _ok(json.dumps(rows))
 
     def do_df(self, args):
         if args != ["-P", "/"]:
@@ -150,7 +188,9 @@ class Node:
         return 0 if len(lines) == len(names) else 2, "".join(lines), ""
 
     def do_bash(self, args):
-        """Only the network probe of `bot.cluster.paths`."""
+        """Only the probes of `bot.cluster.paths` and `bot.cluster.ssh_trust`."""
+        if args[2:3] == ["trust"]:
+            return _ok("".join(f"{address} 0|\n" for address in args[3::2]))
         if "ping_()" not in args[1]:
             return None
         probes = [args[index : index + 3] for index, arg in enumerate(args) if arg in {"ping", "tcp"}]
