@@ -18,6 +18,7 @@ RELOAD_REFUSED = "Internal value was NOT changed"
 
 _NO_LINKS = re.compile(r"host: (\d{1,10}) has no active links")
 _SHUT_DOWN = re.compile(r"Node (\d{1,10}) was shut down by sysadmin")
+_STOPPING = re.compile("Node was shut down by a signal|Unloading all Corosync service engines")
 _JOINED = re.compile(r"A new membership.* joined:((?: \d{1,10})+)")
 _LEFT = re.compile(r"A new membership.* left:((?: \d{1,10})+)")
 _FAILED = re.compile(r"Failed to receive the leave message\. failed:((?: \d{1,10})+)")
@@ -61,13 +62,17 @@ class _Peers:
         # A failed node is first listed as "left", then as "failed" on the next line.
         for peer in _ids(_JOINED, line) | _ids(_FAILED, line):
             self.left_at_us.pop(peer, None)
-        if RELOADED in line.text:  # a reload may remove or add hosts; a real loss logs "is down" first
+        # A reload may remove hosts and a shutdown removes them all. A real loss logs "is down" first.
+        if RELOADED in line.text or _STOPPING.search(line.text):
             self.reached.clear()
 
     def explains(self, line: LogLine) -> bool:
         if turn := LINK_TURNED.search(line.text):
-            self.reached.add(int(turn["host"]))
-            return turn["state"] == "down" and self._just_left(int(turn["host"]), line)
+            host = int(turn["host"])
+            self.reached.add(host)
+            if turn["state"] == "up":
+                self.left_at_us.pop(host, None)
+            return self._just_left(host, line)
         # knet logs this for every host it configures, before any link is up.
         return any(peer not in self.reached or self._just_left(peer, line) for peer in _ids(_NO_LINKS, line))
 

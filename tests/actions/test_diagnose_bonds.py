@@ -8,7 +8,6 @@ from typing import Any
 import pytest
 
 from bot.action import Finding, Level
-from bot.actions.diagnose import bonds
 from bot.actions.diagnose.evidence import plainly
 from bot.demo.cluster.blemishes import NONE
 from tests.actions.diagnosed_cluster import diagnosed, en
@@ -39,11 +38,12 @@ def interfaces(node: str) -> str:
     )
 
 
-def told(*modes: str) -> list[Finding]:
+def told(*modes: str, rate: str = "slow 0") -> list[Finding]:
     """What is told of the bonds where the first nodes have one in that mode."""
     said: dict[tuple[str, str], tuple[int, str]] = {}
     for node, mode in zip(THREE.nodes, modes, strict=False):
         said |= {(node, "ip -j addr"): (0, interfaces(node))}
+        said[node, ASKED.replace("/mode", "/lacp_rate")] = (0, f"/sys/class/net/bond0/bonding/lacp_rate:{rate}\n")
         said |= {
             (node, ASKED): (
                 0,
@@ -52,7 +52,7 @@ def told(*modes: str) -> list[Finding]:
         }
     report = diagnosed("diagnose", said=said, blemishes=NONE)
     assert [one for one in report.findings if one.level is Level.UNKNOWN] == []
-    return [one for one in report.findings if plainly(one.text).en == bonds.OVER_A_BOND.en]
+    return [one for one in report.findings if one.code.startswith("network.bond-")]
 
 
 # Of the interfaces below the links only those that others are part of.
@@ -69,9 +69,15 @@ def test_a_bond_that_spreads_its_packets_is_told_once_for_its_link_with_every_no
     assert "bond-mode active-backup" in en(found.fix)
 
 
-@pytest.mark.parametrize("mode", ["active-backup 1", "802.3ad 4"])
-def test_a_bond_that_is_made_for_it_is_not_told(mode: str) -> None:
-    assert told(mode) == []
+@pytest.mark.parametrize(("mode", "rate"), [("active-backup 1", "slow 0"), ("802.3ad 4", "fast 1")])
+def test_a_bond_that_is_made_for_it_is_not_told(mode: str, rate: str) -> None:
+    assert told(mode, rate=rate) == []
+
+
+def test_lacp_at_the_default_rate_warns_once():
+    [found] = told("802.3ad 4", "active-backup 1", "802.3ad 4")
+    assert (found.code, found.level) == ("network.bond-lacp-slow", Level.WARNING)
+    assert plainly(found.text).values == {"link": 0, "nodes": "pve01, pve03"}
 
 
 def test_it_is_told_of_the_node_where_it_is_so() -> None:
@@ -86,4 +92,4 @@ def test_a_bond_in_the_way_of_one_node_is_told_in_the_chapter_of_that_node_only(
     }
     for node, count in (("pve02", 1), ("pve01", 0)):
         found = diagnosed(f"diagnose corosync {node}", said=said, blemishes=NONE).findings
-        assert sum(plainly(one.text).en == bonds.OVER_A_BOND.en for one in found) == count
+        assert sum(one.code.startswith("network.bond-") for one in found) == count

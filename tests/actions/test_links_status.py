@@ -154,8 +154,14 @@ def test_five_milliseconds_are_the_limit(latency_us: int, level: Level) -> None:
 
 
 def test_a_small_mtu_stands_out_from_its_siblings() -> None:
-    found = seen(with_link(recorded("dual-link-healthy"), A, (2, 1), mtu=469))
-    assert "Link 1 between pve01 and pve02 carries only 469 bytes where the others carry 1397" in told(found)
+    found = seen(with_link(recorded("dual-link-healthy"), A, (2, 1), mtu=1173))
+    assert "Link 1 between pve01 and pve02 carries only 1173 bytes where the others carry 1397" in told(found)
+
+
+@pytest.mark.parametrize(("samples", "codes"), [(5, []), (200, ["link.mtu-discovery-stalled"])])
+def test_the_initial_mtu_warns_only_once_discovery_is_overdue(samples, codes):
+    found = seen(with_link(recorded("dual-link-healthy"), A, (2, 1), mtu=469, samples=samples))
+    assert [one.code for one in found.findings] == codes
 
 
 def test_a_dead_link_has_no_latency_any_more() -> None:

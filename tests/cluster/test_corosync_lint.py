@@ -6,6 +6,9 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.action import Level
+from bot.cluster.conf_links import with_priorities, without_link
+from bot.cluster.corosync_conf import CorosyncConf
+from bot.cluster.corosync_document import parse
 from bot.cluster.corosync_lint import RULES, lint, worst
 from bot.names import NodeName
 
@@ -50,6 +53,7 @@ def swapped(old: str, new: str) -> str:
     return conf().replace(old, new, 1)
 
 
+LMS = quorum(device(algorithm="lms")).replace("    votes: 1\n", "")
 BROKEN = [
     ("syntax", "totem\n", Level.BAD),
     ("number", totem("token: soon"), Level.BAD),
@@ -61,7 +65,15 @@ BROKEN = [
     ("comment-after-value", swapped("secauth: on", "secauth: on # safe"), Level.BAD),
     ("unknown-key", totem("tokenn: 5000"), Level.WARNING),
     ("unknown-section", conf() + "frobnicate {\n}\n", Level.WARNING),
-    ("unknown-section", "\ufeff" + conf(), Level.BAD),
+    ("byte-order-mark", "\ufeff" + conf(), Level.BAD),
+    ("byte-order-mark", "\ufeff# comment\n" + conf(), Level.BAD),
+    ("obsolete-key", totem("rrp_mode: passive"), Level.NOTE),
+    ("misplaced-key", totem("two_node: 1"), Level.WARNING),
+    ("misplaced-key", totem("ring0_addr: 10.0.0.1"), Level.WARNING),
+    ("misplaced-key", quorum("  token: 5000\n"), Level.WARNING),
+    ("ringnumber", conf().replace("linknumber", "ringnumber"), Level.NOTE),
+    ("device-votes", quorum(device()).replace("    votes: 1\n", ""), Level.BAD),
+    ("device-votes", LMS.replace("quorum_votes: 1", "quorum_votes: 2", 1), Level.BAD),
     ("key-outside-section", "token: 5000\n" + conf(), Level.WARNING),
     ("repeated-key", totem("secauth: on"), Level.WARNING),
     ("long-line", totem("cluster_name: " + "x" * 600), Level.BAD),
@@ -98,7 +110,7 @@ BROKEN = [
     ("same-name", swapped("name: pve02", "name: pve01"), Level.BAD),
     ("same-id", swapped("nodeid: 2", "nodeid: 01"), Level.BAD),
     ("same-address", swapped("10.0.0.12", "10.0.1.13"), Level.BAD),
-    ("address", swapped("10.0.0.12", "pve02.example.com"), Level.BAD),
+    ("hostname", swapped("10.0.0.12", "pve02.example.com"), Level.WARNING),
     ("address", swapped("10.0.0.12", "10.0.1.999"), Level.BAD),
     ("address", swapped("10.0.0.12", "127.0.1.1"), Level.BAD),
     ("votes", swapped("quorum_votes: 1", "quorum_votes: 3"), Level.WARNING),
@@ -134,6 +146,7 @@ BROKEN = [
     ("device-with-odd-nodes", quorum(device(), nodes=3), Level.WARNING),
 ]
 SOUND = [
+    LMS,
     conf(),
     conf(nodes=1),
     conf(nodes=9),
@@ -175,7 +188,11 @@ def test_every_rule_is_broken_by_a_test() -> None:
 def test_whatever_corosync_refuses_is_broken_here_too(case: dict[str, str | int]) -> None:
     refused = case["corosync_t_exit"] != 0 or case["corosync_f_exit"] != 124
     bad = worst(lint(str(case["conf"]), NodeName("pve01"))) is Level.BAD
-    assert bad or not refused
+    if case["case"] == "address-unresolvable":  # only `corosync -t` on the node can tell whether a name resolves
+        assert case["corosync_t_exit"] != 0
+        assert "hostname" in {flaw.rule for flaw in lint(str(case["conf"]))}
+    else:
+        assert bad or not refused
 
 
 @pytest.mark.parametrize("case", CASES, ids=lambda case: case["case"])
@@ -231,3 +248,15 @@ def test_a_file_that_does_not_list_its_own_node_is_broken() -> None:
 @given(st.text())
 def test_no_text_makes_the_lint_fail(text: str) -> None:
     lint(f"totem {{\n token: {text}\n}}\n{text}")
+
+
+def test_an_option_under_ringnumber_applies_to_link_0():
+    text = swapped("linknumber: 1", "ringnumber: 1\n    knet_link_priority: 9")
+    assert [flaw.what.code for flaw in lint(text)] == ["conf.ringnumber-option", "conf.ringnumber"]
+    assert CorosyncConf.of(parse(text)).priorities == {0: 9, 1: 1}
+
+
+def test_link_changes_find_the_interface_by_ringnumber():
+    root = parse(conf().replace("linknumber", "ringnumber"))
+    assert CorosyncConf.of(with_priorities(root, {1: 9})).priorities == {0: 1, 1: 9}
+    assert [one.get("ringnumber") for one in without_link(root, 0).sections("totem", "interface")] == ["1"]

@@ -85,15 +85,16 @@ def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
 
 def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
     if lines := needing_restart(facts, conf):
-        text = RELOAD_REFUSED.fill(nodes=", ".join(lines), node=drops[0].sender if drops else min(lines))
-        found = Finding(Level.BAD, text, RESTART_FIX.fill(**text.values))
         restarted = [
             pair
             for pair in down(facts)
             if (pair.a in lines) != (pair.b in lines)
             and any(f"for link {pair.link}" in line.text for line in lines.values())
         ]
-        yield Cause(seen(found, *_quotes(lines)), frozenset({*restarted, *(drop.pair for drop in drops)}))
+        pairs = frozenset({*restarted, *(drop.pair for drop in drops)})
+        cut_off = {name for pair in pairs for name in (pair.a, pair.b)} - lines.keys()
+        text = RELOAD_REFUSED.fill(nodes=", ".join(lines), node=min(cut_off or lines))
+        yield Cause(seen(Finding(Level.BAD, text, RESTART_FIX.fill(**text.values)), *_quotes(lines)), pairs)
 
 
 def _wrong_sources(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:

@@ -1,0 +1,47 @@
+"""On real corosync, joins and restarts cause no network warning, and a wrong key is not blamed on a firewall."""
+
+from bot.action import Level
+from bot.config import load
+from bot.request import State
+from tests.lab.conftest import config_file
+from tests.lab.corosync_cases import settled
+from tests.lab.network import connector
+from tests.lab.running_changes import changing, require
+from tests.ssh.sshd import until
+
+KEY = "/etc/corosync/authkey"
+HOST_LOAD = {"link.high-latency", "corosync.log-scheduling-pause"}
+
+
+def alarms(bot, line="diagnose"):
+    codes = {one.code for one in bot.ask(line).report.findings if one.level in {Level.WARNING, Level.BAD}}
+    return {code for code in codes if code.startswith(("link.", "network.", "corosync.log-"))} - HOST_LOAD
+
+
+def test_restarts_do_not_warn_but_faults_do(booted, tmp_path):
+    lab = booted
+    with changing(load(config_file(lab, tmp_path)), connector(lab)) as bot:
+        settled(lab)
+        until(lambda: not bot.ask("corosync restart --dry-run").blocked, within_s=90)
+        assert alarms(bot) == set()
+
+        require(bot.change("corosync restart"), State.SUCCEEDED)
+        assert alarms(bot) == set()
+
+        require(bot.change("corosync stop --node pve03"), State.SUCCEEDED)
+        lab.wait_for("pve01", command="""[ "$(corosync-cfgtool -n | grep -c ' connected ')" -eq 2 ]""")
+        require(bot.change("corosync start --node pve03"), State.SUCCEEDED)
+        assert any(pair["orderly_downs"] for pair in bot.ask("links").report.data["pairs"])
+        assert alarms(bot) == set()
+
+        lab.exec("pve03", "systemctl", "kill", "--signal=KILL", "corosync", check=True)
+        until(lambda: "corosync.log-no-active-links" in alarms(bot, "corosync log"), within_s=60)
+
+        lab.exec(
+            "pve03", "sh", "-c", f"mv {KEY} {KEY}.old && corosync-keygen && systemctl restart corosync", check=True
+        )
+        try:
+            until(lambda: "network.crypto-mismatch" in alarms(bot), within_s=60)
+            assert "network.udp-blocked" not in alarms(bot)
+        finally:
+            lab.exec("pve03", "sh", "-c", f"mv {KEY}.old {KEY} && systemctl restart corosync", check=True)
