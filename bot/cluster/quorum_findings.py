@@ -20,6 +20,12 @@ def margin(views: Views, view: View) -> list[Finding]:
     )
 
 
+def waiting_for_all(view: View) -> list[Finding]:
+    """Explain why enough votes give no quorum (corosync 3.1, votequorum(5), `wait_for_all`)."""
+    is_waiting = not view.quorate and "WaitForAll" in view.flags and view.total >= view.needed
+    return [Finding(Level.BAD, WAITS_FOR_ALL)] if is_waiting else []
+
+
 def _more(views: Views) -> Text:
     """What gives it a margin: where all are there, only another vote does."""
     is_even = len(views.ids) % 2 == 0
@@ -107,3 +113,9 @@ WITHOUT_DEVICE = Text(
     "l'annule : avant tout `pvecm delnode`, ôtez le QDevice du fichier, puis refaites `pvecm expected {votes}`",
 )
 SEE_QDEVICE = Text(en="See why: /pve-cluster qdevice status", fr="Voir pourquoi : /pve-cluster qdevice status")
+WAITS_FOR_ALL = Text(
+    code="quorum.waiting-for-all",
+    en="After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
+    fr="Après un démarrage, corosync attend que tous les nœuds aient été en ligne avant d'accorder le quorum (wait_for_all, "
+    "activé par two_node)",
+)

@@ -1,4 +1,4 @@
-"""What systemd says of corosync and of the cluster file system on a node: whether they run, and how they ended."""
+"""What systemd says of corosync, pmxcfs and the Proxmox VE daemons on a node: whether they run, and how they ended."""
 
 from __future__ import annotations
 
@@ -9,6 +9,8 @@ from typing import ClassVar, Self
 from bot.action import Output, Unreadable
 
 COROSYNC, PMXCFS = "corosync", "pve-cluster"
+HA_UNITS = ("pve-ha-crm", "pve-ha-lrm", "watchdog-mux")
+DAEMONS = ("pvestatd", "pvedaemon", "pveproxy", "pvescheduler", *HA_UNITS)
 _KEYS = ("Id", "LoadState", "ActiveState", "Result", "ExecMainStatus")
 _SUFFIX = ".service"
 
@@ -23,6 +25,12 @@ class Service:
     active: str
     result: str
     status: int
+    has_job: bool = False
+
+    @property
+    def is_changing(self) -> bool:
+        """Whether an orderly start or restart is queued or in progress, as during a boot or a join."""
+        return not self.failed and (self.has_job or self.active == "activating")
 
     @property
     def runs(self) -> bool:
@@ -59,11 +67,34 @@ class Services:
         return cls(found)
 
 
+@dataclass(frozen=True)
+class Daemons:
+    """The installed units among `DAEMONS`, by name. The properties were recorded on Proxmox VE 9.2 (systemd 257)."""
+
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "systemctl",
+        "show",
+        f"--property={','.join(_KEYS)},Job",
+        *(f"{unit}{_SUFFIX}" for unit in DAEMONS),
+    )
+
+    by_name: Mapping[str, Service]
+
+    @classmethod
+    def parse(cls, output: Output) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+        found = {name: unit for name, unit in _units(output.stdout) if name in DAEMONS and unit.load != "not-found"}
+        if not found:
+            raise Unreadable("no Proxmox VE unit is listed")
+        return cls(found)
+
+
 def _units(text: str) -> Iterator[tuple[str, Service]]:
     for paragraph in text.strip().split("\n\n"):
         said = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         try:
             load, active, result, status = (said[key] for key in _KEYS[1:])
-            yield said["Id"].removesuffix(_SUFFIX), Service(load, active, result, int(status))
+            yield said["Id"].removesuffix(_SUFFIX), Service(load, active, result, int(status), bool(said.get("Job")))
         except (KeyError, ValueError) as error:
             raise Unreadable(f"line 1: {paragraph[:200]!r}") from error

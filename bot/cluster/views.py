@@ -65,6 +65,12 @@ class Views:
         lists = self.members.by_node.values()
         return bool(lists) and not self.seen and not self.file and all(m.mounted and not m.cluster for m in lists)
 
+    def is_unjoined(self, node: NodeName) -> bool:
+        """Whether *node* is a standalone host that the cluster does not list."""
+        members = self.members.by_node.get(node)
+        is_clustered = node in self.ids or node in self.seen or node in self.conf.by_node
+        return members is not None and members.mounted and not members.cluster and not is_clustered
+
     @property
     def nobody(self) -> bool:
         return not (self.quorum.by_node or self.members.by_node or self.conf.by_node)
@@ -133,11 +139,33 @@ def _silences(views: Views) -> list[Finding]:
     # A node without a corosync.conf is no riddle where its file system says why.
     explained = {n for n, m in views.members.by_node.items() if not m.mounted or not m.cluster}
     conf = EachNode(views.conf.by_node, {n: why for n, why in views.conf.silent.items() if n not in explained})
+    outages = pmxcfs_outages(views)
     return [
         _silence(views, node, why)
         for node, reasons in silences(views.quorum, views.members, conf).items()
         for why in reasons
+        if node not in outages
     ]
+
+
+def pmxcfs_outages(views: Views) -> dict[NodeName, Finding]:
+    """Find the nodes where pmxcfs is stopped or hangs, including those that reject the bot's login as a result."""
+    lists = views.members.by_node
+    found = {
+        node: Finding(Level.BAD, NO_PMXCFS.fill(node=node), START_PMXCFS.fill(node=node))
+        for node, members in lists.items()
+        if not members.mounted
+    }
+    peers = [lists[peer] for peer in views.ring if peer in lists and lists[peer].quorate]
+    for node, why in views.members.silent.items():
+        # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
+        online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
+        if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
+            found[node] = Finding(Level.BAD, PMXCFS_HANGS.fill(node=node), RESTART_PMXCFS.fill(node=node))
+        elif views.online(node) and online and not any(online):
+            reason = KEYS_GONE if why.code == "ssh.root-login-refused" else why
+            found[node] = Finding(Level.BAD, PMXCFS_OFFLINE.fill(node=node, why=reason), USE_CONSOLE.fill(node=node))
+    return found
 
 
 def _silence(views: Views, node: NodeName, why: Text) -> Finding:
@@ -151,7 +179,7 @@ def _silence(views: Views, node: NodeName, why: Text) -> Finding:
 def _stopped(views: Views) -> list[Finding]:
     if views.standalone:
         return []
-    off = [node for node, quorum in views.quorum.by_node.items() if quorum.view is None]
+    off = [node for node, quorum in views.quorum.by_node.items() if quorum.view is None and not views.is_unjoined(node)]
     return [Finding(Level.BAD, COROSYNC_STOPPED.fill(node=node), READ_LOG.fill(node=node)) for node in off]
 
 
@@ -168,12 +196,11 @@ def _partitions(views: Views) -> list[Finding]:
 
 def _file_system(views: Views) -> list[Finding]:
     lists = views.members.by_node
-    off = [node for node, members in lists.items() if not members.mounted]
     read_only = [
         n for n, v in views.seen.items() if v.quorate and n in lists and lists[n].mounted and not lists[n].quorate
     ]
     return [
-        *(Finding(Level.BAD, NO_PMXCFS.fill(node=node), START_PMXCFS.fill(node=node)) for node in off),
+        *pmxcfs_outages(views).values(),
         *(Finding(Level.WARNING, READ_ONLY.fill(node=node), WAIT_FOR_PMXCFS.fill(node=node)) for node in read_only),
     ]
 
@@ -209,8 +236,10 @@ def _strangers(views: Views) -> list[Finding]:
         return []
     asked = {*views.quorum.by_node, *views.quorum.silent}
     unknown = [node for node in views.ids if node not in asked]
-    foreign = [node for node in sorted(asked) if node not in views.ids]
+    foreign = [node for node in sorted(asked) if node not in views.ids and not views.is_unjoined(node)]
+    unjoined = filter(views.is_unjoined, sorted(asked))
     return [
+        *(Finding(Level.NOTE, UNJOINED.fill(node=node, cluster=views.name), JOIN.fill(node=node)) for node in unjoined),
         *(Finding(Level.NOTE, NOT_CONFIGURED.fill(node=node), CONFIGURE.fill(node=node)) for node in unknown),
         *(Finding(Level.WARNING, NOT_IN_CLUSTER.fill(node=node, cluster=views.name), UNCONFIGURE) for node in foreign),
     ]
@@ -298,3 +327,37 @@ NOT_IN_CLUSTER = Text(
     fr="{node} est configuré ici, mais n'est pas un nœud de {cluster}",
 )
 UNCONFIGURE = Text(en="Check the name in config.toml", fr="Vérifiez le nom dans config.toml")
+UNJOINED = Text(
+    code="node.standalone",
+    en="{node} is a standalone host and has not joined {cluster}",
+    fr="{node} est un hôte autonome et n'a pas rejoint {cluster}",
+)
+JOIN = Text(
+    en="Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}",
+    fr="Ajoutez-le avec `join`. Pour vérifier les prérequis : /pve-cluster diagnose join {node}",
+)
+PMXCFS_HANGS = Text(
+    code="pmxcfs.unresponsive",
+    en="The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
+    fr="Le système de fichiers du cluster (pmxcfs) est bloqué sur {node} : les lectures de /etc/pve expirent alors que "
+    "les autres commandes fonctionnent",
+)
+RESTART_PMXCFS = Text(
+    en="On {node}: journalctl -u pve-cluster -u corosync, then systemctl restart pve-cluster",
+    fr="Sur {node} : journalctl -u pve-cluster -u corosync, puis systemctl restart pve-cluster",
+)
+PMXCFS_OFFLINE = Text(
+    code="pmxcfs.offline",
+    en="The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
+    "nodes' /etc/pve/.members. {why}",
+    fr="Le système de fichiers du cluster (pmxcfs) est arrêté sur {node} : le nœud est membre de corosync, mais hors "
+    "ligne dans /etc/pve/.members des autres nœuds. {why}",
+)
+KEYS_GONE = Text(
+    en="SSH logins fail because root's keys are stored in /etc/pve",
+    fr="Les connexions SSH échouent car les clés de root sont stockées dans /etc/pve",
+)
+USE_CONSOLE = Text(
+    en="At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster",
+    fr="À la console de {node} : systemctl status pve-cluster, puis systemctl restart pve-cluster",
+)

@@ -74,6 +74,13 @@ LOGIN_REFUSED = Text(
     fr="{host} refuse la connexion de {user} avec la clé {key} : "
     "ajoutez sa moitié publique à authorized_keys de {user} sur place",
 )
+ROOT_LOGIN_REFUSED = Text(
+    code="ssh.root-login-refused",
+    en="{host} refuses the login of root with the key {key}. Proxmox VE stores root's keys in pmxcfs: if this key worked "
+    "before, run systemctl status pve-cluster at the console. A new key must be listed in root's authorized_keys",
+    fr="{host} refuse la connexion de root avec la clé {key}. Proxmox VE stocke les clés de root dans pmxcfs : si cette clé "
+    "fonctionnait, lancez systemctl status pve-cluster à la console. Une nouvelle clé doit figurer dans authorized_keys de root",
+)
 LOGIN_TOO_SLOW = Text(
     code="ssh.login-timeout",
     en="{host} did not decide on the login of {user} within {limit} s: look at sshd and PAM on the node",

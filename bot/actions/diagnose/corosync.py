@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
+from bot.actions.diagnose.pmxcfs import explain_outage
+from bot.actions.diagnose.evidence import log_evidence, unit_evidence
+from bot.cluster.journal import lines_after
 from bot.action import Finding, Level
 from bot.actions.diagnose.evidence import ORDER, seen
 from bot.actions.diagnose.facts import Facts
@@ -19,12 +23,17 @@ from bot.moments import moment
 from bot.names import NodeName
 from bot.text import Text
 
+STARTING = re.compile(r"Starting [Cc]orosync|Corosync Cluster Engine .*starting up")
+_EXIT = re.compile(r"exiting with status|Main process exited, code=exited")
+# corosync 3.1, exec/totemconfig.c, read_keyfile
+_BAD_KEY = re.compile(r"Could not (?:open|read) \S*authkey|Could only read \d+ bits")
+_CRASHES = frozenset({"signal", "core-dump", "oom-kill", "watchdog"})
 _LAST = 40  # lines of the log in which the reason of its end is looked for
 
 
 def look(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
-        yield from _file_system(facts, node)
+        yield from explain_outage(facts, node)
         yield from _stopped(facts, node)
     yield from conf_copies.findings(facts.copies)
     yield from corosync_show.not_loaded(facts.loaded, facts.local)
@@ -53,63 +62,45 @@ def _stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     quorum = facts.quorum.by_node.get(node)
     if quorum is None or quorum.view or (file and file.text is None):
         return
-    service = _service(facts, node, COROSYNC)
-    reason = _reason(facts, node)
-    cure, start = _cure(facts, node, service, reason), START.fill(node=node)
-    found = Finding(
-        Level.BAD, STOPPED.fill(node=node), cure, ask=f"corosync start --node {node}" if cure == start else ""
-    )
-    yield seen(found, *_by_systemd(node, COROSYNC, service), *([reason[1]] if reason else []))
+    services, log = facts.services.by_node.get(node), facts.log.by_node.get(node)
+    service = services.by_name[COROSYNC] if services else None
+    has_crashed = service is not None and service.result in _CRASHES
+    line = _fatal_line(lines_after(log.lines, STARTING)[-_LAST:]) if log and not has_crashed else None
+    fix = _obstacle(facts, node, service) or (_error_fix(line) if line else None)
+    is_clean = service is not None and not service.runs and not service.failed
+    ask = f"corosync start --node {node}" if fix is None and (has_crashed or is_clean) else ""
+    fix = fix or (CRASHED if has_crashed else START if is_clean else INSPECT)
+    evidence = unit_evidence(node, COROSYNC, service)
+    if line:
+        message = known(line.text)
+        evidence.append(log_evidence(node, line, message.meaning if message else None))
+    yield seen(Finding(Level.BAD, STOPPED.fill(node=node), fix.fill(node=node), ask=ask), *evidence)
 
 
-def _cure(facts: Facts, node: NodeName, service: Service | None, reason: tuple[Text, Text] | None) -> Text:
+def _obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | None:
     if service and service.load == "masked":
-        return UNMASK.fill(node=node)
+        return UNMASK
     file = facts.local.by_node.get(node)
     broken = next((f for f in lint(file.text, node) if f.stops), None) if file and file.text else None
-    if broken:
-        return FILE_FIRST.fill(node=node, what=broken.what, line=broken.line)
-    return reason[0] if reason else START.fill(node=node)
+    return FILE_FIRST.fill(what=broken.what, line=broken.line) if broken else None
 
 
-def _reason(facts: Facts, node: NodeName) -> tuple[Text, Text] | None:
-    """Of its last lines the worst that is known: what to do about it, and what it was."""
-    log = facts.log.by_node.get(node)
-    lines = [(known(line.text), line) for line in (log.lines[-_LAST:] if log else ())]
-    told = [(meant, line) for meant, line in lines if meant and meant.level is Level.BAD]
-    if not told:
+def _fatal_line(lines: tuple[LogLine, ...]) -> LogLine | None:
+    """Find why the last run ended: a known fatal message, or else the line before the error exit."""
+    if any("exiting normally" in line.text for line in lines):
         return None
-    meant, line = told[0]
-    return meant.fix, _quoted(node, line, meant.meaning)
+    end = next((index for index, line in enumerate(lines) if _EXIT.search(line.text)), None)
+    fatal = [line for line in lines[:end] if (message := known(line.text)) and message.level is Level.BAD]
+    if fatal:
+        return fatal[-1]
+    return None if end is None else lines[max(0, end - 1)]
 
 
-def _quoted(node: NodeName, line: LogLine, meaning: Text) -> Text:
-    return LINE.fill(node=node, at=moment(line.at_us), line=line.text[:200], meaning=meaning)
-
-
-def _file_system(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    members = facts.members.by_node.get(node)
-    if members is None or members.mounted:
-        return
-    log = facts.pmxcfs.by_node.get(node)
-    told = [(pmxcfs_log.known(line.text), line) for line in (log.lines if log else ())]
-    meant = [(known, line) for known, line in told if known]
-    fix = meant[-1][0].fix if meant else START_PMXCFS.fill(node=node)
-    reasons = [_quoted(node, line, known.meaning) for known, line in meant[-1:]]
-    found = Finding(Level.BAD, NO_PMXCFS.fill(node=node), fix)
-    yield seen(found, *_by_systemd(node, PMXCFS, _service(facts, node, PMXCFS)), *reasons)
-
-
-def _service(facts: Facts, node: NodeName, unit: str) -> Service | None:
-    found = facts.services.by_node.get(node)
-    return found.by_name[unit] if found else None
-
-
-def _by_systemd(node: NodeName, unit: str, service: Service | None) -> list[Text]:
-    if service is None:
-        return []
-    values = {"load": service.load, "active": service.active, "result": service.result, "status": service.status}
-    return [BY_SYSTEMD.fill(node=node, unit=unit, **values)]
+def _error_fix(line: LogLine) -> Text:
+    if _BAD_KEY.search(line.text):
+        return COPY_KEY
+    message = known(line.text)
+    return message.fix if message and message.level is Level.BAD and not _EXIT.search(line.text) else INSPECT
 
 
 def _flaws(facts: Facts) -> Iterator[Finding]:
@@ -147,16 +138,22 @@ FILE_FIRST = Text(
     en="Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}",
     fr="Corrigez d'abord /etc/corosync/corosync.conf sur {node}, ligne {line} : {what}",
 )
-NO_PMXCFS = Text(
-    code="pmxcfs.down",
-    en="The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there, and so are guests and keys",
-    fr="Le système de fichiers du cluster (pmxcfs) ne tourne pas sur {node} : /etc/pve y est vide, donc ni machines ni clés",
+CRASHED = Text(
+    en="corosync crashed or was killed. Start it with `corosync start --node {node}`, then check the kernel log for "
+    "segfaults and out-of-memory kills: journalctl -k",
+    fr="corosync a planté ou a été tué. Démarrez-le avec `corosync start --node {node}`, puis cherchez une erreur de "
+    "segmentation ou un manque de mémoire dans le journal du noyau : journalctl -k",
 )
-BY_SYSTEMD = Text(
-    en="{node}: systemd says of {unit} {load}, {active} (result {result}, last exit {status})",
-    fr="{node} : systemd dit de {unit} {load}, {active} (résultat {result}, dernière sortie {status})",
+COPY_KEY = Text(
+    en="Copy /etc/corosync/authkey from a working member to {node} (owner root, mode 0400), then start corosync",
+    fr="Copiez /etc/corosync/authkey depuis un membre sain vers {node} (propriétaire root, mode 0400), puis démarrez corosync",
 )
-LINE = Text(en="{node}, {at}: “{line}”: {meaning}", fr="{node}, {at} : « {line} » : {meaning}")
+INSPECT = Text(
+    en="Fix the error that systemctl status corosync shows on {node}, then start corosync. Full log: "
+    "/pve-cluster corosync log {node}",
+    fr="Corrigez l'erreur qu'affiche systemctl status corosync sur {node}, puis démarrez corosync. Journal complet : "
+    "/pve-cluster corosync log {node}",
+)
 FLAW = Text(
     code="conf.flaw-on-nodes",
     en="corosync.conf on {nodes}, line {line}: {what}",

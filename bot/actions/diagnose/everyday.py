@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_address
 
+from bot.actions.diagnose.pmxcfs import hosts_fix
 from bot.action import Finding, Level
 from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
@@ -38,7 +39,7 @@ def _name(facts: Facts, node: NodeName) -> Iterator[Finding]:
     own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
     if own is None:
         return
-    fix = ETC_HOSTS.fill(node=node, line=f"{facts.address(node, 0) or 'IP'} {node}")
+    fix = hosts_fix(facts, node)
     for text, address in _wrong(own, here):
         level = Level.BAD if own.address is None else Level.WARNING
         yield seen(Finding(level, text.fill(node=node, address=address), fix), WHY)

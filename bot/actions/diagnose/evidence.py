@@ -5,6 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from bot.cluster.journal import LogLine
+from bot.cluster.services import Service
+from bot.moments import moment
 from bot.action import Finding, Level
 from bot.names import NodeName
 from bot.text import Text, joined
@@ -16,13 +19,34 @@ def seen(finding: Finding, *evidence: Text) -> Finding:
     """*finding* with what was seen, and where."""
     if not evidence:
         return finding
-    return replace(finding, text=WITH.fill(what=finding.text, seen=joined(evidence, "\n")).with_code(finding.code))
+    lines = joined((*evidence_of(finding.text), *evidence), "\n")
+    return replace(finding, text=WITH.fill(what=plainly(finding.text), seen=lines).with_code(finding.code))
+
+
+def evidence_of(text: Text) -> tuple[Text, ...]:
+    """Return the lines that `seen` attached to *text*."""
+    lines = text.values.get("seen")
+    if "what" not in text.values or not isinstance(lines, Text):
+        return ()
+    return tuple(line for line in lines.values.values() if isinstance(line, Text))
+
+
+def log_evidence(node: NodeName, line: LogLine, meaning: Text | None = None) -> Text:
+    quote = LINE.fill(node=node, at=moment(line.at_us), line=line.text.strip()[:200])
+    return EXPLAINED.fill(quote=quote, meaning=meaning) if meaning else quote
+
+
+def unit_evidence(node: NodeName, unit: str, service: Service | None) -> list[Text]:
+    if service is None:
+        return []
+    values = {"load": service.load, "active": service.active, "result": service.result, "status": service.status}
+    return [BY_SYSTEMD.fill(node=node, unit=unit, **values)]
 
 
 def plainly(text: Text) -> Text:
     """What a finding says, without its evidence."""
     what = text.values.get("what")
-    return plainly(what) if text.en == WITH.en and isinstance(what, Text) else text
+    return plainly(what) if evidence_of(text) and isinstance(what, Text) else text
 
 
 def ranked(findings: Iterable[Finding]) -> tuple[Finding, ...]:
@@ -44,3 +68,9 @@ def _named(text: Text) -> set[str]:
 
 
 WITH = Text(en="{what}\nSeen: {seen}", fr="{what}\nVu : {seen}")
+BY_SYSTEMD = Text(
+    en="{node}: systemd says of {unit} {load}, {active} (result {result}, last exit {status})",
+    fr="{node} : systemd dit de {unit} {load}, {active} (résultat {result}, dernière sortie {status})",
+)
+LINE = Text(en="{node}, {at}: “{line}”", fr="{node}, {at} : « {line} »")
+EXPLAINED = Text(en="{quote}: {meaning}", fr="{quote} : {meaning}")

@@ -4,6 +4,11 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
+from bot.names import NodeName
+from bot.actions.diagnose.corosync import STARTING
+from bot.cluster.quorum_findings import waiting_for_all
+from bot.units import SECOND_US
+from dataclasses import replace
 from bot.action import Finding, Level
 from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
@@ -15,8 +20,7 @@ from bot.cluster.views import Views
 from bot.cluster.vote_rules import proposal
 from bot.text import Text
 
-# What the other chapters tell with more about it.
-ELSEWHERE = (views.COROSYNC_STOPPED, views.NO_PMXCFS)
+RECONNECT_S = 30
 
 
 def look(facts: Facts) -> Iterator[Finding]:
@@ -46,6 +50,7 @@ def lost(facts: Facts, best: View) -> Iterator[Finding]:
     text = NO_QUORUM.fill(nodes=", ".join(facts.views.heard), **votes)
     fix, ask = _cure(facts, best)
     yield seen(Finding(Level.BAD, text, fix, ask=ask), rings(facts.views))
+    yield from waiting_for_all(best)
     yield from stuck(facts.views.counted(best))
     armed = sorted(ha_standing.armed(facts.ha, facts.lrm))
     if armed:
@@ -65,10 +70,22 @@ def _cure(facts: Facts, best: View) -> tuple[Text, str]:
 
 
 def _of_views(facts: Facts) -> Iterator[Finding]:
-    apart = {views.OTHER_PARTITION.en, views.SPLIT_BRAIN.en}
     for found in views.findings(facts.views):
-        if found.text.en not in {text.en for text in ELSEWHERE}:
-            yield seen(found, rings(facts.views)) if found.text.en in apart else found
+        if found.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
+            yield seen(found, rings(facts.views))
+        elif found.code == views.READ_ONLY.code and _just_started(facts, NodeName(str(found.text.values["node"]))):
+            yield replace(found, level=Level.NOTE)
+        elif found.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
+            yield found
+
+
+def _just_started(facts: Facts, node: NodeName) -> bool:
+    """Whether pmxcfs may still be connecting to corosync. That took 5 to 6 s in recordings of Proxmox VE 9.2."""
+    log, clock = facts.log.by_node.get(node), facts.clocks.by_node.get(node)
+    if log is None or clock is None:
+        return False
+    since_us = log.asked_at_us + clock.offset_us - RECONNECT_S * SECOND_US
+    return any(line.at_us > since_us and STARTING.search(line.text) for line in log.lines)
 
 
 def _margin(facts: Facts, best: View) -> Iterator[Finding]:

@@ -1,0 +1,28 @@
+"""Space on a node's root file system, which holds the pmxcfs database."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.action import Output, Unreadable
+
+_ROW = re.compile(r" (-?\d{1,18}) +(\d{1,3})% +/$", re.MULTILINE)
+
+
+@dataclass(frozen=True)
+class RootDisk:
+    """The POSIX output of df(1), in blocks of 1 KiB, as recorded on Proxmox VE 9.2."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("df", "-P", "/")
+
+    available_kib: int
+    used_percent: int
+
+    @classmethod
+    def parse(cls, output: Output) -> Self:
+        row = _ROW.search(output.stdout)
+        if output.exit != 0 or row is None:
+            raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(max(0, int(row[1])), int(row[2]))
