@@ -9,6 +9,15 @@ from typing import Any, get_args, get_origin
 from bot.action import Action, EachNode, Fact, Output, Unreadable
 from bot.hints import hints
 
+# One fact for each line of the sudoers list of 0.1.0. Nodes may still have that list, so every later read is optional.
+_REQUIRED = """
+AcmeAccounts AcmePlugins Addresses AuthorityDigest AuthorityFiles Booted Ceph Certificates Clock ConfChange ConfTest
+CorosyncConf CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion Guests Ha HaLog HaPackage HaResources HaRules
+HostKeys Identity KeyLists Leftovers LinkRecord LinkStats LoadedTotem LocalConf LocalGuests LoginKeys Lrms Members
+Mounts NftTables NodeAcme NodeFiles NodeFolders OwnKey OwnName PmxcfsLog PveVersion QdeviceDaemon QdeviceStore
+Quorum Replication Resources RevertTimer RunningConfig Services Storages Tfa UdpSockets Writable
+"""
+
 
 @dataclass(frozen=True)
 class Needed:
@@ -17,6 +26,11 @@ class Needed:
     argv: tuple[str, ...]
     facts: tuple[type[Fact], ...]
     actions: tuple[str, ...]
+
+    @property
+    def is_required(self) -> bool:
+        """Whether `check` fails on a node that cannot run this command."""
+        return any(fact.__name__ in _REQUIRED.split() for fact in self.facts)
 
     def unread(self, output: Output) -> str | None:
         """Why no fact can be read from *output*; None if one can: what another misses may not be there to read."""

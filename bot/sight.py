@@ -7,16 +7,38 @@ from collections.abc import Iterator, Mapping
 from dataclasses import asdict, dataclass, replace
 from typing import Any
 
-from bot.action import NOT_ASKED, EachNode, Finding, Level, NoArgs, Report
+from bot.action import NOT_ASKED, EachNode, Finding, Level, NoArgs
 from bot.actions import status
 from bot.actions.certs import status as certs
 from bot.actions.links import status as links
-from bot.cluster import certificate_findings, link_ends, link_findings, link_outages, quorum_findings, views
+from bot.cluster import (
+    certificate_findings,
+    ha_findings,
+    link_ends,
+    link_findings,
+    link_outages,
+    node_health,
+    pinned_host_keys,
+    quorum_findings,
+    views,
+)
 from bot.cluster.certificates import Certificates
+from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf
+from bot.cluster.coverage import NO_ANSWERS
+from bot.cluster.ha import Ha
+from bot.cluster.ha_resources import HaResources
+from bot.cluster.host_keys import HostKeys
 from bot.cluster.link_stats import LinkStats
+from bot.cluster.lrm import Lrms
 from bot.cluster.members import Members
+from bot.cluster.node_health import NodeHealth
+from bot.cluster.node_metrics import NodeMetrics
+from bot.cluster.pinned_host_keys import PinnedHostKeys, stale_keys
+from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.quorum import Quorum
+from bot.cluster.root_disk import RootDisk
+from bot.cluster.services import Daemons
 from bot.cluster.views import Views
 from bot.text import Text, literal
 
@@ -32,6 +54,16 @@ class Facts:
     conf: EachNode[CorosyncConf]
     stats: EachNode[LinkStats]
     certificates: EachNode[Certificates]
+    ha: EachNode[Ha] = NO_ANSWERS
+    lrm: EachNode[Lrms] = NO_ANSWERS
+    resources: EachNode[HaResources] = NO_ANSWERS
+    daemons: EachNode[Daemons] = NO_ANSWERS
+    metrics: EachNode[NodeMetrics] = NO_ANSWERS
+    disks: EachNode[RootDisk] = NO_ANSWERS
+    pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
+    clocks: EachNode[Clock] = NO_ANSWERS
+    host_keys: EachNode[HostKeys] = NO_ANSWERS
+    pinned_keys: EachNode[PinnedHostKeys] = NO_ANSWERS
 
 
 @dataclass(frozen=True)
@@ -53,19 +85,24 @@ class Trouble:
 
 @dataclass(frozen=True)
 class Sight:
-    """*verdicts*: by the command that says more. *mute*: the nodes that left something unanswered."""
+    """*verdicts*: by the command that says more. *mute*: the nodes that left something unanswered.
+
+    *unchecked*: the health checks that could not run, as `disk pve03`, or `ha` for the whole cluster.
+    """
 
     at_us: int
     verdicts: Mapping[str, Verdict]
     troubles: tuple[Trouble, ...] = ()
     mute: tuple[str, ...] = ()
+    unchecked: tuple[str, ...] = ()
 
     def holds(self, about: str) -> bool:
         """Whether that is still so, or worse, or cannot be told: what nobody says is not well again."""
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Level.UNKNOWN
         is_seen = any(_covers(trouble.about, kind, names) for trouble in self.troubles)
-        return is_blind or is_seen or self._is_unsaid(kind, names)
+        is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
+        return is_blind or is_seen or is_unchecked or self._is_unsaid(kind, names)
 
     def _is_unsaid(self, kind: str, names: list[str]) -> bool:
         """Whether somebody was silent who could say it: of a whole link that is anybody."""
@@ -82,7 +119,7 @@ def read(text: str) -> Sight:
     document = json.loads(text)
     verdicts = {line: Verdict(Level(one["level"]), Text(**one["text"])) for line, one in document["verdicts"].items()}
     troubles = tuple(trouble_of(one) for one in document["troubles"])
-    return Sight(document["at_us"], verdicts, troubles, tuple(document["mute"]))
+    return Sight(document["at_us"], verdicts, troubles, tuple(document["mute"]), tuple(document.get("unchecked", ())))
 
 
 def trouble_of(document: dict[str, Any]) -> Trouble:
@@ -92,9 +129,21 @@ def trouble_of(document: dict[str, Any]) -> Trouble:
 
 def seen(facts: Facts, at_us: int) -> Sight:
     """As the three commands would say it now."""
-    views_of = status.Facts(facts.quorum, facts.members, facts.conf, NOT_ASKED, NOT_ASKED)
+    views_of = status.Facts(
+        facts.quorum,
+        facts.members,
+        facts.conf,
+        facts.ha,
+        facts.lrm,
+        daemons=facts.daemons,
+        metrics=facts.metrics,
+        disks=facts.disks,
+        pmxcfs=facts.pmxcfs,
+        clocks=facts.clocks,
+        resources=facts.resources,
+    )
     links_of = link_ends.Facts(facts.conf, facts.stats, NOT_ASKED)
-    certs_of = certs.Facts(facts.certificates)
+    certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
         STATUS: status.report(status.Shown(), views_of, views_of),
         LINKS: links.report(NoArgs(), links_of, links_of),
@@ -102,7 +151,19 @@ def seen(facts: Facts, at_us: int) -> Sight:
     }
     found = Views(facts.quorum, facts.members, facts.conf)
     verdicts = {line: Verdict(report.level, plain(report.headline)) for line, report in reports.items()}
-    return Sight(at_us, verdicts, _troubles(reports, found), _mute(facts, found))
+    findings = {line: report.findings for line, report in reports.items()}
+    findings[STATUS] += tuple(stale_keys(found, facts.pinned_keys, facts.host_keys))
+    unchecked = tuple(_unchecked(facts, views_of.health, found))
+    return Sight(at_us, verdicts, _troubles(findings, found), _mute(facts, found), unchecked)
+
+
+def _unchecked(facts: Facts, health: NodeHealth, found: Views) -> Iterator[str]:
+    for check, reads in {**health.reads, "host-keys": (facts.host_keys, facts.pinned_keys)}.items():
+        nodes = health.unavailable.union(*(fact.silent for fact in reads))
+        yield from (f"{check} {node}" for node in sorted(nodes) if node in found.ids or not found.ids)
+    readers = (found.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
+    if not (readers and found.best and found.best.quorate):
+        yield from ("ha", "host-keys")
 
 
 def _mute(facts: Facts, found: Views) -> tuple[str, ...]:
@@ -113,21 +174,21 @@ def _mute(facts: Facts, found: Views) -> tuple[str, ...]:
 
 def plain(text: Text) -> Text:
     """As it will be read: its values are in it."""
-    return literal(text.to("en"), text.to("fr"))
+    return literal(text.to("en"), text.to("fr")).with_code(text.code)
 
 
-def _troubles(reports: Mapping[str, Report], found: Views) -> tuple[Trouble, ...]:
+def _troubles(findings: Mapping[str, tuple[Finding, ...]], found: Views) -> tuple[Trouble, ...]:
     """Each once, the first that tells of it; nothing that only leads up to something worse, or is of no node of the cluster."""
     once: dict[str, Trouble] = {}
-    for line, report in reports.items():
-        for trouble in _named(report.findings, found):
+    for line, reported in findings.items():
+        for trouble in _named(reported, found):
             once.setdefault(trouble.about, replace(trouble, by=line))
     return tuple(one for one in once.values() if _worse(*_split(one.about)) not in once)
 
 
 def _named(findings: tuple[Finding, ...], found: Views) -> Iterator[Trouble]:
     for finding in findings:
-        kind, names = WATCHED.get(finding.text.en, ("", ()))
+        kind, names = WATCHED.get(finding.code, ("", ()))
         values = [str(finding.text.values[name]).replace(",", "") for name in names]
         is_ours = "node" not in names or not found.ids or finding.text.values["node"] in found.ids
         if kind and is_ours and not (kind == ENDS and finding.level is not Level.BAD):
@@ -151,7 +212,16 @@ def _worse(kind: str, names: list[str]) -> str:
 
 
 OFF, MARGIN, QUORUM, ENDS = "off", "margin", "quorum", "ends"
-WORSE = {"unheard": OFF, MARGIN: QUORUM, "parted": "link", "link": "cut", ENDS: "expired"}
+WORSE = {
+    "unheard": OFF,
+    MARGIN: QUORUM,
+    "parted": "link",
+    "link": "cut",
+    ENDS: "expired",
+    "disk": "disk-full",
+    "ha-fence": "ha-recovery",
+}
+CHECK_OF = {"disk-full": "disk", **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha")}
 _NODE, _FILE = ("node",), ("node", "file")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
 _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
@@ -161,7 +231,18 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     (OFF, _NODE, (quorum_findings.OFFLINE, views.COROSYNC_STOPPED, views.OTHER_PARTITION)),
     (OFF, _NODE, (link_findings.OFF, link_findings.ISOLATED, link_findings.STOPPED)),
     ("unheard", _NODE, (views.SILENT, views.MEMBER_SILENT)),
-    ("files", _NODE, (views.NO_PMXCFS, views.READ_ONLY)),
+    ("files", _NODE, (views.NO_PMXCFS, views.READ_ONLY, views.PMXCFS_OFFLINE, views.PMXCFS_HANGS)),
+    ("pmxcfs", _NODE, (node_health.WRITE_FAILED, node_health.PMXCFS_ERROR)),
+    ("daemons", ("node", "unit"), (node_health.DAEMON_DOWN,)),
+    ("metrics", _NODE, (node_health.METRICS_STALE, node_health.METRICS_MISSING)),
+    ("disk", _NODE, (node_health.DISK_LOW,)),
+    ("disk-full", _NODE, (node_health.DISK_FULL,)),
+    ("host-keys", _NODE, (pinned_host_keys.STALE,)),
+    ("ha-master", (), (ha_findings.MASTER_STALE, ha_findings.MASTER_MISSING, ha_findings.MASTER_OFFLINE)),
+    ("ha-fence", _NODE, (ha_findings.NODE_OFFLINE, ha_findings.IN_FENCE)),
+    ("ha-recovery", _NODE, (ha_findings.IN_RECOVERY, ha_findings.RECOVERY_BLOCKED)),
+    ("ha-error", ("sid",), (ha_findings.IN_ERROR,)),
+    ("ha-lrm", _NODE, (ha_findings.MUTE, ha_findings.STANDBY_STALE)),
     ("qdevice", (), (quorum_findings.QDEVICE_MUTE,)),
     ("link", _PAIR, (link_findings.DOWN, link_findings.ONE_SIDED)),
     ("link", _LINK, (link_outages.EVERYWHERE,)),
@@ -175,6 +256,6 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     (ENDS, ("file",), (certificate_findings.CA_ENDING,)),
     ("expired", ("file",), (certificate_findings.CA_EXPIRED,)),
 )
-# Which of all findings are watched, by their words, and which of their values say of whom they are. The others come and go
+# Which of all findings are watched, by their codes, and which of their values say of whom they are. The others come and go
 # with a measurement, or are no sudden thing.
-WATCHED = {text.en: (kind, names) for kind, names, texts in _OF for text in texts}
+WATCHED = {text.code: (kind, names) for kind, names, texts in _OF for text in texts}

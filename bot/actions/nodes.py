@@ -5,12 +5,20 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.action import Action, Cell, EachNode, Finding, Json, Level, Report, Table, Verb
+from bot.action import NOT_ASKED, Action, Cell, EachNode, Finding, Json, Level, Report, Table, Verb
 from bot.cluster.clock import Clock
+from bot.cluster.coverage import NO_ANSWERS, not_checked
 from bot.cluster.guests import Count, Guests
 from bot.cluster.members import Members
+from bot.cluster.node_health import NodeHealth
+from bot.cluster.node_metrics import NodeMetrics
+from bot.cluster.pmxcfs_log import PmxcfsLog
+from bot.cluster.quorum import Quorum
+from bot.cluster.root_disk import RootDisk
+from bot.cluster.services import Daemons
 from bot.cluster.versions import Booted, CorosyncVersion, PveVersion
-from bot.cluster.views import side_by_side, silences
+from bot.cluster.views import Views, pmxcfs_outages, side_by_side, silences
+from bot.cluster.worst import worst_of
 from bot.names import NodeName
 from bot.text import Text, same
 
@@ -32,6 +40,11 @@ class Facts:
     booted: EachNode[Booted]
     guests: EachNode[Guests]
     clock: EachNode[Clock]
+    quorum: EachNode[Quorum] = NO_ANSWERS
+    daemons: EachNode[Daemons] = NO_ANSWERS
+    metrics: EachNode[NodeMetrics] = NO_ANSWERS
+    disks: EachNode[RootDisk] = NO_ANSWERS
+    pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
 
 
 def on(args: Args) -> tuple[NodeName, ...] | None:
@@ -42,7 +55,18 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     nodes = _nodes(args, facts)
     answered = [node for node in nodes if node in facts.booted.by_node or node in facts.members.by_node]
     differences = _differences(facts)
-    found = (*differences, *_clocks(facts), *_restarts(facts), *_silent(facts))
+    health = NodeHealth(facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock)
+    outages = pmxcfs_outages(Views(facts.quorum, facts.members, NOT_ASKED))
+    silent = [one for one in _silent(facts) if one.text.values["node"] not in outages]
+    found = (
+        *outages.values(),
+        *health.findings(),
+        *differences,
+        *_clocks(facts),
+        *_restarts(facts),
+        *silent,
+        *not_checked(health.reads, health.unavailable),
+    )
     return Report(
         level=_level(answered, found),
         headline=_headline(nodes, answered, differences),
@@ -72,14 +96,14 @@ def _headline(nodes: list[NodeName], answered: list[NodeName], differences: list
 def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Level:
     if not answered:
         return Level.UNKNOWN
-    return Level.WARNING if any(finding.level is Level.WARNING for finding in found) else Level.GOOD
+    return worst_of(finding.level for finding in found if finding.level is not Level.NOTE)
 
 
 def _differences(facts: Facts) -> list[Finding]:
     compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
         (PVE, {node: pve.version for node, pve in facts.pve.by_node.items()}, UPGRADE),
         (COROSYNC, {node: corosync.version for node, corosync in facts.corosync.by_node.items()}, NO_RELOAD),
-        (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.mounted}, SEE_STATUS),
+        (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
     return [
         Finding(Level.WARNING, DIFFERENT.fill(what=what, views=side_by_side(said)), fix)

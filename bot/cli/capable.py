@@ -16,7 +16,12 @@ NOT_THERE = 127  # env(1): the program was not found
 
 def incapable(node: NodeName, login: Login, answers: Mapping[Needed, Output | Unreachable]) -> Iterator[Finding]:
     """What cannot be run or read there; commands that fail for one reason are told together."""
-    yield from _refused(node, login, answers)
+    failed = {one: answer for one, answer in answers.items() if isinstance(answer, Unreachable)}
+    yield from _refused(node, login, {one: answer for one, answer in failed.items() if one.is_required})
+    if optional := [one for one in failed if not one.is_required]:
+        commands = ", ".join(f"`{' '.join(one.argv)}`" for one in optional)
+        text = NOT_CHECKED.fill(node=node, commands=commands, why=failed[optional[0]].text)
+        yield Finding(Level.WARNING, text, _sudoers(login, optional) if login.sudo else None)
     for one, answer in answers.items():
         if isinstance(answer, Output) and (why := one.unread(answer)) is not None:
             yield _unread(node, login, one, answer.exit, why)
@@ -42,16 +47,23 @@ def _sudoers(login: Login, refused: list[Needed]) -> Text:
 
 def _unread(node: NodeName, login: Login, one: Needed, exit_: int, why: str) -> Finding:
     said = {"node": node, "command": " ".join(one.argv), "actions": ", ".join(one.actions), "why": why}
+    level = Level.BAD if one.is_required else Level.WARNING
     if exit_ == NOT_THERE:
         fix = INSTALL.fill(program=one.argv[0], host=login.host, user=login.user)
-        return Finding(Level.BAD, MISSING.fill(program=one.argv[0], **said), fix)
-    return Finding(Level.BAD, NOT_READ.fill(**said), TRY.fill(host=login.host, user=login.user))
+        return Finding(level, MISSING.fill(program=one.argv[0], **said), fix)
+    return Finding(level, NOT_READ.fill(**said), TRY.fill(host=login.host, user=login.user))
 
 
 NOT_RUN = Text(
     code="check.read-refused",
     en="{node}: {commands} cannot be run. {why}",
     fr="{node} : {commands} ne peut pas tourner. {why}",
+)
+NOT_CHECKED = Text(
+    code="check.optional-read-refused",
+    en="{node}: {commands} cannot be run. The checks that need them are reported as not checked; the rest works. {why}",
+    fr="{node} : impossible d'exécuter {commands}. Les contrôles concernés sont signalés comme non vérifiés ; le reste "
+    "fonctionne. {why}",
 )
 ALLOW = Text(
     en="If sudo refused, add to sudoers on {host} (visudo):\n     {lines}",

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from dataclasses import dataclass
 
 from bot.action import Unreadable
@@ -22,6 +23,11 @@ def lines(text: str) -> tuple[LogLine, ...]:
     """As they stand there. Raise `Unreadable`, naming the line, for what is no entry."""
     numbered = enumerate(text.split("\n"), start=1)
     return tuple(_line(number, raw) for number, raw in numbered if raw.strip())
+
+
+def lines_after(entries: tuple[LogLine, ...], marker: re.Pattern[str]) -> tuple[LogLine, ...]:
+    """Return the entries after the last one that matches *marker*, or all if none does."""
+    return entries[max((number for number, line in enumerate(entries, 1) if marker.search(line.text)), default=0) :]
 
 
 def _line(number: int, raw: str) -> LogLine:

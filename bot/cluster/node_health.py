@@ -4,10 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from typing import TypeVar
 
-from bot.action import EachNode, Finding, Level
+from bot.action import NOT_ASKED, EachNode, Finding, Level
 from bot.cluster.clock import Clock
 from bot.cluster.coverage import Reads
+from bot.cluster.ha_resources import HaResources
 from bot.cluster.members import Members
 from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.pmxcfs_log import PmxcfsLog
@@ -17,6 +19,7 @@ from bot.names import NodeName
 from bot.text import Text
 from bot.units import SECOND_US
 
+T = TypeVar("T")
 STALE_S = 60  # pvestatd publishes every 10 s
 STARTUP_S = 120
 LOW_PERCENT, LOW_KIB, FULL_KIB = 90, 10 * 1024**2, 100 * 1024
@@ -47,12 +50,18 @@ class NodeHealth:
         """Nodes whose /etc/pve cannot be read. That is reported separately, and explains their other failed reads."""
         return frozenset({*self.members.silent, *(n for n, m in self.members.by_node.items() if not m.mounted)})
 
-    def findings(self, *, uses_ha: bool = False) -> Iterator[Finding]:
-        """The HA daemons count only with *uses_ha*: clusters without HA resources often disable them."""
+    def from_mounted(self, fact: EachNode[T]) -> EachNode[T]:
+        """Drop answers read from an empty /etc/pve, where a missing file does not mean that nothing is configured."""
+        unavailable = self.unavailable
+        return EachNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.silent)
+
+    def findings(self, resources: EachNode[HaResources] = NOT_ASKED) -> Iterator[Finding]:
+        """The HA daemons count only on nodes that see HA *resources*: clusters without any often disable them."""
         for node in sorted({*self.members.by_node, *self.members.silent}):
             yield from self._check_storage(node)
             if node in self.unavailable:
                 continue
+            uses_ha = node in resources.by_node and bool(resources.by_node[node].by_sid)
             stopped = dict(self._check_daemons(node, uses_ha=uses_ha))
             yield from stopped.values()
             if "pvestatd" not in stopped:
@@ -86,7 +95,11 @@ class NodeHealth:
             yield unit, Finding(level, text, fix.fill(node=node, unit=unit))
 
     def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
-        metrics, clock, log = (self.metrics.by_node.get(node), self.clocks.by_node.get(node), self.logs.by_node.get(node))
+        metrics, clock, log = (
+            self.metrics.by_node.get(node),
+            self.clocks.by_node.get(node),
+            self.logs.by_node.get(node),
+        )
         if metrics is None or clock is None:
             return
         now_us = metrics.asked_at_us + clock.offset_us
@@ -181,10 +194,25 @@ NO_STATUS = Text(
 NO_HA = Text(en="HA cannot manage guests on this node", fr="la HA ne peut pas gérer de machines sur ce nœud")
 IMPACT = {
     "pvestatd": (Level.WARNING, NO_STATUS),
-    "pvedaemon": (Level.BAD, Text(en="web logins and API tasks fail", fr="les connexions web et les tâches de l'API échouent")),
-    "pveproxy": (Level.BAD, Text(en="the web interface and the API are down", fr="l'interface web et l'API sont indisponibles")),
-    "pvescheduler": (Level.WARNING, Text(en="scheduled backups and replication do not start", fr="les sauvegardes et réplications planifiées ne démarrent pas")),
-    "pve-ha-crm": (Level.WARNING, Text(en="this node cannot be the HA master", fr="ce nœud ne peut pas être le maître HA")),
+    "pvedaemon": (
+        Level.BAD,
+        Text(en="web logins and API tasks fail", fr="les connexions web et les tâches de l'API échouent"),
+    ),
+    "pveproxy": (
+        Level.BAD,
+        Text(en="the web interface and the API are down", fr="l'interface web et l'API sont indisponibles"),
+    ),
+    "pvescheduler": (
+        Level.WARNING,
+        Text(
+            en="scheduled backups and replication do not start",
+            fr="les sauvegardes et réplications planifiées ne démarrent pas",
+        ),
+    ),
+    "pve-ha-crm": (
+        Level.WARNING,
+        Text(en="this node cannot be the HA master", fr="ce nœud ne peut pas être le maître HA"),
+    ),
     "pve-ha-lrm": (Level.WARNING, NO_HA),
     "watchdog-mux": (Level.WARNING, NO_HA),
 }

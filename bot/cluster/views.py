@@ -163,7 +163,7 @@ def pmxcfs_outages(views: Views) -> dict[NodeName, Finding]:
         if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
             found[node] = Finding(Level.BAD, PMXCFS_HANGS.fill(node=node), RESTART_PMXCFS.fill(node=node))
         elif views.online(node) and online and not any(online):
-            reason = KEYS_GONE if why.code == "ssh.root-login-refused" else why
+            reason = KEYS_GONE if why.code == "ssh.login-refused" and why.values.get("user") == "root" else why
             found[node] = Finding(Level.BAD, PMXCFS_OFFLINE.fill(node=node, why=reason), USE_CONSOLE.fill(node=node))
     return found
 

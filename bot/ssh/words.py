@@ -70,16 +70,10 @@ NOT_SSH = Text(
 )
 LOGIN_REFUSED = Text(
     code="ssh.login-refused",
-    en="{host} refuses the login of {user} with the key {key}: add its public half to {user}'s authorized_keys there",
-    fr="{host} refuse la connexion de {user} avec la clé {key} : "
-    "ajoutez sa moitié publique à authorized_keys de {user} sur place",
-)
-ROOT_LOGIN_REFUSED = Text(
-    code="ssh.root-login-refused",
-    en="{host} refuses the login of root with the key {key}. Proxmox VE stores root's keys in pmxcfs: if this key worked "
-    "before, run systemctl status pve-cluster at the console. A new key must be listed in root's authorized_keys",
-    fr="{host} refuse la connexion de root avec la clé {key}. Proxmox VE stocke les clés de root dans pmxcfs : si cette clé "
-    "fonctionnait, lancez systemctl status pve-cluster à la console. Une nouvelle clé doit figurer dans authorized_keys de root",
+    en="{host} refuses the login of {user} with the key {key}: check {user}'s authorized_keys there. For root, that file "
+    "is only available while pmxcfs runs (systemctl status pve-cluster)",
+    fr="{host} refuse la connexion de {user} avec la clé {key} : vérifiez authorized_keys de {user} sur place. Pour root, ce "
+    "fichier n'est disponible que si pmxcfs tourne (systemctl status pve-cluster)",
 )
 LOGIN_TOO_SLOW = Text(
     code="ssh.login-timeout",

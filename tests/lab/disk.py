@@ -18,7 +18,7 @@ COMMANDS = (
     *("pvecm", "pvesh", "pveversion", "qm", "pct", "ha-manager", "pvesr", "pvesm", "pvenode", "ceph", "pmxcfs"),
     "pveproxy-answer",
 )
-SERVICES = ("pve-cluster.service", "pvedaemon.service", "pveproxy.service", "corosync.service")
+SERVICES = ("pve-cluster.service", "pvedaemon.service", "pveproxy.service", "pvestatd.service", "corosync.service")
 KEEP_TOP = {"bin", "boot", "dev", "etc", "lib", "lib32", "lib64", "libx32", "proc", "run", "sbin", "sys", "usr", "var"}
 EMPTY = (
     "root",

@@ -15,7 +15,7 @@ from bot.text import Text
 
 def look(facts: Facts) -> Iterator[Finding]:
     by_node = facts.certificates.by_node
-    yield from findings(by_node, facts.acme)
+    yield from findings(by_node, facts.acme, members=facts.members)
     for node, found in by_node.items():
         yield from _served(facts, node, found)
         yield from _early(node, found)

@@ -5,17 +5,17 @@ from __future__ import annotations
 from collections.abc import Iterator
 from ipaddress import ip_address
 
-from bot.actions.diagnose.pmxcfs import hosts_fix
 from bot.action import Finding, Level
 from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
+from bot.actions.diagnose.pmxcfs import hosts_fix
 from bot.cluster import ha_findings, ha_standing
 from bot.cluster.addresses import Addresses
 from bot.cluster.ha import Ha
 from bot.cluster.joining import refusals
-from bot.cluster.joining.words import ETC_HOSTS
 from bot.cluster.lrm import Lrms
 from bot.cluster.own_name import OwnName
+from bot.cluster.pinned_host_keys import stale_keys
 from bot.names import NodeName
 from bot.text import Refused, Text
 from bot.units import SECOND_US
@@ -27,6 +27,8 @@ def look(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
         yield from _name(facts, node)
         yield from _clock(facts, node)
+    yield from facts.health.findings(facts.resources)
+    yield from stale_keys(facts.views, facts.pinned_keys, facts.host_keys)
     yield from _one_link(facts)
     yield from _ha(facts)
     yield from _ghosts(facts)
@@ -65,7 +67,7 @@ def _clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
 def _one_link(facts: Facts) -> Iterator[Finding]:
     """The usual story behind a whole cluster that restarts at once."""
     conf = facts.views.file
-    armed = sorted(ha_standing.armed(facts.ha, facts.lrm))
+    armed = sorted(ha_standing.armed(facts.ha, facts.lrm, facts.clocks))
     if conf and armed and len(conf.nodes) > 1 and len(conf.links) == 1:
         values = {"nodes": ", ".join(armed), "seconds": Ha.WATCHDOG_S}
         yield Finding(Level.WARNING, ONE_LINK.fill(**values), ONE_LINK_FIX)
@@ -73,23 +75,29 @@ def _one_link(facts: Facts) -> Iterator[Finding]:
 
 def _ha(facts: Facts) -> Iterator[Finding]:
     """What it gave up, and what somebody asked of it and may have forgotten; by a node of the ring, another has an old state."""
-    ha = next((ha for node, ha in facts.ha.by_node.items() if node in facts.views.ring), None)
+    views, mounted = facts.views, facts.health.from_mounted
+    states, resources = mounted(facts.ha), mounted(facts.resources)
+    ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
     if ha is None:
         return
-    yield from ha_findings.in_error(ha)
-    if lrms := facts.lrm.any:
-        yield from _mute(facts, ha, lrms)
+    for found in ha_findings.health(
+        views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules)
+    ):
+        lrms = facts.lrm.any if found.code == ha_findings.MUTE.code else None
+        yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
+    no_master = ha_findings.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
+    takes_commands = views.best is not None and views.best.quorate and no_master is None
     if ha.disarm:
-        yield Finding(Level.WARNING, DISARMED.fill(state=ha.disarm), ask="ha arm")
-    for node in sorted(ha.asked & facts.views.ids.keys()):
-        yield Finding(Level.NOTE, IN_MAINTENANCE.fill(node=node), ask=f"maintenance leave {node}")
+        yield Finding(Level.WARNING, DISARMED.fill(state=ha.disarm), ask="ha arm" if takes_commands else "")
+    for node in sorted(ha.asked & views.ids.keys()):
+        can_leave = takes_commands and not ha.disarm and views.online(NodeName(node))
+        yield Finding(Level.NOTE, IN_MAINTENANCE.fill(node=node), ask=f"maintenance leave {node}" if can_leave else "")
 
 
-def _mute(facts: Facts, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
-    for found in ha_findings.mute(facts.views, ha, lrms):
-        node = str(found.text.values["node"])
-        written = WRITTEN.fill(ago=lrms.age_s(node)) if node in lrms.by_node else NEVER
-        yield seen(found, GUARDS.fill(node=node, written=written, sids=", ".join(ha.active_on(node))))
+def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
+    node = str(found.text.values["node"])
+    written = WRITTEN.fill(ago=lrms.age_s(node)) if node in lrms.by_node else NEVER
+    return seen(found, GUARDS.fill(node=node, written=written, sids=", ".join(ha.active_on(node))))
 
 
 def _ghosts(facts: Facts) -> Iterator[Finding]:
@@ -97,7 +105,7 @@ def _ghosts(facts: Facts) -> Iterator[Finding]:
     conf, ring = facts.views.file, facts.views.ring
     seen = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
     for name in sorted(seen.by_node.keys() - conf.nodes.keys()) if seen and conf else ():
-        yield Finding(Level.WARNING, GHOST.fill(name=name), ask=f"remove {name} --cleanup" if _is_node(name) else "")
+        yield Finding(Level.WARNING, GHOST.fill(name=name), ask=_cleanup(facts, name))
 
 
 def _jobs_to_nowhere(facts: Facts) -> Iterator[Finding]:
@@ -107,7 +115,12 @@ def _jobs_to_nowhere(facts: Facts) -> Iterator[Finding]:
     jobs = [job for job in seen.jobs if job.target not in conf.nodes] if seen and conf else []
     for name in sorted({job.target for job in jobs}):
         ids = ", ".join(job.id for job in jobs if job.target == name)
-        yield Finding(Level.WARNING, NOWHERE.fill(name=name, jobs=ids), ask=f"remove {name} --cleanup")
+        yield Finding(Level.WARNING, NOWHERE.fill(name=name, jobs=ids), ask=_cleanup(facts, name))
+
+
+def _cleanup(facts: Facts, name: str) -> str:
+    best = facts.views.best
+    return f"remove {name} --cleanup" if best and best.quorate and _is_node(name) else ""
 
 
 def _is_node(name: str) -> bool:
@@ -120,7 +133,7 @@ def _is_node(name: str) -> bool:
 
 def _packages(facts: Facts) -> Iterator[Finding]:
     """Where one node can pull all the others down, and HA resets them."""
-    armed = ha_standing.armed(facts.ha, facts.lrm)
+    armed = ha_standing.armed(facts.ha, facts.lrm, facts.clocks)
     old = {node: one.version for node, one in facts.packages.by_node.items() if one.fences_all_for_one}
     if armed and old:
         shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))

@@ -5,14 +5,24 @@ from __future__ import annotations
 from collections.abc import Iterable
 from dataclasses import replace
 
+from bot.action import Finding, Level
 from bot.cluster.journal import LogLine
 from bot.cluster.services import Service
 from bot.moments import moment
-from bot.action import Finding, Level
 from bot.names import NodeName
 from bot.text import Text, joined
 
 ORDER = (Level.BAD, Level.WARNING, Level.UNKNOWN, Level.NOTE, Level.GOOD)
+# Code prefixes, from the whole cluster to guests, one node, and redundancy.
+_IMPACT = (
+    ("quorum.split-brain",),
+    ("quorum.lost", "quorum.qdevice-votes-expected"),
+    ("ha.master-", "ha.service-", "ha.recovery-"),
+    ("quorum.no-margin",),
+    ("node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition", "pmxcfs.", "disk.root-full"),
+    ("quorum.", "qdevice.", "conf.", "link.", "network.", "service.", "disk.", "ha.lrm-", "node.member-unreachable"),
+)
+_NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
 
 
 def seen(finding: Finding, *evidence: Text) -> Finding:
@@ -50,9 +60,27 @@ def plainly(text: Text) -> Text:
 
 
 def ranked(findings: Iterable[Finding]) -> tuple[Finding, ...]:
-    """The worst first; of equals those that were told first, which are the causes. None of them twice."""
+    """Sort by level and impact, and drop duplicates. A future expiry ranks below every current outage."""
     once = {(found.level, found.text.to("en")): found for found in findings}
-    return tuple(sorted(once.values(), key=lambda found: ORDER.index(found.level)))
+    return tuple(sorted(once.values(), key=_rank))
+
+
+def _rank(finding: Finding) -> tuple[int, int, int]:
+    codes = (finding.code, *symptom_codes(finding))
+    impact = next(
+        (rank for rank, kind in enumerate(_IMPACT) if any(code.startswith(kind) for code in codes)), len(_IMPACT)
+    )
+    level = Level.WARNING if finding.code in _NOT_BROKEN_YET else finding.level
+    # A failure that has used up the margin puts the whole cluster at risk.
+    if "quorum.no-margin" in symptom_codes(finding):
+        level = Level.BAD
+    return ORDER.index(level), impact, ORDER.index(finding.level)
+
+
+def symptom_codes(finding: Finding) -> tuple[str, ...]:
+    """Return the codes of the findings that were folded into *finding*."""
+    codes = plainly(finding.text).values.get("symptoms")
+    return codes if isinstance(codes, tuple) else ()
 
 
 def is_about(finding: Finding, node: NodeName) -> bool:

@@ -19,21 +19,29 @@ from bot.cluster.conf_files import LocalConf, SharedConf
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.corosync_package import CorosyncPackage
+from bot.cluster.coverage import NO_ANSWERS, Reads
 from bot.cluster.ha import Ha
+from bot.cluster.ha_resources import HaResources
+from bot.cluster.ha_rules import HaRules
+from bot.cluster.host_keys import HostKeys
 from bot.cluster.link_ends import Pair, pairs
 from bot.cluster.link_stats import LinkStats
 from bot.cluster.lrm import Lrms
 from bot.cluster.members import Members
 from bot.cluster.node_acme import NodeAcme
 from bot.cluster.node_folders import NodeFolders
+from bot.cluster.node_health import NodeHealth
+from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.own_name import OwnName
 from bot.cluster.paths import Paths, Ping
+from bot.cluster.pinned_host_keys import PinnedHostKeys
 from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum
 from bot.cluster.replication import Replication
+from bot.cluster.root_disk import RootDisk
 from bot.cluster.served_certificate import ServedCertificate
-from bot.cluster.services import Services
+from bot.cluster.services import Daemons, Services
 from bot.cluster.views import Views
 from bot.names import NodeName
 
@@ -78,6 +86,35 @@ class Facts:
     bonds: EachNode[Bonds] = NOT_ASKED
     acme: EachNode[NodeAcme] = NOT_ASKED
     lacp: EachNode[LacpRates] = NOT_ASKED
+    daemons: EachNode[Daemons] = NO_ANSWERS
+    metrics: EachNode[NodeMetrics] = NO_ANSWERS
+    disks: EachNode[RootDisk] = NO_ANSWERS
+    resources: EachNode[HaResources] = NO_ANSWERS
+    rules: EachNode[HaRules] = NO_ANSWERS
+    host_keys: EachNode[HostKeys] = NO_ANSWERS
+    pinned_keys: EachNode[PinnedHostKeys] = NO_ANSWERS
+
+    @property
+    def health(self) -> NodeHealth:
+        return NodeHealth(self.members, self.daemons, self.metrics, self.disks, self.pmxcfs, self.clocks)
+
+    @property
+    def reads(self) -> Reads:
+        return {
+            "quorum": (self.quorum, self.members, self.conf),
+            "corosync": (self.services, self.shared, self.local, self.loaded, self.log, self.packages),
+            "links": (self.stats, self.addresses),
+            "network": (self.paths, self.bonds),
+            "qdevice": (self.daemon,) if self.views.file and self.views.file.device else (),
+            **self.health.reads,
+            "ha": (self.ha, self.lrm, self.resources, self.rules),
+            "certificates": (self.certificates, self.acme),
+            "web": (self.served,),
+            "host-keys": (self.host_keys, self.pinned_keys),
+            "names": (self.own_name,),
+            "clocks": (self.clocks,),
+            "leftovers": (self.folders, self.replication),
+        }
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -139,13 +176,14 @@ def further(_args: object, facts: Facts) -> Asked:
     pings: dict[NodeName, list[Ping]] = {}
     for way in ways(facts):
         pings.setdefault(way.source, []).append(Ping(way.to))
+    readers = sorted(facts.views.ring.keys() - facts.health.unavailable)
     return {
         "served": {node: ServedCertificate.argv(_contact(facts, node)) for node in facts.certificates.by_node},
         "paths": {node: Paths.argv(asked) for node, asked in pings.items()},
         "bonds": {node: Bonds.argv(names) for node in facts.addresses.by_node if (names := _below(facts, node))},
         "lacp": {node: LacpRates.argv(names) for node in facts.addresses.by_node if (names := _below(facts, node))},
         "acme": maybe_ordered(facts.certificates.by_node),
-        "lrm": {facts.views.lowest: Lrms.ARGV} if facts.views.ring else {},
+        "lrm": dict.fromkeys(readers[:1], Lrms.ARGV),
     }
 
 

@@ -19,7 +19,7 @@ from bot.names import NodeName
 from bot.text import Text, same
 
 # What a fix of a join is, as a command of ours.
-ASKS: Mapping[str, str] = {words.RESET.en: "reset {node}", words.RESTORE.en: "diagnose quorum"}
+ASKS: Mapping[str, str] = {words.RESET.code: "reset {node}", words.RESTORE.code: "diagnose quorum"}
 
 
 def further(args: Node, facts: Facts) -> Asked:
@@ -62,7 +62,7 @@ def _joining(node: NodeName, facts: Facts) -> Joining:
 
 
 def _asking(found: Finding, node: NodeName) -> Finding:
-    ask = ASKS.get(found.fix.en, "").format(node=node) if found.fix else ""
+    ask = ASKS.get(found.fix.code, "").format(node=node) if found.fix else ""
     return replace(found, ask=found.ask or ask)
 
 

@@ -3,22 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-
-from bot.names import NodeName
-from bot.actions.diagnose.corosync import STARTING
-from bot.cluster.quorum_findings import waiting_for_all
-from bot.units import SECOND_US
 from dataclasses import replace
+
 from bot.action import Finding, Level
+from bot.actions.diagnose.corosync import STARTING
 from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
 from bot.cluster import ha_standing, qdevice_findings, views
 from bot.cluster.ha import Ha
 from bot.cluster.quorum import View
-from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, stuck
+from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, stuck, waiting_for_all
 from bot.cluster.views import Views
 from bot.cluster.vote_rules import proposal
+from bot.names import NodeName
 from bot.text import Text
+from bot.units import SECOND_US
 
 RECONNECT_S = 30
 
@@ -52,7 +51,7 @@ def lost(facts: Facts, best: View) -> Iterator[Finding]:
     yield seen(Finding(Level.BAD, text, fix, ask=ask), rings(facts.views))
     yield from waiting_for_all(best)
     yield from stuck(facts.views.counted(best))
-    armed = sorted(ha_standing.armed(facts.ha, facts.lrm))
+    armed = sorted(ha_standing.armed(facts.ha, facts.lrm, facts.clocks))
     if armed:
         yield Finding(Level.BAD, ARMED.fill(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
 

@@ -3,16 +3,19 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
-from dataclasses import fields
+from dataclasses import replace
 
 from bot.action import EachNode, Finding, Json, Level, NoArgs, Report
 from bot.actions.diagnose import certs, corosync, everyday, network, quorum
-from bot.actions.diagnose.evidence import is_about, plainly, ranked
+from bot.actions.diagnose.causes import fold
+from bot.actions.diagnose.evidence import ORDER, is_about, plainly, ranked, symptom_codes
 from bot.actions.diagnose.facts import Facts, Node
+from bot.cluster import views
+from bot.cluster.coverage import Reads, check_names, not_checked
 from bot.cluster.joining.refusals import NOT_LISTED
 from bot.cluster.joining.words import LIST_IT
 from bot.cluster.silence import silent
-from bot.cluster.views import silences
+from bot.cluster.views import pmxcfs_outages
 from bot.text import Text, counted, same
 
 Chapter = Callable[[Facts], Iterable[Finding]]
@@ -29,7 +32,7 @@ def of_quorum(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def of_certs(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("certs", facts, [*certs.look(facts), *_unheard(facts)])
+    return _report("certs", facts, [*certs.look(facts), *_inaccessible(facts)])
 
 
 def of_corosync(args: Node, facts: Facts, _after: Facts) -> Report:
@@ -39,6 +42,7 @@ def of_corosync(args: Node, facts: Facts, _after: Facts) -> Report:
         unknown = Finding(Level.BAD, NOT_LISTED.fill(node=args.node, known=known), LIST_IT.fill(node=args.node))
         return told("corosync", (unknown,), GOOD)
     found = [*corosync.look(facts), *network.look(facts), *everyday.look(facts), *corosync.logged(facts)]
+    found += [one for one in _inaccessible(facts) if one.code != views.NO_PMXCFS.code]
     others = [node for node in facts.nodes if node != args.node]
     about = [one for one in found if is_about(one, args.node) or not any(is_about(one, other) for other in others)]
     return _report("corosync", facts, about, only=args)
@@ -48,7 +52,7 @@ def told(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
     """*nothing*: the headline where there is nothing worse than a note."""
     worst = found[0] if found else None
     wrong = [one for one in found if one.level not in {Level.NOTE, Level.GOOD}]
-    level = worst.level if worst else Level.GOOD
+    level = min((one.level for one in found), key=ORDER.index, default=Level.GOOD)
     return Report(
         level=level,
         headline=_headline(wrong) if wrong else plainly(worst.text) if worst and worst.level is Level.GOOD else nothing,
@@ -59,8 +63,9 @@ def told(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
 
 
 def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: Node | None = None) -> Report:
-    unsaid = [one for one in _unsaid(facts) if only is None or is_about(one, only.node)]
-    findings = ranked([*found, *unsaid])
+    reads = {check: each for check, each in facts.reads.items() if check in SCOPE.get(chapter, facts.reads)}
+    unsaid = [one for one in _unsaid(facts, reads) if only is None or is_about(one, only.node)]
+    findings = ranked(fold(ranked([*found, *unsaid])))
     if not facts.services.by_node and not facts.quorum.by_node:
         return (
             told(chapter, findings, GOOD)
@@ -68,7 +73,26 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: Node | N
             else _nobody(chapter, findings or tuple(_unheard(facts)))
         )
     nodes = counted(len(facts.services.by_node), en=("node", "nodes"), fr=("nœud", "nœuds"))
-    return told(chapter, findings, GOOD.fill(nodes=nodes, all=len(facts.nodes)))
+    report = told(chapter, findings, GOOD.fill(nodes=nodes, all=len(facts.nodes)))
+    return _with_coverage(report, facts, reads)
+
+
+def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
+    """A check counts as done only if every node that was asked gave a usable answer."""
+    incomplete = [check for check, each in reads.items() if any(_failures(facts, fact).silent for fact in each)]
+    done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
+    is_clear = report.level in {Level.GOOD, Level.NOTE}
+    return replace(
+        report,
+        pairs=((CHECKED, check_names(done)),) if is_clear and done else (),
+        data={**report.data, "checked": [*done], "not_checked": [*incomplete]},
+    )
+
+
+def _failures(facts: Facts, fact: EachNode[object]) -> EachNode[object]:
+    """Keep the failed reads, except that of corosync.conf on a standalone host."""
+    silent = {n: why for n, why in fact.silent.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
+    return EachNode({}, silent)
 
 
 def _nobody(chapter: str, found: tuple[Finding, ...]) -> Report:
@@ -89,16 +113,16 @@ def _unheard(facts: Facts) -> Iterator[Finding]:
     return (silent(node, why) for node, why in facts.quorum.silent.items())
 
 
-def _unsaid(facts: Facts) -> Iterator[Finding]:
-    """What a node did not answer, each reason once; one without /etc/pve or without a cluster explains itself."""
-    explained = {n for n, m in facts.members.by_node.items() if not m.mounted or not m.cluster}
-    asked = [value for one in fields(facts) if isinstance(value := getattr(facts, one.name), EachNode)]
-    known = silences(facts.quorum, facts.members, facts.conf)
-    for node, reasons in silences(*asked).items():
-        said = {why.to("en") for why in known.get(node, ())}
-        for why in reasons:
-            if why.to("en") not in said and not (node in explained and "corosync.conf" in why.to("en")):
-                yield Finding(Level.UNKNOWN, UNSAID.fill(node=node, why=why))
+def _inaccessible(facts: Facts) -> list[Finding]:
+    outages = pmxcfs_outages(facts.views)
+    failures = {**facts.members.silent, **facts.quorum.silent}
+    return [*outages.values(), *(silent(node, why) for node, why in failures.items() if node not in outages)]
+
+
+def _unsaid(facts: Facts, reads: Reads) -> Iterator[Finding]:
+    """Report failed reads that no other finding covers. The quorum chapter reports its own."""
+    others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice"}}
+    return not_checked(others, facts.health.unavailable, Level.UNKNOWN)
 
 
 def _headline(wrong: list[Finding]) -> Text:
@@ -112,9 +136,21 @@ def _headline(wrong: list[Finding]) -> Text:
 
 def _data(found: Finding) -> Json:
     fix = found.fix.to("en") if found.fix else None
-    return {"code": found.code, "level": found.level.value, "text": found.text.to("en"), "fix": fix, "ask": found.ask}
+    return {
+        "code": found.code,
+        "level": found.level.value,
+        "text": found.text.to("en"),
+        "fix": fix,
+        "ask": found.ask,
+        "symptoms": [*symptom_codes(found)],
+    }
 
 
+SCOPE = {
+    "quorum": ("quorum", "corosync", "links", "network", "qdevice"),
+    "corosync": ("corosync", "links", "network", "pmxcfs", "daemons", "metrics", "disk", "ha", "names", "clocks"),
+    "certs": ("certificates", "web"),
+}
 NEXT = {
     "all": ("status", "links status"),
     "quorum": ("status", "expected"),
@@ -127,4 +163,4 @@ NOBODY = Text(
     fr="Aucun nœud n'a répondu : rien ne peut être dit de ce cluster",
 )
 AND_MORE = Text(en="{first} ({more})", fr="{first} ({more})")
-UNSAID = Text(code="diagnose.read-failed", en="Unknown of {node}: {why}", fr="Inconnu de {node} : {why}")
+CHECKED = Text(en="Checked", fr="Vérifié")

@@ -18,7 +18,9 @@ def _files(host: Host) -> Files:
     return {
         f"{ROOT}/.members": lambda: files.members(now, node, host.clock),
         f"{ROOT}/.vmlist": lambda: files.vmlist(now, node),
-        f"{ROOT}/.rrd": lambda: files.rrd(now, node, host.clock),
+        f"{ROOT}/.rrd": lambda: (
+            files.node_metrics(now, node, host.clock, host.blemishes.clock_off_s) + files.rrd(now, node, host.clock)
+        ),
         **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
         **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},
         **_certificates(host, pve.nodes),

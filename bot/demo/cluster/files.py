@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from bot.demo.cluster.cmap import COEFFICIENT_MS
 from bot.demo.cluster.conf import Conf
@@ -86,6 +86,14 @@ def rrd(now: Situation, node: str, clock: float) -> str:
         f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2\n"
         for id_, owner, kind, runs in guests(now, node)
         if owner in ring
+    )
+
+
+def node_metrics(now: Situation, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
+    """The nodes' lines of /etc/pve/.rrd, each stamped by its own clock."""
+    return "".join(
+        f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
+        for name in sorted({node, *now.last_seen(node)})
     )
 
 

@@ -49,6 +49,7 @@ def _files(host: Host) -> Files:
     return {
         LOGINS: lambda: logins(host),
         OWN: lambda: own(host.node),
+        "/etc/pve/local/ssh_known_hosts": lambda: " ".join([host.node, *host_key(host, host.node).split()[:2]]),
         HOST: lambda: host_key(host, host.node),
     }
 

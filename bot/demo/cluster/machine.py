@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from bot.cluster.services import DAEMONS, PMXCFS
 from bot.demo.cluster import files
 from bot.demo.cluster.blemishes import DAY_S
 from bot.demo.cluster.host import Argv, Files, Host, Topic
@@ -21,6 +22,8 @@ def _answer(host: Host, argv: Argv) -> Said | None:
             said = Said(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
         case ("dpkg-query", "--status", "pve-manager"):
             said = Said(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
+        case ("df", "-P", "/"):
+            said = Said(ROOT_DISK)
         case ("corosync", "-v"):
             said = Said(COROSYNC_VERSION)
     return said
@@ -49,7 +52,7 @@ def _is_active(host: Host, unit: str, *, is_quiet: bool) -> Said:
 
 def _shown(host: Host, unit: str) -> str:
     """`systemctl show`, the properties that the bot asks for."""
-    runs = unit == "pve-cluster" or host.now.has_corosync(host.node)
+    runs = unit in {PMXCFS, *DAEMONS} or host.now.has_corosync(host.node)
     was_killed, is_masked = host.node in host.now.killed, host.node in host.now.masked and unit == "corosync"
     active = "active" if runs else "failed" if was_killed else "inactive"
     result, status = ("exit-code", 1) if active == "failed" else ("success", 0)
@@ -77,5 +80,9 @@ def _guarded(_host: Host) -> tuple[Argv, ...]:
 UNITS = ("corosync", "corosync-qdevice", "pve-cluster")
 PVE, KERNEL = "9.1.4", "6.14.11-4-pve"
 COROSYNC_VERSION = "Corosync Cluster Engine, version '3.1.9'\nCopyright (c) 2006-2021 Red Hat, Inc.\n"
+ROOT_DISK = (
+    "Filesystem           1024-blocks     Used Available Capacity Mounted on\n"
+    "/dev/mapper/pve-root    98497780 18689648  74758584      20% /\n"
+)
 
 TOPIC = Topic(_answer, _files, _guarded)

@@ -32,7 +32,7 @@ class Published:
         self._tell_members(totem, ids, addresses)
         self._tell_guests(guests)
         online = {name for name, id_ in ids.items() if id_ in self.quorum.online} if ids else nodes
-        self._tell_figures({vmid: where for vmid, where in guests.items() if where[0] in online})
+        self._tell_figures({vmid: where for vmid, where in guests.items() if where[0] in online}, {NODE, *online})
 
     def _is_new(self, name: str, value) -> bool:
         if self.told.get(name) == value:
@@ -65,10 +65,11 @@ class Published:
             ids = ',\n"ids": {\n' + ",\n".join(rows) + "}" if rows else ""
             _write("vmlist", f'{{\n"version": {version}{ids}\n\n}}\n')
 
-    def _tell_figures(self, guests: dict[int, tuple[str, str]]) -> None:
+    def _tell_figures(self, guests: dict[int, tuple[str, str]], nodes: set[str]) -> None:
         """Of a node that is gone the real one keeps them for 5 minutes."""
         now = int(time.time())
         text = "".join(self._figures(vmid, *where, now) for vmid, where in sorted(guests.items()))
+        text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
         if self._is_new("rrd", text):
             _write("rrd", f"{text}\0")
 

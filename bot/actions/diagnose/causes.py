@@ -1,0 +1,125 @@
+"""Fold symptoms into the finding that explains them, so that one cause gives one finding."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from collections.abc import Set as AbstractSet
+from dataclasses import dataclass, field, replace
+
+from bot.action import Finding
+from bot.actions.diagnose.evidence import ORDER, evidence_of, plainly, seen
+from bot.text import Text, joined
+
+
+@dataclass(frozen=True)
+class Rule:
+    """Each of *causes* explains the *symptoms* that concern the same node, or no node in particular."""
+
+    causes: AbstractSet[str]
+    symptoms: AbstractSet[str]
+    on_any_node: bool = False
+
+
+_PMXCFS_DOWN = {"pmxcfs.not-mounted", "pmxcfs.offline", "pmxcfs.unresponsive"}
+_NAME = {"join.hostname-unresolved", "join.hostname-loopback"}
+_STALE_LRM = {"ha.lrm-stale", "ha.standby-lrm-stale"}
+_STALE = {*_STALE_LRM, "service.pvestatd-stale", "service.pvestatd-no-status", "pmxcfs.critical-error"}
+_NO_MASTER = {"ha.master-stale", "ha.master-missing"}
+_HA_WAITING = {"ha.service-node-offline", "ha.service-fence", "ha.master-offline"}
+_LINK_LOG = {"corosync.log-link-down", "corosync.log-no-active-links"}
+_LOSS_LOG = {*_LINK_LOG, "corosync.log-token-timeout", "corosync.log-member-lost"}
+_EXIT_LOG = {
+    "corosync.log-error-exit",
+    "corosync.log-parse-error",
+    "corosync.log-killed",
+    "corosync.log-version-mismatch",
+}
+_LINK_DOWN = {"link.down", "link.down-everywhere", "link.down-on-node", "link.partitioned"}
+_LINK_CUT = {"link.node-isolated", *(f"{code}-no-fallback" for code in _LINK_DOWN)}
+_NETWORK = {"network.udp-blocked"}
+_NODE_OUT = {"node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
+_QDEVICE = {"qdevice.disconnected", "qdevice.daemon-stopped", "qdevice.package-missing"}
+
+# Applied in order. A finding that is folded takes its own symptoms along. `CODE:UNIT` matches one systemd unit.
+RULES = (
+    Rule({"corosync.not-running"}, {"corosync.stopped", *_EXIT_LOG, *_QDEVICE}),
+    Rule({"node.offline"}, {"node.unreachable", "qdevice.daemon-unknown", "link.node-isolated"}),
+    Rule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
+    Rule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE}),
+    Rule(_NODE_OUT, _LOSS_LOG, on_any_node=True),
+    Rule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}),
+    Rule(_LINK_CUT, {"quorum.other-partition"}),
+    Rule(
+        {"quorum.lost"},
+        {"quorum.waiting-for-all", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},
+        on_any_node=True,
+    ),
+    Rule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
+    Rule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin", *_QDEVICE}, on_any_node=True),
+    Rule({"pmxcfs.not-mounted"}, _NAME),
+    Rule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", "ha.master-stale", *_STALE}),
+    Rule({"disk.root-full", "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
+    Rule({"disk.root-full"}, {"pmxcfs.not-mounted"}),
+    Rule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
+    Rule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
+    Rule({"service.not-running:pveproxy"}, {"cert.not-served"}),
+)
+# Too important for the evidence: these extend the first line of the finding, and its fix.
+CONSEQUENCES = {
+    "quorum.no-margin",
+    "quorum.waiting-for-all",
+    "ha.armed-without-quorum",
+    "ha.master-stale",
+    *_HA_WAITING,
+}
+
+
+@dataclass(eq=False)
+class _Group:
+    cause: Finding
+    symptoms: list[Finding] = field(default_factory=list)
+
+
+def fold(findings: Iterable[Finding]) -> list[Finding]:
+    """Return the findings that no other explains, in their order, each with its symptoms as evidence."""
+    groups = [_Group(finding) for finding in findings]
+    for rule in RULES:
+        causes = [group for group in groups if _matches(group.cause, rule.causes)]
+        for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
+            nodes = set() if rule.on_any_node else _subjects(symptom.cause)
+            if owner := next((group for group in causes if not nodes or nodes & _subjects(group.cause)), None):
+                owner.symptoms += [symptom.cause, *symptom.symptoms]
+                groups.remove(symptom)
+    return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
+
+
+def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
+    return finding.code in codes or f"{finding.code}:{plainly(finding.text).values.get('unit')}" in codes
+
+
+def _subjects(finding: Finding) -> set[str]:
+    values = plainly(finding.text).values
+    keys = ("node", "nodes", "a", "b", "others")
+    return {node for key in keys if key in values for node in str(values[key]).split(", ")}
+
+
+def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
+    codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
+    consequences = [symptom for symptom in symptoms if symptom.code in CONSEQUENCES]
+    summary = joined((plainly(one.text) for one in (cause, *consequences)), ". ")
+    summary = summary.fill(**{**plainly(cause.text).values, **summary.values}, symptoms=codes).with_code(cause.code)
+    fixes = _unique(one.fix for one in (cause, *consequences) if one.fix)
+    evidence = [*evidence_of(cause.text)]
+    for symptom in symptoms:
+        # corosync.stopped only restates its cause.
+        if symptom.code not in {*CONSEQUENCES, "corosync.stopped"}:
+            evidence.append(plainly(symptom.text))
+        if symptom.code not in _LOSS_LOG | _EXIT_LOG:
+            evidence += evidence_of(symptom.text)
+    level = min((one.level for one in (cause, *symptoms)), key=ORDER.index)
+    merged = replace(cause, level=level, text=summary, fix=joined(fixes, ". ") if fixes else None)
+    return seen(merged, *_unique(evidence))
+
+
+def _unique(texts: Iterable[Text]) -> list[Text]:
+    return [*{text.to("en"): text for text in texts}.values()]
