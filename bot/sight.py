@@ -17,11 +17,13 @@ from bot.cluster import (
     link_ends,
     link_findings,
     link_outages,
+    link_quality,
     node_health,
     pinned_host_keys,
     quorum_findings,
     views,
 )
+from bot.cluster.addresses import Addresses
 from bot.cluster.certificates import Certificates
 from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf
@@ -62,6 +64,7 @@ class Facts:
     disks: EachNode[RootDisk] = NO_ANSWERS
     pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
     clocks: EachNode[Clock] = NO_ANSWERS
+    addresses: EachNode[Addresses] = NO_ANSWERS
     host_keys: EachNode[HostKeys] = NO_ANSWERS
     pinned_keys: EachNode[PinnedHostKeys] = NO_ANSWERS
 
@@ -106,7 +109,7 @@ class Sight:
 
     def _is_unsaid(self, kind: str, names: list[str]) -> bool:
         """Whether somebody was silent who could say it: of a whole link that is anybody."""
-        is_whole_link = kind in {"link", "cut"} and len(names) == 1
+        is_whole_link = kind in {"link", "cut", "mtu"} and len(names) == 1
         return bool(self.mute) if is_whole_link else not {*names}.isdisjoint(self.mute)
 
     @property
@@ -142,7 +145,7 @@ def seen(facts: Facts, at_us: int) -> Sight:
         clocks=facts.clocks,
         resources=facts.resources,
     )
-    links_of = link_ends.Facts(facts.conf, facts.stats, NOT_ASKED)
+    links_of = link_ends.Facts(facts.conf, facts.stats, NOT_ASKED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
         STATUS: status.report(status.Shown(), views_of, views_of),
@@ -191,7 +194,12 @@ def _named(findings: tuple[Finding, ...], found: Views) -> Iterator[Trouble]:
         kind, names = WATCHED.get(finding.code, ("", ()))
         values = [str(finding.text.values[name]).replace(",", "") for name in names]
         is_ours = "node" not in names or not found.ids or finding.text.values["node"] in found.ids
-        if kind and is_ours and not (kind == ENDS and finding.level is not Level.BAD):
+        if (
+            kind
+            and is_ours
+            and finding.level is not Level.NOTE
+            and not (kind == ENDS and finding.level is not Level.BAD)
+        ):
             fix = plain(finding.fix) if finding.fix else None
             yield Trouble(" ".join([kind, *values]), finding.level, plain(finding.text), fix)
 
@@ -248,6 +256,7 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("link", _LINK, (link_outages.EVERYWHERE,)),
     ("link", _END, (link_outages.OF_NODE,)),
     ("parted", _SIDE, (link_outages.PARTED, link_outages.PARTED_CUT)),
+    ("mtu", _LINK, (link_quality.MTU_STALLED, link_quality.BELOW_INTERFACE, link_quality.SMALL_MTU)),
     ("cut", _PAIR, (link_findings.CUT_OFF,)),
     ("cut", _LINK, (link_outages.EVERYWHERE_CUT,)),
     ("cut", _END, (link_outages.OF_NODE_CUT,)),

@@ -115,7 +115,7 @@ class NodeHealth:
     def _check_log(self, node: NodeName) -> Iterator[Finding]:
         log, clock, members = self.logs.by_node.get(node), self.clocks.by_node.get(node), self.members.by_node[node]
         # Without quorum pmxcfs keeps logging errors, and the quorum findings name their cause.
-        if log is None or log.write_failure or (members.cluster and not members.quorate):
+        if log is None or log.write_failure or not members.quorate:
             return
         if line := log.unresolved_error(log.asked_at_us + (clock.offset_us if clock else 0)):
             yield Finding(Level.WARNING, PMXCFS_ERROR.fill(node=node, line=line.text[:200]), READ_LOG.fill(node=node))

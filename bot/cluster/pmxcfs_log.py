@@ -9,8 +9,8 @@ from typing import ClassVar
 from bot.action import Level
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.corosync_messages import Known, means
-from bot.text import Text
 from bot.cluster.journal import LogLine, lines_after
+from bot.text import Text
 from bot.units import SECOND_US
 
 FRESH_S, RECONNECT_S = 3600, 30
@@ -55,13 +55,15 @@ class PmxcfsLog(CorosyncLog):
 
     def unresolved_error(self, now_us: int) -> LogLine | None:
         """Return the first recent error, unless pmxcfs is just reconnecting. *now_us* uses the node's clock."""
-        if any(_RECONNECTING.search(line.text) and now_us - line.at_us < RECONNECT_S * SECOND_US for line in self.lines):
+        errors = self.errors
+        lost_us = next((line.at_us for line in errors if _RECONNECTING.search(line.text)), 0)
+        if now_us - lost_us < RECONNECT_S * SECOND_US:
             return None
-        return next((line for line in self.errors if now_us - line.at_us < FRESH_S * SECOND_US), None)
+        return next((line for line in errors if now_us - line.at_us < FRESH_S * SECOND_US), None)
 
 
 def _is_error(text: str) -> bool:
-    return ("crit:" in text or known(text) is not None) and not (_HARMLESS.search(text) or _RECONNECTING.search(text))
+    return ("crit:" in text or known(text) is not None) and not _HARMLESS.search(text)
 
 
 # pmxcfs.c and database.c of pve-cluster.
@@ -70,7 +72,8 @@ KNOWN: tuple[Known, ...] = (
         r"Unable to resolve node name .* to a non-loopback IP address|Unable to get local IP address",
         Level.BAD,
         Text(
-            code="pmxcfs.name-unresolved", en="the node's own name stands for no address but a loopback one, so the file system does not start",
+            code="pmxcfs.name-unresolved",
+            en="the node's own name stands for no address but a loopback one, so the file system does not start",
             fr="le nom du nœud ne désigne qu'une adresse de bouclage, donc le système de fichiers ne démarre pas",
         ),
         Text(

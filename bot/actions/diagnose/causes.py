@@ -6,7 +6,7 @@ from collections.abc import Iterable
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
-from bot.action import Finding
+from bot.action import Finding, Level
 from bot.actions.diagnose.evidence import ORDER, evidence_of, plainly, seen
 from bot.text import Text, joined
 
@@ -18,6 +18,7 @@ class Rule:
     causes: AbstractSet[str]
     symptoms: AbstractSet[str]
     on_any_node: bool = False
+    level: Level | None = None  # that the cause must have
 
 
 _PMXCFS_DOWN = {"pmxcfs.not-mounted", "pmxcfs.offline", "pmxcfs.unresponsive"}
@@ -27,7 +28,7 @@ _STALE = {*_STALE_LRM, "service.pvestatd-stale", "service.pvestatd-no-status", "
 _NO_MASTER = {"ha.master-stale", "ha.master-missing"}
 _HA_WAITING = {"ha.service-node-offline", "ha.service-fence", "ha.master-offline"}
 _LINK_LOG = {"corosync.log-link-down", "corosync.log-no-active-links"}
-_LOSS_LOG = {*_LINK_LOG, "corosync.log-token-timeout", "corosync.log-member-lost"}
+_LOSS_LOG = {*_LINK_LOG, "corosync.log-token-timeout", "corosync.log-member-lost", "corosync.log-retransmits"}
 _EXIT_LOG = {
     "corosync.log-error-exit",
     "corosync.log-parse-error",
@@ -36,7 +37,13 @@ _EXIT_LOG = {
 }
 _LINK_DOWN = {"link.down", "link.down-everywhere", "link.down-on-node", "link.partitioned"}
 _LINK_CUT = {"link.node-isolated", *(f"{code}-no-fallback" for code in _LINK_DOWN)}
-_NETWORK = {"network.udp-blocked"}
+_NETWORK = {
+    "network.udp-blocked",
+    "network.address-missing",
+    "network.crypto-mismatch",
+    "network.source-rejected",
+    "network.reload-refused",
+}
 _NODE_OUT = {"node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
 _QDEVICE = {"qdevice.disconnected", "qdevice.daemon-stopped", "qdevice.package-missing"}
 
@@ -47,7 +54,7 @@ RULES = (
     Rule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
     Rule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE}),
     Rule(_NODE_OUT, _LOSS_LOG, on_any_node=True),
-    Rule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}),
+    Rule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Level.BAD),
     Rule(_LINK_CUT, {"quorum.other-partition"}),
     Rule(
         {"quorum.lost"},
@@ -55,7 +62,9 @@ RULES = (
         on_any_node=True,
     ),
     Rule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
-    Rule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin", *_QDEVICE}, on_any_node=True),
+    Rule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),
+    Rule({"qdevice.disconnected"}, {"qdevice.disconnected"}, on_any_node=True),
+    Rule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
     Rule({"pmxcfs.not-mounted"}, _NAME),
     Rule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", "ha.master-stale", *_STALE}),
     Rule({"disk.root-full", "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
@@ -84,10 +93,13 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
     """Return the findings that no other explains, in their order, each with its symptoms as evidence."""
     groups = [_Group(finding) for finding in findings]
     for rule in RULES:
-        causes = [group for group in groups if _matches(group.cause, rule.causes)]
+        causes = [
+            group for group in groups if _matches(group.cause, rule.causes) and rule.level in {None, group.cause.level}
+        ]
         for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
             nodes = set() if rule.on_any_node else _subjects(symptom.cause)
-            if owner := next((group for group in causes if not nodes or nodes & _subjects(group.cause)), None):
+            owner = next((group for group in causes if not nodes or nodes & _subjects(group.cause)), symptom)
+            if owner is not symptom:
                 owner.symptoms += [symptom.cause, *symptom.symptoms]
                 groups.remove(symptom)
     return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]

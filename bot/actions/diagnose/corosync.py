@@ -1,25 +1,20 @@
-"""diagnose corosync NODE: why corosync or the cluster file system does not run there, what its file and its log say."""
+"""diagnose corosync NODE: why corosync does not run there, what its file and its log say."""
 
 from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import replace
 
-from bot.actions.diagnose.pmxcfs import explain_outage
-from bot.actions.diagnose.evidence import log_evidence, unit_evidence
-from bot.cluster.journal import lines_after
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import ORDER, seen
+from bot.actions.diagnose import network
+from bot.actions.diagnose.evidence import log_evidence, seen, unit_evidence
 from bot.actions.diagnose.facts import Facts
-from bot.cluster import conf_copies, corosync_show, pmxcfs_log
+from bot.actions.diagnose.pmxcfs import explain_outage
+from bot.cluster import conf_copies
 from bot.cluster.corosync_lint import lint
-from bot.cluster.corosync_log_report import findings as log_findings
 from bot.cluster.corosync_messages import known
-from bot.cluster.journal import LogLine
-from bot.cluster.services import COROSYNC, PMXCFS, Service
-from bot.cluster.views import START_PMXCFS
-from bot.moments import moment
+from bot.cluster.journal import LogLine, lines_after
+from bot.cluster.services import COROSYNC, Service
 from bot.names import NodeName
 from bot.text import Text
 
@@ -36,24 +31,13 @@ def look(facts: Facts) -> Iterator[Finding]:
         yield from explain_outage(facts, node)
         yield from _stopped(facts, node)
     yield from conf_copies.findings(facts.copies)
-    yield from corosync_show.not_loaded(facts.loaded, facts.local)
+    yield from network.not_loaded(facts)
     yield from _flaws(facts)
 
 
 def logged(facts: Facts) -> Iterator[Finding]:
     """What the log tells of the last days, each kind of message once. Where corosync runs again, it is over: a warning."""
-    kinds: dict[str, list[Finding]] = {}
-    for node, log in facts.log.by_node.items():
-        for found in log_findings({node: log}):
-            kinds.setdefault(str(found.text.values["meaning"]), []).append(_calmed(facts, node, found))
-    for several in kinds.values():
-        worst = min(several, key=lambda found: ORDER.index(found.level))
-        said = replace(worst, text=LOGGED.fill(meaning=worst.text.values["meaning"]))
-        yield seen(said, *(TIMES.fill(**one.text.values) for one in several))
-
-
-def _calmed(facts: Facts, node: NodeName, found: Finding) -> Finding:
-    return replace(found, level=Level.WARNING) if facts.runs(node) and found.level is Level.BAD else found
+    return network.logged(facts)
 
 
 def _stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
@@ -110,7 +94,7 @@ def _flaws(facts: Facts) -> Iterator[Finding]:
             if flaw.level in {Level.BAD, Level.WARNING}:
                 nodes = [n for n, other in facts.local.by_node.items() if other.text == file.text]
                 where = ", ".join(nodes) if flaw.rule != "local-node" else node
-                text = FLAW.fill(nodes=where, line=flaw.line or "–", what=flaw.what)
+                text = FLAW.fill(nodes=where, line=flaw.line or "–", what=flaw.what).with_code(flaw.what.code)
                 yield Finding(flaw.level, text, flaw.fix, ask=_mending(facts, file.text))
 
 
@@ -155,9 +139,6 @@ INSPECT = Text(
     "/pve-cluster corosync log {node}",
 )
 FLAW = Text(
-    code="conf.flaw-on-nodes",
     en="corosync.conf on {nodes}, line {line}: {what}",
     fr="corosync.conf sur {nodes}, ligne {line} : {what}",
 )
-LOGGED = Text(code="corosync.log-summary", en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
-TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")

@@ -104,7 +104,7 @@ class Facts:
             "quorum": (self.quorum, self.members, self.conf),
             "corosync": (self.services, self.shared, self.local, self.loaded, self.log, self.packages),
             "links": (self.stats, self.addresses),
-            "network": (self.paths, self.bonds),
+            "network": (self.paths, self.bonds, self.lacp),
             "qdevice": (self.daemon,) if self.views.file and self.views.file.device else (),
             **self.health.reads,
             "ha": (self.ha, self.lrm, self.resources, self.rules),

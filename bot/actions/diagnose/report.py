@@ -80,6 +80,12 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: Node | N
 def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
     """A check counts as done only if every node that was asked gave a usable answer."""
     incomplete = [check for check, each in reads.items() if any(_failures(facts, fact).silent for fact in each)]
+    if (
+        "links" in reads
+        and "links" not in incomplete
+        and any(one.code == "link.no-statistics" for one in report.findings)
+    ):
+        incomplete.append("links")
     done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
     is_clear = report.level in {Level.GOOD, Level.NOTE}
     return replace(
