@@ -41,7 +41,7 @@ def check_names(checks: Collection[str]) -> Text:
 
 CHECKS = {
     "quorum": Text(en="quorum and membership", fr="quorum et membres"),
-    "corosync": Text(en="corosync state, configuration and log", fr="état, configuration et journal de corosync"),
+    "corosync": Text(en="corosync (state, configuration, log)", fr="corosync (état, configuration, journal)"),
     "links": Text(en="links and MTU", fr="liens et MTU"),
     "network": Text(en="network probes and bonds", fr="sondes réseau et agrégats"),
     "qdevice": same("QDevice"),

@@ -72,7 +72,6 @@ KNOWN: tuple[Known, ...] = (
         r"Unable to resolve node name .* to a non-loopback IP address|Unable to get local IP address",
         Level.BAD,
         Text(
-            code="pmxcfs.name-unresolved",
             en="the node's own name stands for no address but a loopback one, so the file system does not start",
             fr="le nom du nœud ne désigne qu'une adresse de bouclage, donc le système de fichiers ne démarre pas",
         ),

@@ -62,6 +62,9 @@ RULES = (
         on_any_node=True,
     ),
     Rule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
+    Rule({"link.flapping"}, {"link.flapping", *_LOSS_LOG}),
+    Rule({"corosync.log-member-lost"}, _LOSS_LOG),
+    Rule({"qdevice.odd-node-count"}, {"conf.qdevice-odd-nodes"}, on_any_node=True),
     Rule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),
     Rule({"qdevice.disconnected"}, {"qdevice.disconnected"}, on_any_node=True),
     Rule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
@@ -73,6 +76,7 @@ RULES = (
     Rule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
     Rule({"service.not-running:pveproxy"}, {"cert.not-served"}),
 )
+_RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
     "quorum.no-margin",
@@ -102,6 +106,7 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
             if owner is not symptom:
                 owner.symptoms += [symptom.cause, *symptom.symptoms]
                 groups.remove(symptom)
+                causes = [group for group in causes if group is not symptom]
     return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
 
 
@@ -118,13 +123,13 @@ def _subjects(finding: Finding) -> set[str]:
 def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
     consequences = [symptom for symptom in symptoms if symptom.code in CONSEQUENCES]
-    summary = joined((plainly(one.text) for one in (cause, *consequences)), ". ")
+    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
+    summary = joined((plainly(one.text) for one in (consequences if is_restated else [cause, *consequences])), ". ")
     summary = summary.fill(**{**plainly(cause.text).values, **summary.values}, symptoms=codes).with_code(cause.code)
     fixes = _unique(one.fix for one in (cause, *consequences) if one.fix)
     evidence = [*evidence_of(cause.text)]
     for symptom in symptoms:
-        # corosync.stopped only restates its cause.
-        if symptom.code not in {*CONSEQUENCES, "corosync.stopped"}:
+        if symptom.code not in CONSEQUENCES | _RESTATEMENTS:
             evidence.append(plainly(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)

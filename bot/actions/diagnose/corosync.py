@@ -100,7 +100,8 @@ def _flaws(facts: Facts) -> Iterator[Finding]:
 
 def _mending(facts: Facts, text: str | None) -> str:
     """The form writes the cluster's file; one that only a node's own corosync reads is not mended there."""
-    return "corosync edit" if text in facts.copies.texts.values() else "corosync lint"
+    is_editable = facts.views.best is not None and facts.views.best.quorate and not facts.views.missing()
+    return "corosync edit" if is_editable and text in facts.copies.texts.values() else "corosync lint"
 
 
 STOPPED = Text(

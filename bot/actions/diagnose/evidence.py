@@ -22,6 +22,7 @@ _IMPACT = (
     ("node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition", "pmxcfs.", "disk.root-full"),
     ("quorum.", "qdevice.", "conf.", "link.", "network.", "service.", "disk.", "ha.lrm-", "node.member-unreachable"),
 )
+_PAST = ("link.flapping", "corosync.log-")
 _NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
 
 
@@ -71,6 +72,8 @@ def _rank(finding: Finding) -> tuple[int, int, int]:
         (rank for rank, kind in enumerate(_IMPACT) if any(code.startswith(kind) for code in codes)), len(_IMPACT)
     )
     level = Level.WARNING if finding.code in _NOT_BROKEN_YET else finding.level
+    if finding.code.startswith(_PAST):
+        impact = len(_IMPACT) + 1
     # A failure that has used up the margin puts the whole cluster at risk.
     if "quorum.no-margin" in symptom_codes(finding):
         level = Level.BAD

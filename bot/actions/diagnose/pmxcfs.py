@@ -31,8 +31,9 @@ def explain_outage(facts: Facts, node: NodeName) -> Iterator[Finding]:
         known, line = cause
         evidence.append(log_evidence(node, line, known.meaning))
         fix = known.fix
-        if known.meaning.code == "pmxcfs.name-unresolved":
-            fix = joined((hosts_fix(facts, node), THEN_START), ". ")
+    name = facts.own_name.by_node.get(node)
+    if name and name.address is None:  # pmxcfs resolves the name before it does anything else
+        fix = joined((hosts_fix(facts, node), THEN_START), ". ")
     yield seen(Finding(Level.BAD, NO_PMXCFS.fill(node=node), fix), *evidence)
 
 
