@@ -279,6 +279,7 @@ NOBODY = Text(
     fr="Personne n'est là qui puisse approuver ceci. Il manque : {missing}",
 )
 TOO_LONG = Text(
+    code="request.plan-too-long",
     en="This plan is longer than anybody can be shown, so nobody can approve it: ask for less at once",
     fr="Ce plan est trop long pour être montré, donc personne ne peut l'approuver : demandez moins à la fois",
 )

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from dataclasses import replace
 
 from bot.action import Finding, Level, no
 from bot.actions.evacuate import capacity, refusals
@@ -10,6 +11,7 @@ from bot.actions.evacuate.consequences import consequences, maintenance
 from bot.actions.evacuate.facts import Args, Evacuation, Facts, Guest
 from bot.actions.evacuate.obstacles import hindrances, returns, together
 from bot.actions.evacuate.spread import Spread, spread
+from bot.actions.evacuate.typed import GuestNumbers
 from bot.names import NodeName
 from bot.text import Text, same
 
@@ -91,10 +93,14 @@ def _guests(evac: Evacuation) -> list[Finding]:
     plan = spread(evac)
     stuck = [*_hindered(evac), *_brought_back(plan), *(_without_place(plan) if evac.targets else ())]
     forbids = [_stuck(evac, text, found) for text, found in _grouped(stuck)]
+    staying = [guest for _, guest, _ in stuck]
+    if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
+        forbids.append(replace(evac.ha_master_problem, blocks=True))
+        staying += managed
     return [
         *forbids,
         *capacity.check(plan),
-        *_way_out(evac, [guest for _, guest, _ in stuck]),
+        *_way_out(evac, staying),
         *consequences(plan),
         *capacity.told(plan),
         *maintenance(evac),
@@ -111,7 +117,7 @@ def _hindered(evac: Evacuation) -> Iterator[_Stuck]:
 
 def _brought_back(plan: Spread) -> Iterator[_Stuck]:
     for guest, target in plan.moves:
-        if returns(plan.evac, guest, target):
+        if plan.evac.ha_takes_commands and returns(plan.evac, guest, target):
             yield refusals.HA_BRINGS_BACK, guest, ""
 
 
@@ -147,6 +153,9 @@ def _way_out(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
         ids = ",".join(map(str, sorted(stay)))
         to = f" --to {evac.args.to}" if evac.args.to else ""
         line = f"evacuate {evac.node}{to} --keep {ids}"
+        rest = evac.facts.of(replace(evac.args, keep=GuestNumbers(ids)))
+        if any(_targets(rest)) or any(capacity.check(spread(rest))):
+            return  # that command would be refused too
         yield Finding(Level.NOTE, OTHERS.fill(node=evac.node), TYPE.fill(line=line), ask=line)
 
 

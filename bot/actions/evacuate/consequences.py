@@ -68,7 +68,8 @@ def _to_older(plan: Spread) -> Iterator[Finding]:
 
 def maintenance(evac: Evacuation) -> Iterator[Finding]:
     """An empty node does not stay empty by itself."""
-    if not evac.in_maintenance(evac.node):
+    is_requested = evac.in_maintenance(evac.node) or evac.node in evac.ha.asked
+    if not is_requested and evac.ha_takes_commands and evac.targets:
         ask = f"maintenance enter {evac.node}"
         yield Finding(Level.NOTE, NOT_IN_MAINTENANCE.fill(node=evac.node), FIRST.fill(line=ask), ask=ask)
 

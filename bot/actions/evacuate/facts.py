@@ -5,10 +5,14 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.action import NOT_ASKED, Asked, EachNode
+from bot.action import NOT_ASKED, Asked, EachNode, Finding
 from bot.actions.evacuate.typed import GuestNumbers, NodeNames
+from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
+from bot.cluster.ha_findings import master_problem
+from bot.cluster.ha_package import HaPackage
 from bot.cluster.ha_resources import HaResources
 from bot.cluster.ha_rules import HaRules
 from bot.cluster.members import Members
@@ -44,6 +48,8 @@ class Facts:
     resources: EachNode[Resources] = NOT_ASKED
     conditions: EachNode[MoveConditions] = NOT_ASKED
     settings: EachNode[MigrationSettings] = NOT_ASKED
+    clocks: EachNode[Clock] = NO_CLOCKS
+    ha_packages: EachNode[HaPackage] = field(default_factory=lambda: EachNode({}, {}))
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
@@ -136,6 +142,15 @@ class Evacuation:
     @cached_property
     def ha(self) -> Ha:
         return self.facts.ha.by_node.get(self.node) or Ha()
+
+    @cached_property
+    def ha_master_problem(self) -> Finding | None:
+        return master_problem(self.views, self.facts.ha, NOT_ASKED, self.facts.clocks, resources=self.facts.services)
+
+    @property
+    def ha_takes_commands(self) -> bool:
+        is_awake = bool(self.services.by_sid) or all(one.wakes for one in self.facts.ha_packages.by_node.values())
+        return is_awake and not self.ha.disarm and self.ha_master_problem is None
 
     @cached_property
     def services(self) -> HaResources:
