@@ -12,6 +12,7 @@ _VERSION = re.compile(r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})[
 _ABSENT = "is not installed"
 # pve-ha-manager, changelog. Before 4.0.6 a manager without services sleeps, and takes no commands.
 _DISARMS, _MAINTAINS, _WAKES = (5, 1, 3), (3, 6, 0), (4, 0, 6)
+_PURGES = (5, 0, 7)
 
 
 @dataclass(frozen=True)
@@ -46,3 +47,8 @@ class HaPackage:
     def wakes(self) -> bool:
         """Whether it takes commands also where it has no services."""
         return self.numbers >= _WAKES
+
+    @property
+    def purges_rules(self) -> bool:
+        """Whether removing a resource also removes it from the rules."""
+        return self.numbers >= _PURGES

@@ -12,24 +12,33 @@ _ARM_S = 20
 # arm       without quorum it cannot be queued, so it is tried for a while
 # armed     the manager takes it a moment later, and what comes next must not take the old word for the new one:
 #           where it does not, what comes next must not begin
+# ha_wait   SECONDS COMMAND…: retry until a deadline on the monotonic clock; one ha-manager call takes a second or more
 FUNCTIONS = f"""is_disarmed() {{ ha-manager status | grep -q '^fencing disarmed'; }}
+ha_wait() {{
+  read -r ha_now _ </proc/uptime
+  ha_deadline=$((${{ha_now%.*}} + $1))
+  shift
+  until "$@"; do
+    read -r ha_now _ </proc/uptime
+    [ "${{ha_now%.*}}" -lt "$ha_deadline" ] || return 1
+    sleep 1
+  done
+}}
 disarm() {{
   ha-manager crm-command disarm-ha freeze
-  for _ in $(seq {_HA_S}); do is_disarmed && return 0; sleep 1; done
+  ha_wait {_HA_S} is_disarmed && return 0
   say "HA is not disarmed after {_HA_S} s" >&2
   return 1
 }}
 arm() {{
-  for _ in $(seq {_ARM_S}); do
-    ha-manager crm-command arm-ha && say "HA is told to arm again" && return 0
-    sleep 1
-  done
+  ha_wait {_ARM_S} ha-manager crm-command arm-ha && say "HA is told to arm again" && return 0
   say "HA {DISARMED}: ha-manager crm-command arm-ha" >&2
   return 1
 }}
 """
-ARMED = f"""armed() {{
-  for _ in $(seq {_HA_S}); do is_disarmed || return 0; sleep 1; done
+ARMED = f"""is_armed() {{ ! is_disarmed; }}
+armed() {{
+  ha_wait {_HA_S} is_armed && return 0
   say "HA {DISARMED} after {_HA_S} s: ha-manager crm-command arm-ha" >&2
   return 1
 }}

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from bot.action import NOT_ASKED, Asked, EachNode
+from bot.action import NOT_ASKED, Asked, EachNode, Finding
+from bot.cluster import ha_findings
+from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
 from bot.cluster.ha_package import HaPackage
 from bot.cluster.ha_resources import HaResources
 from bot.cluster.ha_rules import HaRules
@@ -36,6 +40,7 @@ class HaSight:
     services: EachNode[HaResources]
     rules: EachNode[HaRules]
     resources: EachNode[Resources] = NOT_ASKED
+    clocks: EachNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
 
     @property
     def views(self) -> Views:
@@ -70,7 +75,31 @@ class HaSight:
 
     @property
     def managers(self) -> Lrms | None:
-        return self._of_ring(self.lrm)
+        lrms = self._of_ring(self.lrm)
+        return lrms.with_clocks(self.clocks) if lrms else None
+
+    @property
+    def health(self) -> list[Finding]:
+        return ha_findings.health(self.views, self.ha, self.lrm, self.clocks, resources=self.services, rules=self.rules)
+
+    @property
+    def master_problem(self) -> Finding | None:
+        return ha_findings.master_problem(self.views, self.ha, self.lrm, self.clocks, resources=self.services)
+
+    def require_master(self) -> Iterator[Finding]:
+        """Block a command that ha-manager would accept and no master would carry out."""
+        if problem := self.master_problem:
+            yield replace(problem, blocks=True)
+
+    @property
+    def accepts_commands(self) -> bool:
+        best = self.views.best
+        return bool(best and best.quorate and self.tellers) and self.master_problem is None
+
+    def offerable(self, findings: Iterable[Finding]) -> tuple[Finding, ...]:
+        """Drop the suggested HA commands from *findings* while they would be refused."""
+        accepts = self.accepts_commands
+        return tuple(one if accepts or not one.ask else replace(one, ask="", fix=None) for one in findings)
 
     @property
     def wanted(self) -> HaResources | None:

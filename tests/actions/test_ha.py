@@ -27,6 +27,7 @@ from bot.actions.ha.facts import Adding, Disarming, Facts, OfService, Setting
 from bot.actions.ha.typed import Mode, Sid, State, Times
 from bot.cluster.guest_file import GuestFile
 from bot.cluster.ha import Ha
+from bot.cluster.ha_package import HaPackage
 from bot.cluster.ha_resources import HaResource, HaResources
 from bot.cluster.lrm import Lrms
 from bot.cluster.writable import Writable
@@ -138,7 +139,7 @@ def test_a_node_whose_watchdog_is_still_held_is_armed_although_its_last_service_
     [
         (Adding(Sid("102")), {consequences.ARMS.en, consequences.STARTS.en}),
         (Adding(Sid("101"), state=State("stopped")), {consequences.STOPS.en}),
-        (Adding(Sid("102"), state=State("stopped")), set()),
+        (Adding(Sid("102"), state=State("stopped")), {consequences.ARMS.en}),
         (Adding(Sid("101"), state=State("ignored")), set()),
     ],
 )
@@ -164,16 +165,30 @@ def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() 
 
 
 def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:
-    assert notes(check.remove(REMOVE, facts(rules=RULES))) == {
-        consequences.UNPROTECTED.en,
-        consequences.FORGETS.en,
-        consequences.RELEASES.en,
-    }
+    codes = [one.code for one in check.remove(REMOVE, facts(rules=RULES))]
+    assert codes == ["ha.guest-unprotected", "ha.removed-from-rules", "ha.deletes-rules", "ha.releases-watchdog"]
     assert "near" in removing.undo(REMOVE, facts(rules=RULES)).to("en")
 
 
+@pytest.mark.parametrize(
+    ("package", "code"), [(HaPackage("5.0.5", (5, 0, 5)), "ha.stays-in-rules"), (NOBODY, "ha.rule-cleanup-unknown")]
+)
+def test_remove_edits_rules_only_from_5_0_7(package: Any, code: str) -> None:
+    found = check.remove(REMOVE, facts(rules=RULES, ha_package=package))
+    assert [one.code for one in found if one.level is Level.WARNING] == [code]
+
+
+def test_add_needs_a_live_master() -> None:
+    found = add(ha=replace(HA, timestamp_s=0, asked_at_s=600))
+    assert [one.code for one in found if one.blocks] == ["ha.master-stale"]
+
+
+def test_disarm_waits_for_recovery() -> None:
+    assert "ha.disarm-deferred" in [one.code for one in check.disarm(Disarming(), facts(**seen("recovery")))]
+
+
 def test_set_says_that_a_guest_is_shut_down() -> None:
-    assert notes(check.set_(STOP, facts())) == {consequences.STOPS.en}
+    assert [one.code for one in check.set_(STOP, facts())] == ["ha.stops-guest", "ha.forced-stop"]
     ignore = Setting(Sid("100"), state=State("ignored"))
     assert notes(check.set_(ignore, facts())) == {consequences.UNPROTECTED.en, consequences.RELEASES.en}
     assert notes(check.set_(START, facts(**seen("stopped", "stopped"), lrm=Lrms()))) == {
@@ -189,10 +204,9 @@ def test_a_watchdog_is_let_go_only_when_no_service_is_left_on_its_node_not_even_
     assert consequences.RELEASES.en not in notes(check.remove(REMOVE, facts(ha=beside)))
 
 
-def test_what_is_in_error_may_still_be_left_alone() -> None:
-    assert not any(
-        one.blocks for one in check.set_(Setting(Sid("100"), state=State("ignored")), facts(**seen("error")))
-    )
+def test_a_service_in_error_cannot_be_ignored() -> None:
+    found = check.set_(Setting(Sid("100"), state=State("ignored")), facts(**seen("error")))
+    assert [one.code for one in found if one.blocks] == ["ha.error-not-cleared"]
 
 
 def test_disarm_names_what_is_not_recovered_meanwhile() -> None:

@@ -142,8 +142,12 @@ def test_status_where_nobody_says() -> None:
         (seen("error"), ha_findings.IN_ERROR, ""),
         (seen("stopped", "disabled"), status.IS_DISABLED, "ha set vm:100 --state started"),
         (seen("started", sid="vm:777"), status.NO_GUEST, "ha remove vm:777"),
-        ({"lrm": lrms("pve02")}, status.IN_MAINTENANCE, "maintenance leave pve02"),
-        ({"lrm": everywhere(replace(lrms(at_s=1), asked_at_s=1_000))}, ha_findings.MUTE, ""),
+        ({"lrm": lrms("pve02")}, status.IN_MAINTENANCE, ""),
+        (
+            {"lrm": lrms("pve02"), "ha": replace(HA, asked=frozenset({"pve02"}))},
+            status.IN_MAINTENANCE,
+            "maintenance leave pve02",
+        ),
         ({"ha": replace(HA, disarm="disarmed")}, None, "ha arm"),
     ],
 )
@@ -156,3 +160,9 @@ def test_status_names_what_is_wrong_and_what_mends_it(other: dict[str, Any], tex
 def test_status_without_quorum_says_who_resets_itself() -> None:
     found = [one for one in shown(facts(off("pve02", "pve03"))).findings if one.text.en == status.NO_QUORUM.en]
     assert [(one.level, one.ask) for one in found] == [(Level.BAD, "diagnose quorum")]
+
+
+def test_status_reports_stale_lrms_with_and_without_services() -> None:
+    found = shown(facts(lrm=everywhere(replace(lrms(at_s=1), asked_at_s=1_000)))).findings
+    codes = {one.text.values["node"]: one.code for one in found}
+    assert codes == {"pve01": "ha.lrm-stale", "pve02": "ha.standby-lrm-stale", "pve03": "ha.standby-lrm-stale"}

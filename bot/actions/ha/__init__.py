@@ -95,7 +95,8 @@ HELP = Text(
     "`set SID --state started|stopped|ignored`: `stopped` shuts the guest down and still moves it when its node fails; `ignored` lets "
     "people do with it as they like. Never `disabled`, as old notes have it for maintenance: it stops the guest, and HA no longer "
     "recovers it; all it is for is to clear a service in error, by hand. To empty a node: `maintenance enter NODE`.\n"
-    "`remove SID` leaves the guest as it is, and takes it out of HA's rules. `ha-manager` only queues all of this: the bot looks until HA "
+    "`remove SID` leaves the guest as it is, and takes it out of HA's rules (from pve-ha-manager 5.0.7). "
+    "`ha-manager` only queues all of this: the bot looks until HA "
     "has done it, three minutes at most.\n"
     "`disarm [--mode freeze|ignore]` and `arm` (pve-ha-manager 5.1.3) let go of all watchdogs and take them up again; `freeze` keeps "
     "the services as they are, `ignore` lets people start and stop them. The bot reminds as long as HA is disarmed.",
@@ -105,7 +106,8 @@ HELP = Text(
     "les gens en faire ce qu'ils veulent. Jamais `disabled`, comme d'anciennes notes le disent pour la maintenance : cela arrête la "
     "machine, et la HA ne la récupère plus ; cela ne sert qu'à sortir un service de l'erreur, à la main. Pour vider un nœud : "
     "`maintenance enter NŒUD`.\n"
-    "`remove SID` laisse la machine en l'état, et la retire des règles de la HA. `ha-manager` ne fait que mettre tout cela en file : le "
+    "`remove SID` laisse la machine en l'état, et la retire des règles de la HA (depuis pve-ha-manager 5.0.7). "
+    "`ha-manager` ne fait que mettre tout cela en file : le "
     "bot regarde jusqu'à ce que la HA l'ait fait, trois minutes au plus.\n"
     "`disarm [--mode freeze|ignore]` et `arm` (pve-ha-manager 5.1.3) lâchent et reprennent tous les watchdogs ; `freeze` garde les "
     "services en l'état, `ignore` laisse les gens les démarrer et les arrêter. Le bot le rappelle tant que la HA est désarmée.",

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
-from bot.action import Finding, NoArgs, no
+from bot.action import Finding, Level, NoArgs, no
 from bot.actions.ha import consequences, refusals, words
 from bot.actions.ha.facts import Adding, Disarming, Facts, OfService, Setting
 from bot.actions.ha.service import UNTOLD, Args
@@ -19,7 +20,7 @@ from bot.text import Text
 
 def add(args: Adding, facts: Facts) -> list[Finding]:
     known = ((facts.resources, ha_words.ITS_GUESTS), (facts.file, words.ITS_FILE))
-    if bad := ground(facts, *known) or [*_guest(args, facts)]:
+    if bad := ground(facts, *known) or [*facts.require_master(), *facts.offerable(_guest(args, facts))]:
         return bad
     return [*disarmed(facts), *consequences.add(args, facts)]
 
@@ -28,31 +29,42 @@ def remove(args: OfService, facts: Facts) -> list[Finding]:
     known = ((facts.resources, ha_words.ITS_GUESTS), (facts.rules, words.ITS_RULES))
     if bad := ground(facts, *known) or [*_managed(args, facts)]:
         return bad
-    return [*disarmed(facts), *consequences.remove(args, facts)]
+    return [*_master_warning(facts), *disarmed(facts), *consequences.remove(args, facts)]
 
 
 def set_(args: Setting, facts: Facts) -> list[Finding]:
     if bad := ground(facts, (facts.resources, ha_words.ITS_GUESTS)) or [*_managed(args, facts)]:
         return bad
     told, seen, sid = facts.told(args.sid), facts.seen(args.sid), facts.name(args.sid)
-    if seen and seen[1] == ERROR and args.state != "ignored":
+    # Only `disabled` is accepted then (pve-ha-manager 5.2.0, API2/HA/Resources.pm, check_service_state).
+    if seen and seen[1] == ERROR:
         return [no(refusals.IN_ERROR.fill(sid=sid), CLEAR.fill(sid=sid, node=seen[0]))]
     if told and told.state == args.state:
         return [no(refusals.SAME.fill(sid=sid, state=told.state))]
-    return [*disarmed(facts), *consequences.set_(args, facts)]
+    if args.state != "ignored" and (bad := [*facts.require_master()]):
+        return bad
+    return [*_master_warning(facts), *disarmed(facts), *consequences.set_(args, facts)]
+
+
+def _master_warning(facts: Facts) -> Iterator[Finding]:
+    """Taking a guest out of HA stays possible without a master: it is how one regains manual control."""
+    if problem := facts.master_problem:
+        yield replace(problem, level=Level.WARNING)
 
 
 def disarm(args: Disarming, facts: Facts) -> list[Finding]:
     if bad := ground(facts, (facts.ha_package, ha_words.ITS_PACKAGE)):
         return bad
-    return [*_packages(facts), *_needless(facts)] or [*consequences.disarm(args, facts)]
+    bad = [*facts.require_master(), *_packages(facts), *facts.offerable(_needless(facts))]
+    return bad or [*consequences.disarm(args, facts)]
 
 
 def arm(_args: NoArgs, facts: Facts) -> list[Finding]:
     if bad := ground(facts, (facts.ha_package, ha_words.ITS_PACKAGE)):
         return bad
     is_disarmed = facts.state is not None and bool(facts.state.disarm)
-    return [*_packages(facts), *([] if is_disarmed else [no(refusals.NOT_DISARMED)])] or [*consequences.arm(facts)]
+    bad = [*facts.require_master(), *_packages(facts), *([] if is_disarmed else [no(refusals.NOT_DISARMED)])]
+    return bad or [*consequences.arm(facts)]
 
 
 def _guest(args: Adding, facts: Facts) -> Iterator[Finding]:
@@ -72,14 +84,18 @@ def _unfit(args: Adding, facts: Facts, sid: Sid) -> Iterator[Finding]:
     if facts.file.any and facts.file.any.is_template:
         yield no(refusals.TEMPLATE.fill(sid=sid))
     if told := facts.told(sid):
-        yield no(refusals.ALREADY.fill(sid=sid, state=told.state), ask=f"ha set {sid} --state {args.state or UNTOLD}")
+        state, seen = args.state or UNTOLD, facts.seen(sid)
+        can_set = state != told.state and not (seen and seen[1] == ERROR)
+        yield no(
+            refusals.ALREADY.fill(sid=sid, state=told.state), ask=f"ha set {sid} --state {state}" if can_set else ""
+        )
 
 
 def _needless(facts: Facts) -> Iterator[Finding]:
     state = facts.state
     if state and state.disarm:
         yield no(refusals.DISARMED_ALREADY.fill(state=state.disarm), ask="ha arm")
-    if not state or not state.services:
+    if not (state and state.services) and not facts.armed:
         yield no(refusals.NOT_USED)
 
 

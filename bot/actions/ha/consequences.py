@@ -9,26 +9,34 @@ from bot.action import Finding, Level
 from bot.actions.ha.adding import state as asked_state
 from bot.actions.ha.facts import Adding, Disarming, Facts, OfService, Setting
 from bot.actions.ha.service import Args
-from bot.cluster.ha import DISARMED, Ha
+from bot.cluster.ha import DISARMED, FENCE, RECOVERY, Ha
 from bot.cluster.votes_without import as_votes
 from bot.text import Text, counted
 
 FEW = 3  # ha-manager.adoc: fewer nodes have no reliable quorum
+SHUTDOWN_S = 60  # pve-ha-manager 5.2.0, HA/Resources/PVEVM.pm; PVECT.pm does not pass forceStop
 
 
 def add(args: Adding, facts: Facts) -> Iterator[Finding]:
     sid, guest, state = facts.name(args.sid), facts.guest(args.sid), asked_state(args)
     if guest is None:
         return
-    if state == "started":
+    # A new stopped service passes through request_stop, which activates the LRM (5.2.0, Tools.pm, count_active_services).
+    if state != "ignored":
         yield from _arms(guest.node, facts)
-        if not guest.runs:
-            yield Finding(Level.WARNING, STARTS.fill(sid=sid, node=guest.node))
+    if state == "started" and not guest.runs:
+        yield Finding(Level.WARNING, STARTS.fill(sid=sid, node=guest.node))
     elif state == "stopped" and guest.runs:
-        yield Finding(Level.WARNING, STOPS.fill(sid=sid, node=guest.node))
+        yield from _stops(sid, guest.node)
     yield from _bound(args, facts)
     if len(facts.nodes) < FEW:
         yield Finding(Level.WARNING, TOO_FEW.fill(count=len(facts.nodes)))
+
+
+def _stops(sid: str, node: str) -> Iterator[Finding]:
+    yield Finding(Level.WARNING, STOPS.fill(sid=sid, node=node))
+    if sid.startswith("vm:"):
+        yield Finding(Level.WARNING, FORCED_STOP.fill(sid=sid, seconds=SHUTDOWN_S))
 
 
 def _arms(node: str, facts: Facts) -> Iterator[Finding]:
@@ -63,18 +71,31 @@ def _bound(args: Adding, facts: Facts) -> Iterator[Finding]:
 def remove(args: OfService, facts: Facts) -> Iterator[Finding]:
     yield Finding(Level.NOTE, UNPROTECTED.fill(sid=facts.name(args.sid)))
     if rules := facts.rules_of(args.sid):
-        yield Finding(Level.WARNING, FORGETS.fill(sid=facts.name(args.sid), rules=", ".join(rules)))
+        yield from _rule_changes(facts.name(args.sid), rules, facts)
     yield from _released(args, facts)
+
+
+def _rule_changes(sid: str, names: tuple[str, ...], facts: Facts) -> Iterator[Finding]:
+    """See delete_service_from_config in HA/Config.pm of pve-ha-manager 5.2.0."""
+    text = {True: FORGETS, False: STAYS_IN_RULES, None: RULES_UNKNOWN}[facts.purges_rules]
+    yield Finding(Level.WARNING, text.fill(sid=sid, rules=", ".join(names)))
+    if facts.purges_rules and facts.bound:
+        members = {rule.name: rule.resources for rule in facts.bound.rules}
+        members |= {rule.name: rule.resources for rule in facts.bound.affinities}
+        if emptied := [name for name in names if members[name] == (sid,)]:
+            yield Finding(Level.WARNING, DELETES_RULES.fill(rules=", ".join(emptied)))
 
 
 def set_(args: Setting, facts: Facts) -> Iterator[Finding]:
     sid, seen = facts.name(args.sid), facts.seen(args.sid)
-    node = seen[0] if seen else "?"
+    guest = facts.guest(args.sid)  # an ignored service is not in manager_status
+    node = seen[0] if seen else guest.node if guest else "?"
     if args.state == "started":
         yield Finding(Level.NOTE, STARTS.fill(sid=sid, node=node))
-        yield from _arms(node, facts) if seen else ()
+        yield from _arms(node, facts) if seen or guest else ()
     elif args.state == "stopped":
-        yield Finding(Level.WARNING, STOPS.fill(sid=sid, node=node))
+        yield from _stops(sid, node)
+        yield from _arms(node, facts) if guest and not seen else ()
     else:
         yield Finding(Level.NOTE, UNPROTECTED.fill(sid=sid))
         yield from _released(args, facts)
@@ -92,6 +113,9 @@ def disarm(args: Disarming, facts: Facts) -> Iterator[Finding]:
         sid for sid, (_, state) in (facts.state.services if facts.state else {}).items() if state not in Ha.AT_REST
     ]
     yield Finding(Level.WARNING, NOTHING_RECOVERED.fill(services=", ".join(sorted(running)) or "–"))
+    # pve-ha-manager 5.2.0, Manager.pm, handle_disarm
+    if waiting := [sid for sid in sorted(running) if facts.state and facts.state.shown(sid) in {FENCE, RECOVERY}]:
+        yield Finding(Level.WARNING, DISARM_DEFERRED.fill(services=", ".join(waiting)))
     if facts.state and args.mode == "ignore" and (armed := replace(facts.state, disarm=DISARMED).armed):
         yield Finding(Level.WARNING, KEEPS.fill(nodes=", ".join(sorted(armed))), ask="ha disarm")
     yield Finding(Level.NOTE, ARM_AGAIN)
@@ -105,9 +129,9 @@ def arm(facts: Facts) -> Iterator[Finding]:
 
 FIRST = Text(
     code="ha.arms-first-watchdog",
-    en="It is the first that HA keeps running: from then on {node} resets itself {seconds} s after it has lost the quorum. The cluster "
+    en="This arms the first HA watchdog: from then on {node} resets itself {seconds} s after it has lost the quorum. The cluster "
     "survives {failures} before that",
-    fr="C'est la première que la HA fait tourner : dès lors {node} se réinitialise {seconds} s après avoir perdu le quorum. Le cluster "
+    fr="Cela arme le premier watchdog HA : dès lors {node} se réinitialise {seconds} s après avoir perdu le quorum. Le cluster "
     "survit à {failures} avant cela",
 )
 ARMS = Text(
@@ -185,4 +209,29 @@ RESETS = Text(
     "before that",
     fr="Dès lors les nœuds ayant des services se réinitialisent {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "
     "avant cela",
+)
+FORCED_STOP = Text(
+    code="ha.forced-stop",
+    en="If {sid} has not shut down after {seconds} s, HA powers it off by force. Unsaved data is lost",
+    fr="Si {sid} ne s'est pas arrêtée après {seconds} s, la HA l'éteint de force. Les données non enregistrées sont perdues",
+)
+STAYS_IN_RULES = Text(
+    code="ha.stays-in-rules",
+    en="{sid} stays in these HA rules: {rules}. Before pve-ha-manager 5.0.7, you must edit them yourself",
+    fr="{sid} reste dans ces règles HA : {rules}. Avant pve-ha-manager 5.0.7, vous devez les modifier vous-même",
+)
+RULES_UNKNOWN = Text(
+    code="ha.rule-cleanup-unknown",
+    en="The pve-ha-manager version is unknown. From 5.0.7, {sid} is also removed from these rules, and empty ones are deleted: {rules}",
+    fr="La version de pve-ha-manager est inconnue. Depuis 5.0.7, {sid} est aussi retiré de ces règles, supprimées si vides : {rules}",
+)
+DELETES_RULES = Text(
+    code="ha.deletes-rules",
+    en="HA rules left without resources are deleted: {rules}",
+    fr="Les règles HA qui n'ont plus de ressource sont supprimées : {rules}",
+)
+DISARM_DEFERRED = Text(
+    code="ha.disarm-deferred",
+    en="HA finishes disarming only after it has recovered {services}",
+    fr="La HA ne termine son désarmement qu'après avoir récupéré {services}",
 )

@@ -72,6 +72,12 @@ class Facts(HaSight):
         """The node where HA has it, and in which state; None: HA has not begun with it."""
         return self.state.services.get(self.name(sid)) if self.state else None
 
+    @property
+    def purges_rules(self) -> bool | None:
+        """Whether `ha-manager remove` also edits the rules; None if the version is unknown."""
+        package = self.ha_package.by_node.get(self.teller) if self.teller else None
+        return package.purges_rules if package else None
+
     def rules_of(self, sid: Sid) -> tuple[str, ...]:
         """The rules of HA that name it."""
         return self.bound.of(self.name(sid)) if self.bound else ()

@@ -17,7 +17,9 @@ def remind(_args: Disarming, facts: Facts) -> Report | None:
     if not facts.state.disarm:
         return None
     found = Finding(Level.WARNING, NOTHING, ask="ha arm")
-    return Report(Level.WARNING, STILL.fill(state=facts.state.disarm), findings=(found,), data=data(facts))
+    return Report(
+        Level.WARNING, STILL.fill(state=facts.state.disarm), findings=facts.offerable([found]), data=data(facts)
+    )
 
 
 of = Lasting(of=lambda _args: "ha disarm", remind=remind)

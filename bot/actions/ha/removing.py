@@ -1,4 +1,4 @@
-"""ha remove SID: HA keeps its hands off a guest from then on, and forgets its rules."""
+"""ha remove SID: HA keeps its hands off a guest from then on."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def plan(args: OfService, facts: Facts) -> tuple[Step, ...]:
 def undo(args: OfService, facts: Facts) -> Text:
     line = _added(facts.name(args.sid), facts.told(args.sid) or HaResource(service.UNTOLD))
     rules = facts.rules_of(args.sid)
-    return UNDO.fill(line=line, rules=", ".join(rules)) if rules else line
+    return UNDO.fill(line=line, rules=", ".join(rules)) if rules and facts.purges_rules is not False else line
 
 
 def _added(name: str, told: HaResource) -> Text:

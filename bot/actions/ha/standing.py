@@ -31,7 +31,9 @@ def _known(*asked: tuple[EachNode[Any], Text]) -> Iterator[Finding]:
 
 def disarmed(facts: Facts) -> Iterator[Finding]:
     if facts.state is not None and facts.state.disarm:
-        yield Finding(Level.WARNING, DISARMED.fill(state=facts.state.disarm), ask="ha arm")
+        yield Finding(
+            Level.WARNING, DISARMED.fill(state=facts.state.disarm), ask="ha arm" if facts.accepts_commands else ""
+        )
 
 
 DISARMED = Text(

@@ -9,8 +9,7 @@ from bot.actions.ha import words
 from bot.actions.ha.facts import Facts
 from bot.actions.ha.standing import disarmed
 from bot.actions.ha.table import data, nodes, services, sids
-from bot.cluster import ha_findings
-from bot.cluster.ha import Ha
+from bot.cluster.ha import ERROR, Ha
 from bot.cluster.silence import silent
 from bot.cluster.worst import worst_of
 from bot.text import Text, counted
@@ -23,11 +22,12 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
             Level.UNKNOWN, words.NOT_SEEN, findings=unheard, next=(words.typed("status"),), data={"services": None}
         )
     if not sids(facts):
-        return Report(Level.NOTE, UNUSED, findings=tuple(disarmed(facts)), next=(ADD,), data=data(facts))
-    found = (*disarmed(facts), *_quorum(facts), *_services(facts), *_nodes(facts))
+        return _unused(facts)
+    found = (*_quorum(facts), *facts.health, *disarmed(facts), *facts.offerable((*_services(facts), *_nodes(facts))))
     guests = counted(len(sids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
     armed = ", ".join(sorted(facts.armed)) or "–"
-    headline = LOOKS_AFTER.fill(guests=guests, master=facts.state.master or "?", armed=armed)
+    text = NO_MASTER if facts.master_problem else LOOKS_AFTER
+    headline = text.fill(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
         worst_of(one.level for one in found),
         headline,
@@ -35,6 +35,19 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         tables=(services(facts), nodes(facts)),
         data=data(facts),
     )
+
+
+def _unused(facts: Facts) -> Report:
+    """An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work)."""
+    found = [*facts.health, *disarmed(facts)]
+    if facts.armed:
+        text = STILL_ARMED.fill(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
+        found = [*_quorum(facts), *found, Finding(Level.NOTE, text)]
+    elif facts.managers is None:
+        found.append(Finding(Level.UNKNOWN, LRM_UNKNOWN))
+    headline = NO_GUESTS if facts.armed or facts.managers is None else UNUSED
+    level = Level.BAD if any(one.level is Level.BAD for one in found) else Level.NOTE
+    return Report(level, headline, findings=tuple(found), next=(ADD,), data=data(facts))
 
 
 def _quorum(facts: Facts) -> Iterator[Finding]:
@@ -48,9 +61,8 @@ def _quorum(facts: Facts) -> Iterator[Finding]:
 
 
 def _services(facts: Facts) -> Iterator[Finding]:
-    yield from ha_findings.in_error(facts.state) if facts.state else ()
     for sid, one in (facts.wanted.by_sid if facts.wanted else {}).items():
-        if one.state == "disabled":
+        if one.state == "disabled" and not (facts.state and facts.state.shown(sid) == ERROR):
             yield Finding(Level.WARNING, IS_DISABLED.fill(sid=sid), ask=f"ha set {sid} --state started")
         if _has_no_guest(sid, facts):
             yield Finding(Level.WARNING, NO_GUEST.fill(sid=sid), ask=f"ha remove {sid}")
@@ -63,11 +75,12 @@ def _has_no_guest(sid: str, facts: Facts) -> bool:
 
 def _nodes(facts: Facts) -> Iterator[Finding]:
     if facts.managers is None:
+        yield Finding(Level.UNKNOWN, LRM_UNKNOWN)
         return
     for node in facts.nodes:
         if facts.managers.in_maintenance(node):
-            yield Finding(Level.WARNING, IN_MAINTENANCE.fill(node=node), ask=f"maintenance leave {node}")
-    yield from ha_findings.mute(facts.views, facts.state, facts.managers) if facts.state else ()
+            ask = f"maintenance leave {node}" if facts.state and node in facts.state.asked else ""
+            yield Finding(Level.WARNING, IN_MAINTENANCE.fill(node=node), ask=ask)
 
 
 UNUSED = Text(
@@ -98,4 +111,21 @@ IN_MAINTENANCE = Text(
     code="ha.node-in-maintenance",
     en="{node} is in maintenance: HA places nothing there",
     fr="{node} est en maintenance : la HA n'y place rien",
+)
+NO_MASTER = Text(
+    en="HA is not protecting {guests}: there is no active master",
+    fr="La HA ne protège pas {guests} : aucun maître n'est actif",
+)
+NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucune machine")
+STILL_ARMED = Text(
+    code="ha.watchdog-still-armed",
+    en="The watchdog stays armed on {nodes} for about ten minutes after the last service was removed. Until then, losing quorum "
+    "for {seconds} s resets the node",
+    fr="Le watchdog reste armé sur {nodes} environ dix minutes après le retrait du dernier service. D'ici là, une perte de quorum "
+    "de {seconds} s réinitialise le nœud",
+)
+LRM_UNKNOWN = Text(
+    code="ha.lrm-not-checked",
+    en="The LRMs and their watchdogs were not checked: no node returned lrm_status",
+    fr="Les LRM et leurs watchdogs n'ont pas été vérifiés : aucun nœud n'a renvoyé lrm_status",
 )

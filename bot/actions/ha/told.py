@@ -10,7 +10,7 @@ from bot.actions.ha.table import data, services
 from bot.cluster.ha import DISARMED, ERROR
 from bot.text import Text
 
-SETTLE_S = 180  # its manager acts every 10 s, and a guest has 3 min to shut down
+SETTLE_S = 180  # its manager acts every 10 s, the LRM too, and a guest has 60 s to shut down
 IGNORED = "ignored"
 
 
@@ -81,6 +81,8 @@ def left(report: Report) -> Report:
 
 
 def _report(after: Facts, level: Level, headline: Text, *findings: Finding) -> Report:
+    if problem := after.master_problem:
+        findings = (problem, *after.offerable(findings))
     return Report(level, headline, findings=findings, tables=(services(after),), next=(words.STATUS,), data=data(after))
 
 

@@ -16,6 +16,7 @@ def step(facts: Facts, title: Text, *words: str) -> Step:
         *guard.conf(facts.views.name, facts.version),
         *guard.ring(facts.view(node)),
         "ha=$(ha-manager status)",
+        guard.same("stale HA masters", """printf '%s\\n' "$ha" | grep -c '^master .*old timestamp' || :""", 0),
         guard.same("signs that HA is disarmed", """printf '%s\\n' "$ha" | grep -c '^fencing disarm' || :""", disarms),
     )
     return Step(node, title, ("ha-manager", "crm-command", *words), lines, timeout_s=service.TELL_S)

@@ -58,6 +58,7 @@ def _unchanged(args: Args, facts: Facts, way: Way) -> str:
         *guard.conf(facts.views.name, _version(facts)),
         *guard.ring(facts.view(node)),
         "ha=$(ha-manager status)",
+        guard.same("stale HA masters", _count("^master .*old timestamp"), 0),
         guard.same(
             "nodes in maintenance of this name",
             _count(f"^lrm {args.node} (maintenance mode"),

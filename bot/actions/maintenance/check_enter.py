@@ -16,7 +16,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if bad := standing.ground(args, facts):
         return bad
     room = Room(args.node, facts)
-    found = [*standing.told(args, facts), *_node(args, facts), *_others(args, room)]
+    found = [*standing.told(args, facts), *facts.offerable(_node(args, facts)), *_others(args, room)]
     # Of a cluster that cannot do it, nothing follows.
     return found if any(one.blocks for one in found) else [*found, *standing.managed(facts), *consequences.of(room)]
 
@@ -26,10 +26,12 @@ def _node(args: Args, facts: Facts) -> Iterator[Finding]:
     if not facts.views.online(node):
         yield no(OFFLINE.fill(node=node), POWER_ON)
     if state is not None and state.disarm:
-        yield no(DISARMED.fill(state=state.disarm), words.ARM)
+        yield no(DISARMED.fill(state=state.disarm), words.ARM if facts.accepts_commands else None)
     known = state.nodes.get(node, ONLINE) if state else ONLINE
-    if facts.is_asked(node) or facts.is_in(node):
+    if facts.is_asked(node):
         yield no(ALREADY.fill(node=node), LEAVE, ask=words.leave(node))
+    elif facts.is_in(node):
+        yield no(ALREADY.fill(node=node))
     elif facts.views.online(node) and known not in {ONLINE, IN}:
         yield no(FENCED.fill(node=node, state=known), WAIT)
 

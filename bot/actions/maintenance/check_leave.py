@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.action import Finding, Level, no
 from bot.actions.maintenance import standing, words
-from bot.actions.maintenance.consequences import named
+from bot.actions.maintenance.consequences import named, stay_away
 from bot.actions.maintenance.facts import Args, Facts
 from bot.actions.maintenance.refusals_leave import NOT_IN
 from bot.text import Text
@@ -32,9 +32,11 @@ def _consequences(args: Args, facts: Facts) -> Iterator[Finding]:
         yield Finding(Level.WARNING, OFF.fill(node=node))
     if facts.state is not None and facts.state.disarm:
         yield Finding(Level.WARNING, DISARMED.fill(state=facts.state.disarm), words.ARM)
+    staying = facts.staying_away(node)
+    yield from stay_away(staying, node)
     if back:
         yield Finding(Level.NOTE, BACK.fill(services=named(back), node=node))
-    else:
+    elif not staying:
         yield Finding(Level.NOTE, NOTHING_BACK)
     if containers := [sid for sid in back if sid.startswith("ct:")]:
         yield Finding(Level.WARNING, DOWNTIME.fill(services=named(containers)))

@@ -27,13 +27,20 @@ def of(room: Room) -> Iterator[Finding]:
 def _moves(room: Room) -> Iterator[Finding]:
     facts = room.facts
     if facts.wanted is not None and not facts.wanted.by_sid:
-        yield Finding(Level.WARNING, NO_SERVICES, evacuate(room), ask=f"evacuate {room.node}")
+        fix, ask = (evacuate(room), f"evacuate {room.node}") if room.staying() else (None, "")
+        yield Finding(Level.WARNING, NO_SERVICES, fix, ask=ask)
         return
-    if not room.moving:
+    if not room.leaving:
         yield Finding(Level.NOTE, NOTHING_MOVES.fill(node=room.node))
         return
-    yield Finding(Level.NOTE, MOVES.fill(services=named(room.moving), others=", ".join(room.others)))
-    if containers := [sid for sid in room.moving if sid.startswith("ct:")]:
+    one_way = facts.not_returning(room.node, room.leaving)
+    allowed = {node for sid in room.leaving for node in room.allowed(sid)}
+    others = ", ".join(node for node in room.others if node in allowed)
+    if returning := [sid for sid in room.leaving if sid not in one_way]:
+        yield Finding(Level.NOTE, MOVES.fill(services=named(returning), others=others))
+    if one_way:
+        yield Finding(Level.NOTE, ONE_WAY.fill(services=with_reasons(one_way), others=others))
+    if containers := [sid for sid in room.leaving if sid.startswith("ct:")]:
         yield Finding(Level.WARNING, DOWNTIME.fill(services=named(containers)))
 
 
@@ -43,14 +50,16 @@ def _stays(room: Room) -> Iterator[Finding]:
     running = [described(guest) for guest in there if may_run(guest)]
     if running:
         fix = evacuate(room)
-        yield Finding(Level.WARNING, STAY.fill(node=room.node, guests=named(running)), fix, ask=f"evacuate {room.node}")
+        yield Finding(
+            Level.WARNING, STAY.fill(node=room.node, guests=named(running)), fix, ask=f"evacuate {evacuate_args(room)}"
+        )
     if idle := len(there) - len(running):
         yield Finding(Level.NOTE, IDLE.fill(guests=counted(idle, en=GUESTS_EN, fr=GUESTS_FR), node=room.node))
 
 
 def _ties(room: Room) -> Iterator[Finding]:
     if stuck := room.stuck():
-        yield Finding(Level.WARNING, STUCK.fill(services=named(stuck), node=room.node), RULES)
+        yield pinned(room, stuck)
     if tied := room.tied():
         yield Finding(Level.WARNING, DEVICES.fill(services=_with(tied)), BY_HAND)
     if disks := room.local_disks():
@@ -61,12 +70,26 @@ def _ties(room: Room) -> Iterator[Finding]:
         )
 
 
+def pinned(room: Room, sids: tuple[str, ...]) -> Finding:
+    rules = sorted({name for sid in sids for name in room.pinned_by(sid)})
+    return Finding(Level.WARNING, STUCK.fill(services=named(sids), node=room.node, rules=named(rules)), RULES)
+
+
+def stay_away(reasons: Mapping[str, str], node: str) -> Iterator[Finding]:
+    if reasons:
+        yield Finding(Level.NOTE, STAY_AWAY.fill(services=with_reasons(reasons), node=node))
+
+
+def with_reasons(reasons: Mapping[str, str]) -> str:
+    return named([f"{sid} ({why})" for sid, why in reasons.items()])
+
+
 def _with(found: Mapping[str, tuple[str, ...]]) -> str:
     return named([f"{sid} ({', '.join(what)})" for sid, what in found.items()])
 
 
 def _memory(room: Room) -> Iterator[Finding]:
-    if not room.moving:
+    if not room.leaving:
         return
     if mute := room.mute():
         yield Finding(Level.UNKNOWN, MEMORY_UNKNOWN.fill(nodes=", ".join(mute)))
@@ -98,7 +121,13 @@ def _more(failures: int) -> Text:
 
 
 def evacuate(room: Room) -> Text:
-    return EVACUATE.fill(node=room.node)
+    return EVACUATE.fill(node=evacuate_args(room))
+
+
+def evacuate_args(room: Room) -> str:
+    """`evacuate` is refused unless pinned services are kept."""
+    keep = ",".join(sid.partition(":")[2] for sid in room.stuck())
+    return f"{room.node} --keep {keep}" if keep else room.node
 
 
 def named(what: tuple[str, ...] | list[str]) -> str:
@@ -147,8 +176,8 @@ EVACUATE = Text(
 )
 STUCK = Text(
     code="maintenance.services-pinned",
-    en="HA's rules leave these no other node, so they stay on {node} and run: {services}",
-    fr="Les règles de la HA ne laissent aucun autre nœud à ceux-ci, qui restent et tournent sur {node} : {services}",
+    en="HA's rules ({rules}) leave these no other node, so they stay on {node} and run: {services}",
+    fr="Les règles de la HA ({rules}) ne laissent aucun autre nœud à ceux-ci, qui restent et tournent sur {node} : {services}",
 )
 RULES = Text(
     en="Widen the rule or group meanwhile, or shut them down: ha-manager rules list (groupconfig before Proxmox VE 9)",
@@ -214,4 +243,14 @@ UNTIL = Text(
     code="maintenance.persists",
     en="It lasts, also over a reboot of {node}, until somebody ends it: you will be reminded in this thread",
     fr="Elle dure, même après un redémarrage de {node}, jusqu'à ce que quelqu'un y mette fin : un rappel viendra dans ce fil",
+)
+ONE_WAY = Text(
+    code="maintenance.services-move-one-way",
+    en="HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
+    fr="La HA déplace ces services vers {others}. Leurs options ou règles les y maintiennent après la maintenance : {services}",
+)
+STAY_AWAY = Text(
+    code="maintenance.services-stay-away",
+    en="These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
+    fr="Ces services restent en place. Leur état, leurs options ou leurs règles empêchent leur retour sur {node} : {services}",
 )

@@ -18,8 +18,7 @@ def words(args: Args, facts: Facts) -> Text:
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     """What HA's rules keep there is not waited for."""
-    room = Room(args.node, facts)
-    sids = tuple(sid for sid in room.moving if sid not in room.stuck())
+    sids = Room(args.node, facts).leaving
     return change.tell(args, facts, change.ENTER, TELL), change.wait(args, facts, change.ENTER, sids)
 
 
@@ -36,6 +35,6 @@ WORDS = Text(
     fr="Mettre {node}, de {cluster}, en mode maintenance de la HA",
 )
 TELL = Text(
-    en="Tell HA that {node} goes into maintenance: it moves its services away, and back when that ends",
-    fr="Dire à la HA que {node} entre en maintenance : elle en déplace ses services, et les ramène à la fin",
+    en="Tell HA that {node} goes into maintenance: it moves its services away",
+    fr="Dire à la HA que {node} entre en maintenance : elle en déplace ses services",
 )

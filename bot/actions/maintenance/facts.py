@@ -2,10 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
+from functools import cached_property
 
 from bot.action import NOT_ASKED, Asked, EachNode
+from bot.actions.maintenance import failback
+from bot.cluster.ha import Ha
+from bot.cluster.ha_resources import HaResources
 from bot.cluster.ha_sight import HaSight, further_guests, sid_of
 from bot.cluster.move_conditions import Conditions, MoveConditions
 from bot.cluster.resources import Resource
@@ -53,16 +57,15 @@ class Facts(HaSight):
 
     @property
     def others_in(self) -> tuple[str, ...]:
-        asked = self.state.asked if self.state else frozenset[str]()
-        said = self.managers.by_node if self.managers else {}
-        return tuple(sorted(asked | {node for node in said if self.managers and self.managers.in_maintenance(node)}))
+        """Members only: HA keeps the maintenance request of a removed node."""
+        return tuple(sorted(node for node in self.nodes if self.is_asked(node) or self.is_in(node)))
 
     def placed(self, node: NodeName) -> tuple[str, ...]:
         """The services of HA that `ha-manager status` shows on *node*: those that HA has not yet seen lie with their guest."""
-        return tuple(sorted(sid for sid, where in self._places.items() if where == node))
+        return tuple(sorted(sid for sid, where in self.places.items() if where == node))
 
-    @property
-    def _places(self) -> Mapping[str, str]:
+    @cached_property
+    def places(self) -> Mapping[str, str]:
         seen = self.state.services if self.state else {}
         found = {sid: where for sid, (where, _) in seen.items()}
         for sid in self.wanted.by_sid if self.wanted else ():
@@ -85,10 +88,27 @@ class Facts(HaSight):
 
     def at_home(self, node: NodeName) -> tuple[str, ...]:
         """The services that a maintenance of *node* moved away, and that go back to it."""
-        return tuple(sorted(sid for sid, home in (self.state.homes if self.state else {}).items() if home == node))
+        staying = self.staying_away(node)
+        return tuple(sid for sid in self._displaced(node) if sid not in staying)
+
+    def staying_away(self, node: NodeName) -> dict[str, str]:
+        """The services that its maintenance moved away and HA will not move back, with the reason."""
+        return self.not_returning(node, self._displaced(node))
+
+    def not_returning(self, node: NodeName, sids: Iterable[str]) -> dict[str, str]:
+        targets = self.targets
+        return {sid: why for sid in sids if (why := failback.obstacle(self, sid, node, targets))}
+
+    def _displaced(self, node: NodeName) -> list[str]:
+        """HA also marks the services that it could not move."""
+        ha = self.state or Ha()
+        unmoved = {
+            sid for sid, (at, state) in ha.services.items() if at == node and state not in {"migrate", "relocate"}
+        }
+        return sorted(sid for sid, home in ha.homes.items() if home == node and sid not in unmoved)
 
     def where(self, sid: str) -> str:
-        return self._places.get(sid, "")
+        return self.places.get(sid, "")
 
     @property
     def targets(self) -> tuple[NodeName, ...]:
@@ -100,6 +120,10 @@ class Facts(HaSight):
 
 def further(args: Args, facts: Facts) -> Asked:
     """What keeps guests where they are only their own node can say."""
+    configured, known = facts.wanted or HaResources(), facts.state or Ha()
+    is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)
+    if not facts.moving(args.node) and not is_unplaced:  # each guest costs a pvesh start
+        return further_guests(args, facts)
     here = {"conditions": {args.node: MoveConditions.argv(args.node)}} if args.node in facts.views.ring else {}
     return {**further_guests(args, facts), **here}
 

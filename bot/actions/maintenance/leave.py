@@ -36,6 +36,6 @@ WORDS = Text(
     fr="Sortir {node}, de {cluster}, du mode maintenance de la HA",
 )
 TELL = Text(
-    en="Tell HA that the maintenance of {node} is over: it moves back what it moved away",
-    fr="Dire à la HA que la maintenance de {node} est finie : elle ramène ce qu'elle en avait déplacé",
+    en="Tell HA that the maintenance of {node} is over",
+    fr="Dire à la HA que la maintenance de {node} est finie",
 )

@@ -17,12 +17,13 @@ def remind(args: Args, facts: Facts) -> Report | None:
         return None
     away = [sid for sid in facts.at_home(args.node) if facts.where(sid) != args.node]
     found = [Finding(Level.WARNING, AWAY.fill(services=named(away), node=args.node))] if away else []
-    end = Finding(Level.NOTE, END, ask=words.leave(args.node))
+    master = facts.master_problem
+    end = master or Finding(Level.NOTE, END, ask=words.leave(args.node))
     return Report(
         Level.WARNING,
         STILL.fill(node=args.node, cluster=facts.views.name),
         findings=(*found, end),
-        next=(words.typed(words.leave(args.node)), words.STATUS),
+        next=(words.STATUS,) if master else (words.typed(words.leave(args.node)), words.STATUS),
     )
 
 

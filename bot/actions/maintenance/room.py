@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import cached_property
 
 from bot.actions.maintenance.facts import Facts
-from bot.cluster.ha_rules import GROUP, HaRule
+from bot.cluster.ha_rules import HaRules
 from bot.cluster.ha_sight import sid_of
 from bot.cluster.move_conditions import Conditions
 from bot.cluster.resources import Resource
@@ -26,22 +27,29 @@ class Room:
 
     @property
     def others(self) -> tuple[NodeName, ...]:
-        return tuple(one for one in self.facts.targets if one != self.node)
+        return self._others
 
     def allowed(self, sid: str) -> tuple[NodeName, ...]:
         """The nodes to which HA's rules let it go. Those that it is kept apart from count where they are now."""
-        bound = self.facts.bound
-        if bound is None:
-            return self.others
-        strict = [rule.nodes for rule in bound.rules if rule.is_on and rule.strict and self._is_of(sid, rule)]
-        apart = {other for rule in bound.affinities if rule.apart and sid in rule.resources for other in rule.resources}
-        taken = {self.facts.where(other) for other in apart - {sid}}
-        return tuple(node for node in self.others if all(node in nodes for nodes in strict) and node not in taken)
+        return tuple(node for node, rules in self._vetoes(sid).items() if not rules)
 
-    def _is_of(self, sid: str, rule: HaRule) -> bool:
-        """Since Proxmox VE 9 a rule names its services; a group is named by them."""
-        own = self.facts.wanted.by_sid.get(sid) if self.facts.wanted else None
-        return (own is not None and own.group == rule.name) if rule.kind == GROUP else sid in rule.resources
+    def pinned_by(self, sid: str) -> tuple[str, ...]:
+        """The rules and groups that keep it off other nodes."""
+        return tuple(sorted({name for rules in self._vetoes(sid).values() for name in rules}))
+
+    def _vetoes(self, sid: str) -> dict[NodeName, tuple[str, ...]]:
+        bound, wanted = self.facts.bound or HaRules(), self.facts.wanted
+        group = wanted.group(sid) if wanted else ""
+        return {node: bound.excluding(sid, node, self.facts.places, group) for node in self._others}
+
+    @cached_property
+    def _others(self) -> tuple[NodeName, ...]:
+        return tuple(one for one in self.facts.targets if one != self.node)
+
+    @cached_property
+    def leaving(self) -> tuple[str, ...]:
+        """Those that have a node to go to."""
+        return tuple(sid for sid in self.moving if self.allowed(sid))
 
     def stuck(self) -> tuple[str, ...]:
         """Those that HA's rules let go nowhere."""
@@ -60,19 +68,19 @@ class Room:
 
     @property
     def _conditions(self) -> Mapping[str, Conditions]:
-        found = {sid: self.facts.condition(sid) for sid in self.moving}
+        found = {sid: self.facts.condition(sid) for sid in self.leaving}
         return {sid: one for sid, one in found.items() if one is not None}
 
     def unsaid(self) -> Mapping[str, str]:
         """Those of which the node does not say what keeps them, and why."""
         known = self._conditions
         return {
-            sid: known[sid].said if sid in known else "" for sid in self.moving if sid not in known or known[sid].said
+            sid: known[sid].said if sid in known else "" for sid in self.leaving if sid not in known or known[sid].said
         }
 
     @property
     def needed(self) -> int:
-        return sum(map(self._size, self.moving))
+        return sum(map(self._size, self.leaving))
 
     @property
     def free(self) -> int:
@@ -101,7 +109,8 @@ class Room:
     def staying(self) -> tuple[Resource, ...]:
         """The guests of *node* that HA leaves there; templates do not run, and stay too."""
         there = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
-        return tuple(guest for guest in there if sid_of(guest) not in self.moving)
+        moving = self.moving
+        return tuple(guest for guest in there if sid_of(guest) not in moving)
 
 
 def may_run(guest: Resource) -> bool:

@@ -39,6 +39,7 @@ def told(args: Args, facts: Facts) -> Iterator[Finding]:
         yield no(NO_QUORUM.fill(present=best.total, needed=best.needed), ha_words.EXPECTED)
     elif facts.teller(args.node) is None:
         yield no(NO_TELLER, ha_words.WRITES)
+    yield from facts.require_master()
     yield from _known(facts)
     yield from _packages(facts)
     yield from (silent(node, why) for node, why in facts.identity.silent.items() if facts.views.online(node))
@@ -71,7 +72,7 @@ def managed(facts: Facts) -> Iterator[Finding]:
     state, managers = facts.state, facts.managers
     if state is None or managers is None or not (facts.wanted and facts.wanted.by_sid):
         return
-    if state.master:
+    if state.master and facts.master_problem is None:
         yield Finding(Level.NOTE, words.MASTER.fill(node=state.master))
     mute = [node for node in facts.nodes if facts.views.online(node) and managers.is_mute(node)]
     if mute:

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from bot.action import EachNode, Finding, Level, NoArgs, Report
 from bot.actions.maintenance import facts as seen
 from bot.actions.maintenance import standing, words
-from bot.actions.maintenance.consequences import named
+from bot.actions.maintenance.consequences import named, stay_away
 from bot.actions.maintenance.table import data, table
 from bot.cluster.ha_log import HaLog
 from bot.cluster.silence import silent
@@ -35,10 +35,17 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         )
     there = [node for node in facts.nodes if node in facts.others_in]
     headline = SOME.fill(nodes=", ".join(there)) if there else NONE
+    master = facts.master_problem
     return Report(
-        Level.WARNING if there else Level.GOOD,
+        Level.BAD if master else Level.WARNING if there else Level.GOOD,
         headline,
-        findings=(*(_of(node, facts) for node in there), *_disarmed(facts), *standing.managed(facts)),
+        findings=(
+            *([master] if master else []),
+            *facts.offerable(_of(node, facts) for node in there),
+            *(one for node in there for one in stay_away(facts.staying_away(node), node)),
+            *_disarmed(facts),
+            *standing.managed(facts),
+        ),
         tables=(table(facts),),
         data={**data(facts), "since_us": {node: facts.since_us(node) for node in there}},
     )
@@ -58,7 +65,9 @@ def _of(node: NodeName, facts: Facts) -> Finding:
 
 def _disarmed(facts: Facts) -> Iterator[Finding]:
     if facts.state is not None and facts.state.disarm:
-        yield Finding(Level.WARNING, DISARMED.fill(state=facts.state.disarm), words.ARM)
+        yield Finding(
+            Level.WARNING, DISARMED.fill(state=facts.state.disarm), words.ARM if facts.accepts_commands else None
+        )
 
 
 NOT_SEEN = Text(

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.action import Finding, Level, Report
 from bot.actions.maintenance import words
-from bot.actions.maintenance.consequences import STAY, described, evacuate, named
+from bot.actions.maintenance.consequences import STAY, described, evacuate, evacuate_args, named, pinned, stay_away
 from bot.actions.maintenance.facts import Args, Facts
 from bot.actions.maintenance.room import Room, may_run
 from bot.actions.maintenance.table import data, table
@@ -26,6 +26,9 @@ def _entering(args: Args, after: Facts) -> tuple[Level, Text]:
         return Level.UNKNOWN, NOT_SEEN
     if not after.is_in(args.node):
         return (Level.WARNING, ON_ITS_WAY) if after.is_asked(args.node) else (Level.BAD, NOT_IN)
+    room = Room(args.node, after)
+    if room.others and room.stuck() and not room.leaving:
+        return Level.WARNING, PINNED_REMAIN
     return (Level.WARNING, NOT_EMPTY) if after.moving(args.node) else (Level.GOOD, ENTERED)
 
 
@@ -37,12 +40,15 @@ def _moved(args: Args, before: Facts, after: Facts) -> Iterator[Finding]:
 
 def _there(args: Args, after: Facts) -> Iterator[Finding]:
     """What is still on the node: what HA has yet to move, and what it does not."""
-    if still := [f"{sid} ({after.told_state(sid)})" for sid in after.moving(args.node)]:
-        yield Finding(Level.WARNING, STILL.fill(services=named(still)), LOOK_TASKS.fill(node=args.node))
     room = Room(args.node, after)
+    stuck = room.stuck() if room.others else ()
+    if stuck:
+        yield pinned(room, stuck)
+    if still := [f"{sid} ({after.told_state(sid)})" for sid in room.moving if sid not in stuck]:
+        yield Finding(Level.WARNING, STILL.fill(services=named(still)), LOOK_TASKS.fill(node=args.node))
     if running := [described(guest) for guest in room.staying() if may_run(guest)]:
         text = STAY.fill(node=args.node, guests=named(running))
-        yield Finding(Level.WARNING, text, evacuate(room), ask=f"evacuate {args.node}")
+        yield Finding(Level.WARNING, text, evacuate(room), ask=f"evacuate {evacuate_args(room)}")
 
 
 def left(args: Args, before: Facts, after: Facts) -> Report:
@@ -77,7 +83,9 @@ def _leaving(args: Args, before: Facts, after: Facts) -> tuple[Level, Text]:
         return Level.BAD, NOT_OUT
     if after.is_in(args.node):
         return Level.WARNING, WHEN_BACK if not after.views.online(args.node) else ON_ITS_WAY_OUT
-    return (Level.WARNING, NOT_BACK) if _missing(args, before, after) else (Level.GOOD, LEFT)
+    if _missing(args, before, after):
+        return Level.WARNING, NOT_BACK
+    return Level.GOOD, ENDED if after.staying_away(args.node) else LEFT
 
 
 def _missing(args: Args, before: Facts, after: Facts) -> list[str]:
@@ -91,6 +99,9 @@ def _away(args: Args, before: Facts, after: Facts) -> Iterator[Finding]:
     missing = _missing(args, before, after)
     if back := [sid for sid in before.at_home(args.node) if after.where(sid) == args.node]:
         yield Finding(Level.GOOD, BACK.fill(services=named(back)))
+    yield from stay_away(
+        {sid: why for sid, why in after.staying_away(args.node).items() if sid not in missing}, args.node
+    )
     if missing:
         there = [f"{sid} ({after.where(sid)}, {after.told_state(sid)})" for sid in missing]
         yield Finding(Level.WARNING, AWAY.fill(services=named(there), node=args.node), LOOK_RULES)
@@ -98,6 +109,8 @@ def _away(args: Args, before: Facts, after: Facts) -> Iterator[Finding]:
 
 def _report(args: Args, after: Facts, level: Level, text: Text, found: tuple[Finding, ...]) -> Report:
     next_ = (words.typed(words.leave(args.node)),) if after.is_asked(args.node) else ()
+    if master := after.master_problem:
+        found, next_ = (master, *after.offerable(found)), ()
     return Report(
         level,
         text.fill(node=args.node),
@@ -172,4 +185,9 @@ AWAY = Text(
 LOOK_RULES = Text(
     en="HA moves them when it can, unless a rule or somebody placed them anew meanwhile: /pve-cluster ha status",
     fr="La HA les déplace dès qu'elle peut, sauf si une règle ou quelqu'un les a placés autrement : /pve-cluster ha status",
+)
+ENDED = Text(en="{node} is out of maintenance", fr="{node} n'est plus en maintenance")
+PINNED_REMAIN = Text(
+    en="{node} is in maintenance, but HA rules keep services running on it",
+    fr="{node} est en maintenance, mais des règles HA y maintiennent des services",
 )
