@@ -7,12 +7,13 @@ node while people look at the plan, so a broken one is stopped before any node h
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 
 from bot.action import NOT_ASKED, EachNode, Finding, Json, Level, Step, Unreadable, Votes, no
 from bot.cluster import guard
 from bot.cluster.candidate import Candidate
+from bot.cluster.clock import Clock
 from bot.cluster.cmap import LoadedTotem, RunningConfig
 from bot.cluster.conf_change import LOCK, NEW, ConfChange
 from bot.cluster.conf_copies import Copies
@@ -26,6 +27,7 @@ from bot.cluster.corosync_document import BadCorosyncConf, diff, parse, render, 
 from bot.cluster.corosync_lint import lint
 from bot.cluster.corosync_package import CorosyncPackage
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
 from bot.cluster.ha_package import HaPackage
 from bot.cluster.ha_standing import HaStanding
 from bot.cluster.lrm import Lrms
@@ -68,6 +70,7 @@ class Facts:
     ha_package: EachNode[HaPackage]
     lrm: EachNode[Lrms]
     candidate: EachNode[Candidate] = NOT_ASKED
+    clocks: EachNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
 
     @property
     def views(self) -> Views:
@@ -132,7 +135,7 @@ class Rewrite:
 
     @property
     def ha(self) -> HaStanding:
-        return HaStanding(self.facts.ha, self.facts.ha_package, self.facts.lrm)
+        return HaStanding(self.facts.ha, self.facts.ha_package, self.facts.lrm, self.facts.clocks)
 
     def further(self) -> Mapping[str, Mapping[NodeName, tuple[str, ...]]]:
         """Try the candidate on every node."""

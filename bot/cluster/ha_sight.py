@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from bot.action import NOT_ASKED, Asked, EachNode, Finding
-from bot.cluster import ha_findings
+from bot.cluster import ha_findings, ha_words
 from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.ha import Ha
@@ -23,6 +23,7 @@ from bot.cluster.resources import QEMU, Resource, Resources
 from bot.cluster.views import Views
 from bot.cluster.writable import Writable
 from bot.names import NodeName
+from bot.text import Text
 
 T = TypeVar("T")
 
@@ -85,6 +86,12 @@ class HaSight:
     @property
     def master_problem(self) -> Finding | None:
         return ha_findings.master_problem(self.views, self.ha, self.lrm, self.clocks, resources=self.services)
+
+    @property
+    def start_advice(self) -> Text | None:
+        """How to start corosync, if any node that answers belongs to a cluster."""
+        member = next((node for node in self.quorum.by_node if node in self.conf.by_node), None)
+        return ha_words.START.fill(node=member) if member else None
 
     def require_master(self) -> Iterator[Finding]:
         """Block a command that ha-manager would accept and no master would carry out."""

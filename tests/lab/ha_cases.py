@@ -33,6 +33,7 @@ def nothing_kept(lab: Lab) -> Iterator[None]:
     """HA looks after nothing."""
     with pve_file(lab, FIRST, RESOURCES, ""):
         lab.wait_for(FIRST, command=f"""grep -q '"service_status": {{}}' {MANAGER}""")
+        lab.wait_for(FIRST, command="""! grep -q '"state": "active"' /etc/pve/nodes/*/lrm_status""")
         yield
     lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^service vm:300 ({THIRD}, started)'")
 

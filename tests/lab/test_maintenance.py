@@ -161,8 +161,8 @@ def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, b
         require(bot.run(request), State.SUCCEEDED)
         report = bot.reports[-1]
         assert report.level is Level.WARNING
-        still = next(one for one in report.findings if one.text.en == told.STILL.en)
-        assert still.text.to("en").endswith(f"{VM} (started)")
+        pinned = next(one for one in report.findings if one.code == "maintenance.services-pinned")
+        assert pinned.text.values == {"services": VM, "node": THIRD, "rules": "here"}
         everybody_out(lab)
 
 

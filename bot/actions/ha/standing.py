@@ -16,7 +16,7 @@ def ground(facts: Facts, *asked: tuple[EachNode[Any], Text]) -> list[Finding]:
     """Without these nothing else can be said. *asked*: what else must be known, and how it is called."""
     best = facts.views.best
     if best is None:
-        return [no(refusals.NO_VIEW, ha_words.START.fill(node=next(iter(facts.quorum.by_node), "NODE")))]
+        return [no(refusals.NO_VIEW, facts.start_advice)]
     if not best.quorate:
         return [no(refusals.NO_QUORUM.fill(present=best.total, needed=best.needed), ha_words.EXPECTED)]
     if facts.teller is None:

@@ -26,7 +26,7 @@ def ground(args: Args, facts: Facts) -> list[Finding]:
     """Without these nothing else can be said."""
     best = facts.views.best
     if best is None:
-        return [no(NO_VIEW, ha_words.START.fill(node=next(iter(facts.quorum.by_node), "NODE")))]
+        return [no(NO_VIEW, facts.start_advice)]
     if args.node not in facts.views.ids:
         return [no(NO_SUCH_NODE.fill(node=args.node, known=", ".join(facts.nodes)))]
     return []

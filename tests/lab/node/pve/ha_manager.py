@@ -3,7 +3,7 @@
 from .command import Failure, say
 from .files import PVE
 from .guests import SHORT, all_guests
-from .ha import listing, queue, resources, save_resources
+from .ha import listing, manager_status, queue, resources, save_resources
 from .members import listed, need_quorum, nodes
 from .options import split
 from .sections import change
@@ -76,6 +76,7 @@ def _change(words: list[str], options: dict[str, str]) -> None:
         raise Failure(UNKNOWN[verb].format(sid))
     need_quorum()
     if verb == "set":
+        _check_not_in_error(sid, options.get("state"))
         save_resources(known | {sid: known[sid] | options})
     elif verb == "remove":
         save_resources({each: known[each] for each in known if each != sid})
@@ -90,6 +91,12 @@ def _sid(word: str) -> str:
         return word
     _, kind = all_guests().get(int(word), ("", "qemu"))
     return f"{SHORT[kind]}:{word}"
+
+
+def _check_not_in_error(sid: str, requested: str | None) -> None:
+    """As check_service_state in API2/HA/Resources.pm of pve-ha-manager 5.2.0."""
+    if manager_status()["service_status"].get(sid, {}).get("state") == "error" and requested != "disabled":
+        raise Failure(f"service '{sid}' is in error state: disable it first")
 
 
 def _check_new(sid: str, known: dict[str, dict[str, str]]) -> None:
