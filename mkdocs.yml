@@ -35,6 +35,7 @@ nav:
       - quick-start.md
       - slack.md
       - ssh.md
+      - compatibility.md
       - demo.md
   - Use:
       - words.md

@@ -130,8 +130,9 @@ class Node:
         return 0, "", "[MAIN  ] Corosync Cluster Engine exiting normally\n"
 
     def do_ss(self, args):
-        """No other program uses a UDP port. Corosync's own sockets are not modelled."""
-        return _ok("")
+        """Corosync's sockets, one for each local link that `corosync-cfgtool -s` recorded."""
+        links = re.findall(r"LINK ID (\d).*\n\s*addr\s*= (\S+)", self.state["commands"]["corosync-cfgtool -s"][1])
+        return _ok("".join(f"UNCONN 0 0 {address}:{5405 + int(link)} 0.0.0.0:*\n" for link, address in links))
 
     def do_pvesh(self, args):
         """Only the nodes of /cluster/resources."""

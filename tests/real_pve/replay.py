@@ -95,18 +95,16 @@ class ReplayedNodes:
 
 
 def _select_properties(args, of_node):
-    """Answer `systemctl show --property=…` if every requested property of every unit was recorded."""
+    """Answer `systemctl show --property=…` with the recorded units and properties, and leave out the others."""
     shown = [record.answer for record in of_node if record.argv[:2] == ("systemctl", "show")]
     blocks = [block for output in shown for block in output.stdout.split("\n\n")]
     units = [dict(line.split("=", 1) for line in block.splitlines()) for block in blocks]
     by_name = {unit["Id"].removesuffix(".service"): unit for unit in reversed(units)}
     properties, names = split_option(args, "-p", "--property")
     keys = ",".join(properties).split(",")
-    try:
-        selected = ["".join(f"{key}={by_name[name.removesuffix('.service')][key]}\n" for key in keys) for name in names]
-    except KeyError:
-        return None
-    return replace(shown[0], stdout="\n".join(selected))
+    recorded = filter(None, (by_name.get(name.removesuffix(".service")) for name in names))
+    selected = ["".join(f"{key}={unit[key]}\n" for key in keys if key in unit) for unit in recorded]
+    return replace(shown[0], stdout="\n".join(selected)) if selected else None
 
 
 def replay(state, line, **options):

@@ -83,16 +83,18 @@ def rrd(now: Situation, node: str, clock: float) -> str:
     """/etc/pve/.rrd, as far as it is about guests: those of nodes that are gone are no longer in it."""
     ring = now.last_seen(node)
     return "".join(
-        f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2\n"
+        f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2"
+        f"{(':0' if runs else ':U') * 16}\n"
         for id_, owner, kind, runs in guests(now, node)
         if owner in ring
     )
 
 
 def node_metrics(now: Situation, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
-    """The nodes' lines of /etc/pve/.rrd, each stamped by its own clock."""
+    """The node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
     return "".join(
         f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
+        f"pve-storage-9.0/{name}/local:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
         for name in sorted({node, *now.last_seen(node)})
     )
 

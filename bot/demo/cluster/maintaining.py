@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from functools import partial
+from hashlib import sha256
 from time import ctime
 
 from bot.actions.maintenance.scripts import DONE, IN, LATE, NAME
@@ -59,6 +60,7 @@ def _manager(host: Host) -> str:
         sid: {
             "node": place,
             "state": state,
+            "uid": sha256(f"{sid} {place} {state}".encode()).hexdigest()[:22],
             **({"running": 1} if state == "started" and kept.disarm != "ignore" else {}),
             **({"maintenance_node": homes[sid]} if sid in homes else {}),
         }
@@ -66,7 +68,7 @@ def _manager(host: Host) -> str:
     }
     said = {
         "master_node": now.last_seen(node)[0],
-        "node_request": {name: {"maintenance": 1} for name in kept.asked},
+        **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
         "node_status": _states(now, node),
         "service_status": own,
         "timestamp": int(host.clock),
@@ -130,8 +132,13 @@ def _status(host: Host) -> Iterator[str]:
         else "fencing armed (CRM watchdog active)"
     )
     for name, state in _states(now, node).items():
-        mode = {MAINTENANCE: "maintenance mode", "online": "active"}.get(state, "old timestamp - dead?")
-        yield f"lrm {name} ({mode}, watchdog active, {moment})"
+        is_idle = json.loads(_lrm(host, name))["state"] == "wait_for_agent_lock"
+        modes = {
+            MAINTENANCE: "maintenance mode",
+            "online": "disarm mode" if disarm else "idle" if is_idle else "active",
+        }
+        watchdog = "active" if state in modes and not is_idle else "released" if disarm else "standby"
+        yield f"lrm {name} ({modes.get(state, 'old timestamp - dead?')}, watchdog {watchdog}, {moment})"
     for sid, (place, state) in sorted(services(now, node).items()):
         yield f"service {sid} ({place}, {state})"
 

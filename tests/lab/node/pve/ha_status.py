@@ -37,7 +37,7 @@ def _armed(status) -> dict[str, str]:
     """As API2/HA/Status.pm tells it."""
     disarm = status.get("disarm")
     if not disarm:
-        return {"armed-state": "armed", "status": "armed"}
+        return {"armed-state": "armed", "status": "armed (CRM watchdog active)"}
     state, mode = disarm["state"], disarm["mode"]
     watchdog = "released" if state == "disarmed" else "active"
     text = f"{state}, resource mode: {mode} (CRM watchdog {watchdog})"
@@ -58,7 +58,8 @@ def _lrm(node: str, is_online: int):
         text = "disarm mode"
     else:
         text = "idle" if state == "wait_for_agent_lock" else state
-    watchdog = "active" if state in ("active", "maintenance") else "standby"
+    has_lock = is_online and state in ("active", "maintenance")
+    watchdog = "active" if has_lock else "released" if mode == "disarm" else "standby"
     return row | {"status": f"{node} ({text}, watchdog {watchdog}, {_now()})"}
 
 

@@ -1,5 +1,6 @@
 """Where HA's services are to run."""
 
+import os
 import time
 
 from .files import read, write
@@ -83,7 +84,7 @@ def _possible(sid: str, states: dict[str, str], known) -> set[str]:
 
 def _turn(service, state: str) -> None:
     """It is in that state from now on; whether it runs is to be seen again (Manager.pm, change_service_state)."""
-    service["state"] = state
+    service["state"], service["uid"] = state, os.urandom(11).hex()
     service.pop("running", None)
 
 

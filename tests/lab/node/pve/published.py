@@ -70,15 +70,18 @@ class Published:
         now = int(time.time())
         text = "".join(self._figures(vmid, *where, now) for vmid, where in sorted(guests.items()))
         text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
+        text += "".join(
+            f"pve-storage-9.0/{node}/local:{now - now % 10}:{1 << 34}:{1 << 30}\n" for node in sorted(nodes)
+        )
         if self._is_new("rrd", text):
             _write("rrd", f"{text}\0")
 
     def _figures(self, vmid: int, node: str, kind: str, now: int) -> str:
         found = self.kept([file_of(vmid, node, kind), status_file(vmid, node)], guest, vmid, node, kind)
         is_running, template = found["status"] == "running", found["conf"].get("template", 0)
-        cpu, memory = ("0.01", 1 << 27) if is_running else ("", "")
+        cpu, memory = ("0.01", 1 << 27) if is_running else ("U", "U")
         head = f"pve-vm-9.0/{vmid}:{100 * is_running}:{found['name']}:{found['status']}:{template}:{now}:1"
-        return f"{head}:{cpu}:{1 << 29}:{memory}:{1 << 33}{':0' * 11}\n"
+        return f"{head}:{cpu}:{1 << 29}:{memory}:{1 << 33}{':0' * 12}\n"
 
 
 def _cluster():

@@ -1,0 +1,170 @@
+"""The evidence for each fact: a recording of the real program, or the upstream file that defines the format.
+
+The simulators are not evidence. A recording in which a file is merely absent is not evidence of its format.
+"""
+
+import inspect
+import json
+from dataclasses import dataclass
+from functools import cache
+from importlib import import_module
+from pkgutil import walk_packages
+
+import bot.actions
+import bot.cluster
+from bot.action import Call, Output
+from bot.cluster.move_conditions import MoveConditions
+from bot.cluster.served_certificate import ServedCertificate
+from bot.names import NodeName
+from tests.real_pve.replay import DATA, ReplayedNodes
+
+NODE = NodeName("pve01")
+
+
+@dataclass(frozen=True)
+class PveRecording:
+    """A state in tests/data/real-pve-9.2. *argv* defaults to the fact's ARGV."""
+
+    state: str
+    argv: tuple[str, ...] = ()
+
+    def output(self, fact):
+        return ReplayedNodes(self.state).ask([Call(NODE, self.argv or fact.ARGV)])[0]
+
+
+@dataclass(frozen=True)
+class DebianRecording:
+    """The fact's entry in tests/data/debian-12/reads.json."""
+
+    def output(self, fact):
+        entry = json.loads((DATA.parent / "debian-12" / "reads.json").read_text(encoding="utf-8"))[fact.__name__]
+        if hasattr(fact, "ARGV"):
+            assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
+        return Output(NODE, entry["exit"], entry["stdout"], entry["stderr"])
+
+
+@dataclass(frozen=True)
+class Source:
+    """*version* is a release or a commit."""
+
+    project: str
+    version: str
+    files: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class OwnFormat:
+    """A file that only a script of the bot writes."""
+
+    module: str
+
+
+def _sources(project, version):
+    return lambda *files: Source(project, version, files)
+
+
+HEALTHY, DEBIAN = PveRecording("healthy"), DebianRecording()
+pve_cluster = _sources("pve-cluster", "9.1.6")
+pve_manager = _sources("pve-manager", "9.2.11")
+ha_manager = _sources("pve-ha-manager", "5.2.0")
+qemu_server = _sources("qemu-server", "9.2.6")
+guest_common = _sources("pve-guest-common", "6.0.2")
+CLUSTER_SETUP = pve_cluster("src/PVE/Cluster/Setup.pm")
+BONDING = Source("linux", "00ed905ab8e5", ("drivers/net/bonding/bond_sysfs.c",))
+
+EVIDENCE = {
+    "AcmeAccounts": pve_manager("PVE/API2/ACMEAccount.pm", "PVE/CertHelpers.pm"),
+    "AcmePlugins": pve_manager("PVE/API2/ACMEPlugin.pm"),
+    "Addresses": HEALTHY,
+    "ApiStatus": PveRecording("operations", ("pvesh", "get", "/cluster/status", "--output-format", "json")),
+    "AptTrial": DEBIAN,
+    "AuthorityDigest": CLUSTER_SETUP,
+    "AuthorityFiles": CLUSTER_SETUP,
+    "Bonds": BONDING,
+    "Booted": HEALTHY,
+    "BriefLogins": CLUSTER_SETUP,
+    "Candidate": DEBIAN,
+    "Ceph": Source("ceph", "16.2.15", ("src/mon/MDSMonitor.cc",)),
+    "CertificateTexts": HEALTHY,
+    "Certificates": HEALTHY,
+    "Clock": HEALTHY,
+    "ConfChange": pve_cluster("src/PVE/Cluster.pm", "src/PVE/Corosync.pm"),
+    "ConfTest": DEBIAN,
+    "CorosyncConf": HEALTHY,
+    "CorosyncLog": HEALTHY,
+    "CorosyncPackage": HEALTHY,
+    "CorosyncUnit": DEBIAN,
+    "CorosyncVersion": HEALTHY,
+    "Daemons": HEALTHY,
+    "GuestFile": qemu_server("src/PVE/QemuServer.pm"),
+    "Guests": HEALTHY,
+    "Ha": HEALTHY,
+    "HaLog": HEALTHY,
+    "HaPackage": HEALTHY,
+    "HaResources": HEALTHY,
+    "HaRules": ha_manager("src/PVE/HA/Groups.pm", "src/PVE/HA/Rules/NodeAffinity.pm"),
+    "HostKeys": DEBIAN,
+    "Identity": HEALTHY,
+    "KeyLists": CLUSTER_SETUP,
+    "KnownNames": DEBIAN,
+    "LacpRates": BONDING,
+    "Leftovers": CLUSTER_SETUP,
+    "LinkRecord": OwnFormat("bot.cluster.link_cut"),
+    "LinkStats": HEALTHY,
+    "LoadedTotem": HEALTHY,
+    "LocalConf": HEALTHY,
+    "LocalGuests": qemu_server("src/PVE/QemuConfig.pm"),
+    "LoginKeys": CLUSTER_SETUP,
+    "Lrms": HEALTHY,
+    "Members": HEALTHY,
+    "MigrationSettings": guest_common("src/PVE/ReplicationState.pm"),
+    "Mounts": DEBIAN,
+    "MoveConditions": PveRecording("healthy", MoveConditions.argv(NODE)),
+    "NftTables": DEBIAN,
+    "NodeAcme": pve_manager("PVE/NodeConfig.pm"),
+    "NodeFiles": CLUSTER_SETUP,
+    "NodeFolders": HEALTHY,
+    "NodeMetrics": HEALTHY,
+    "OwnKey": CLUSTER_SETUP,
+    "OwnName": HEALTHY,
+    "Paths": DEBIAN,
+    "PeerCertificate": CLUSTER_SETUP,
+    "PinnedHostKeys": CLUSTER_SETUP,
+    "PmxcfsLog": HEALTHY,
+    "PveVersion": HEALTHY,
+    "QdeviceDaemon": DEBIAN,
+    "QdeviceStore": pve_cluster("src/PVE/CLI/pvecm.pm"),
+    "Qnetd": DEBIAN,
+    "QnetdCertificates": DEBIAN,
+    "Quorum": HEALTHY,
+    "Replication": guest_common("src/PVE/ReplicationConfig.pm"),
+    "Resources": HEALTHY,
+    "RevertTimer": DEBIAN,
+    "RootDisk": HEALTHY,
+    "RunningConfig": HEALTHY,
+    "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.13")),
+    "Services": HEALTHY,
+    "SharedConf": HEALTHY,
+    "SshTrust": DEBIAN,
+    "Storages": HEALTHY,
+    "Tfa": Source("pve-access-control", "9.1.1", ("src/PVE/API2/TFA.pm",)),
+    "UdpSockets": DEBIAN,
+    "Writable": HEALTHY,
+}
+
+
+@cache
+def all_facts():
+    """Every public class that parses a node's output, by name, with or without a fixed ARGV."""
+    packages = (bot.cluster, bot.actions)
+    modules = [found.name for package in packages for found in walk_packages(package.__path__, f"{package.__name__}.")]
+    return {
+        name: cls
+        for module in modules
+        for name, cls in inspect.getmembers(import_module(module), inspect.isclass)
+        if cls.__module__ == module and not name.startswith("_") and _parses_output(cls)
+    }
+
+
+def _parses_output(cls):
+    return hasattr(cls, "parse") and "Output" in str(inspect.signature(cls.parse))
