@@ -27,6 +27,7 @@ from bot.units import SECOND_US
 from bot.words import MARKS, NAMES, levelled
 
 CLUSTERS_MAX, TROUBLES_MAX, LONGEST = 20, 3, 280
+STANDALONE_0_1_0 = "Not in a cluster: the nodes that answered stand alone"  # stored without a code
 EVENT_MAX = 160
 
 
@@ -77,7 +78,8 @@ def _health(health: Health, calendar: Calendar, language: Language) -> list[Part
 
 def _wizard(health: Health, sight: Sight, language: Language) -> list[Part]:
     """Where hosts stand alone, the window in which they become a cluster."""
-    stands_alone = sight.verdicts[STATUS].text.to("en") == STANDALONE.en
+    verdict = sight.verdicts[STATUS].text
+    stands_alone = verdict.code == STANDALONE.code if verdict.code else verdict.to("en") == STANDALONE_0_1_0
     return parts.asking(TO_BUILD, health.cluster, language) if stands_alone and WIZARD in health.asks else []
 
 

@@ -23,8 +23,8 @@ def lines(more: Said | None = None) -> dict[str, Level]:
 
 @pytest.mark.parametrize("module", [build, creating, joining], ids=lambda module: str(module.__name__))
 def test_all_that_can_forbid_it_has_its_line(module: ModuleType) -> None:
-    known = {text.en for topic in TOPICS for text in topic.of}
-    assert [name for name, text in vars(module).items() if isinstance(text, Text) and text.en not in known] == []
+    known = {text.code for topic in TOPICS for text in topic.of}
+    assert [name for name, text in vars(module).items() if isinstance(text, Text) and text.code not in known] == []
 
 
 def test_of_good_hosts_every_line_is_good_but_what_nobody_can_see() -> None:

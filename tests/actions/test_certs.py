@@ -95,8 +95,8 @@ def test_the_clusters_authority_is_not_said_to_be_renewed_by_updatecerts_or_by_i
 
 def test_an_authority_that_is_no_certificate_and_one_that_signed_nothing_are_bad_news() -> None:
     broken = Certificates({NODE: certificate(NODE, 700)}, NOW_US, broken_ca="pve-root-ca.pem holds no certificate")
-    assert [f.text.en for f in seen({A: broken, B: broken}).findings] == [certificate_findings.CA_BROKEN.en]
-    assert [f.text.en for f in seen({A: replace(node(), signed=False)}).findings] == [certificate_findings.UNSIGNED.en]
+    assert [f.code for f in seen({A: broken, B: broken}).findings] == [certificate_findings.CA_BROKEN.code]
+    assert [f.code for f in seen({A: replace(node(), signed=False)}).findings] == [certificate_findings.UNSIGNED.code]
 
 
 @pytest.mark.parametrize(("days", "said"), [(1, "ends in 1 day"), (-1, "expired 1 day ago"), (2, "ends in 2 days")])

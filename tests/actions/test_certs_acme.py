@@ -41,7 +41,7 @@ def found(line: str, seen: Any) -> list[Finding]:
 
 def refused(line: str, seen: Any = None, **without: str) -> list[str]:
     facts = seen if seen is not None else with_acme(line, **without)
-    return [one.text.en for one in found(line, facts) if one.blocks]
+    return [one.code for one in found(line, facts) if one.blocks]
 
 
 def steps(line: str) -> tuple[Step, ...]:
@@ -75,7 +75,7 @@ CONSTANTS = {name: value for name, value in vars(refusals).items() if isinstance
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_alone_forbids_it(name: str) -> None:
-    assert CASES[name] == [CONSTANTS[name].en]
+    assert CASES[name] == [CONSTANTS[name].code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -85,7 +85,7 @@ def test_no_refusal_is_without_a_situation() -> None:
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
 def test_where_no_node_answers_that_is_what_forbids_it(line: str) -> None:
     seen = look(line, Live(silent=frozenset(THREE.nodes)))
-    assert of_any.SILENT.en in refused(line, seen)
+    assert of_any.SILENT.code in refused(line, seen)
 
 
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])

@@ -21,21 +21,21 @@ from tests.actions.test_certs_acme import ACTIONS, A, C, found, having_custom
 
 
 def test_who_confirms_an_account_is_told_that_terms_are_agreed_to() -> None:
-    assert account.TERMS.en in [
-        one.text.en for one in found(REGISTER, with_acme(REGISTER)) if one.level is Level.WARNING
+    assert account.TERMS.code in [
+        one.code for one in found(REGISTER, with_acme(REGISTER)) if one.level is Level.WARNING
     ]
 
 
 def test_an_order_over_a_certificate_says_which_one_goes() -> None:
     line = f"{ORDER} --force"
-    told = {one.text.en: one.level for one in found(line, having_custom(line))}
-    assert told[order.REPLACED.en] is Level.WARNING
+    told = {one.code: one.level for one in found(line, having_custom(line))}
+    assert told[order.REPLACED.code] is Level.WARNING
 
 
 def test_domains_without_a_plugin_warn_of_port_80() -> None:
     line = "certs acme domain one.example.com --node pve01"
-    assert domain.PORT_80.en in [one.text.en for one in found(line, with_acme(line))]
-    assert domain.PORT_80.en not in [one.text.en for one in found(DOMAIN, with_acme(DOMAIN))]
+    assert domain.PORT_80.code in [one.code for one in found(line, with_acme(line))]
+    assert domain.PORT_80.code not in [one.code for one in found(DOMAIN, with_acme(DOMAIN))]
 
 
 def test_an_order_is_done_when_port_8006_shows_the_new_certificate() -> None:
@@ -74,9 +74,9 @@ def test_the_list_shows_no_token_and_says_what_the_next_renewal_would_fail_on() 
     assert "c2VjcmV0" not in str(told)
     assert told.data["plugins"] == {"standalone": "", "cloudflare": "cf"}
     broken = with_acme("certs acme list", without="priv/acme/plugins.cfg")
-    assert [one.text.en for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_PLUGIN.en]
+    assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_PLUGIN.code]
     broken = with_acme("certs acme list", without="priv/acme/default")
-    assert [one.text.en for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_ACCOUNT.en]
+    assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_ACCOUNT.code]
 
 
 def test_what_people_know_from_the_shell_leads_to_what_there_is() -> None:

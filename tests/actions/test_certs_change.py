@@ -96,7 +96,7 @@ def listing_only_two() -> Facts:
 
 def refused(args: update.Args | renew.Args, seen: Facts) -> list[str]:
     found = update.check(args, seen) if isinstance(args, update.Args) else renew.check(args, seen)
-    return [one.text.en for one in found if one.blocks]
+    return [one.code for one in found if one.blocks]
 
 
 CONSTANTS = {name: value for name, value in vars(refusals).items() if isinstance(value, Text)}
@@ -112,7 +112,7 @@ CASES = {
     "READ_ONLY": refused(RENEW, facts(writable=on(B, Writable(writable=False), NOW.writable))),
     "NO_CA": refused(RENEW, facts(authority=on(B, AuthorityFiles((CERTIFICATE,)), NOW.authority))),
     "CA_BROKEN": refused(RENEW, broken()),
-    "NOT_ALL_THERE": [one.text.en for one in renew_ca.check(NoArgs(), without_corosync()) if one.blocks],
+    "NOT_ALL_THERE": [one.code for one in renew_ca.check(NoArgs(), without_corosync()) if one.blocks],
     "CA_ENDING": refused(RENEW, facts(certificates=certificates(ca=13))),
     "CA_EXPIRED": refused(RENEW, facts(certificates=certificates(ca=-1))),
 }
@@ -120,7 +120,7 @@ CASES = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert CONSTANTS[name].en in CASES[name]
+    assert CONSTANTS[name].code in CASES[name]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -129,7 +129,7 @@ def test_no_refusal_is_without_a_situation() -> None:
 
 def test_an_authority_that_ends_forbids_an_update_only_where_a_certificate_would_be_made() -> None:
     assert refused(ALL, facts(certificates=certificates(ca=13))) == []
-    assert refused(ALL, facts(certificates=certificates(ca=13, own=0))) == [refusals.CA_ENDING.en]
+    assert refused(ALL, facts(certificates=certificates(ca=13, own=0))) == [refusals.CA_ENDING.code]
 
 
 def test_update_goes_to_every_node_and_reloads_pveproxy_only_where_a_certificate_is_made() -> None:
@@ -141,8 +141,8 @@ def test_update_goes_to_every_node_and_reloads_pveproxy_only_where_a_certificate
 
 
 def test_an_update_without_force_says_that_it_keeps_what_has_expired() -> None:
-    told = [found.text.en for found in update.check(ALL, NOW)]
-    assert {update.LOCAL.en, update.KEEPS.en} <= {*told}
+    told = [found.code for found in update.check(ALL, NOW)]
+    assert {update.LOCAL.code, update.KEEPS.code} <= {*told}
 
 
 def written(*nodes: NodeName, seen: Facts = NOW, **other: Any) -> Facts:
@@ -200,11 +200,11 @@ def test_a_renewal_is_done_when_the_new_certificate_is_shown() -> None:
 
 def test_a_renewal_beside_a_custom_certificate_warns_that_nothing_changes_on_port_8006() -> None:
     found = renew.check(RENEW, facts(certificates=certificates(custom=60)))
-    assert renew.STAYS.en in [one.text.en for one in found if one.level is Level.WARNING]
-    assert renew.PINNED.en not in [one.text.en for one in found]
-    orders = [named(one.fix, load_actions()) for one in found if one.fix and one.text.en == renew.STAYS.en]
+    assert renew.STAYS.code in [one.code for one in found if one.level is Level.WARNING]
+    assert renew.PINNED.code not in [one.code for one in found]
+    orders = [named(one.fix, load_actions()) for one in found if one.fix and one.code == renew.STAYS.code]
     assert orders == [f"certs acme order --node {RENEW.node} --force"]
-    assert renew.PINNED.en in [one.text.en for one in renew.check(RENEW, NOW)]
+    assert renew.PINNED.code in [one.code for one in renew.check(RENEW, NOW)]
 
 
 def test_a_renewal_that_is_whole_although_its_step_failed_is_said_so() -> None:

@@ -88,8 +88,14 @@ def test_an_ending_or_broken_ca_is_what_it_is_for() -> None:
 
 
 def test_approvers_are_told_who_must_learn_the_new_fingerprints_and_what_is_kept() -> None:
-    told = {found.text.en for found in renew_ca.check(ARGS, NOW)}
-    assert {renew_ca.PINNED.en, renew_ca.TRUSTED.en, renew_ca.BETWEEN.en, renew_ca.KEPT.en, renew.STAYS.en} <= told
+    told = {found.code for found in renew_ca.check(ARGS, NOW)}
+    assert {
+        renew_ca.PINNED.code,
+        renew_ca.TRUSTED.code,
+        renew_ca.BETWEEN.code,
+        renew_ca.KEPT.code,
+        renew.STAYS.code,
+    } <= told
     assert renew_ca.confirm(ARGS, NOW) == "pve-lab"
     assert "tar -xOf ARCHIVE priv/pve-root-ca.key" in renew_ca.undo(ARGS, NOW).to("en")
 
@@ -148,8 +154,8 @@ def test_only_what_was_archived_is_put_back() -> None:
 def test_where_there_is_no_ca_nothing_is_said_of_an_old_one() -> None:
     none = replace(NOW, authority=every(AuthorityFiles(())), digest=every(AuthorityDigest(NONE)))
     assert renew_ca.undo(ARGS, none) == renew_ca.NO_UNDO
-    assert renew_ca.KEPT.en not in [found.text.en for found in renew_ca.check(ARGS, none)]
-    assert renew_ca.KEPT.en in [found.text.en for found in renew_ca.check(ARGS, NOW)]
+    assert renew_ca.KEPT.code not in [found.code for found in renew_ca.check(ARGS, none)]
+    assert renew_ca.KEPT.code in [found.code for found in renew_ca.check(ARGS, NOW)]
     assert renewed_ca.left(ARGS, none, none, 0).headline.en == renewed_ca.STILL_NONE.en
 
 

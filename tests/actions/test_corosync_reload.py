@@ -48,7 +48,7 @@ def silent(node: NodeName, asked: EachNode[Any]) -> EachNode[Any]:
 
 
 def refused(seen: Facts) -> list[str]:
-    return [finding.text.en for finding in check(NoArgs(), seen) if finding.blocks]
+    return [finding.code for finding in check(NoArgs(), seen) if finding.blocks]
 
 
 def constants(module: ModuleType) -> dict[str, Text]:
@@ -96,7 +96,7 @@ CASES: dict[str, list[str]] = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert constants(refusals_reload)[name].en in CASES[name]
+    assert constants(refusals_reload)[name].code in CASES[name]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -105,12 +105,12 @@ def test_no_refusal_is_without_a_situation() -> None:
 
 def test_a_file_that_cannot_be_read_is_refused_and_never_a_bug() -> None:
     for text in ("totem {\n", NOW.text.replace("nodeid: 2", "nodeid: two")):
-        assert refused(saying(text)) == [refusals_reload.FLAWED.en]
+        assert refused(saying(text)) == [refusals_reload.FLAWED.code]
 
 
 def test_a_flaw_with_which_the_cluster_runs_is_told_and_forbids_nothing() -> None:
     found = told(saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  consensus: 3700\n")))
-    assert CONSENSUS.en in [one.text.en for one in found if one.level is Level.WARNING]
+    assert CONSENSUS.code in [one.code for one in found if one.level is Level.WARNING]
 
 
 @pytest.mark.parametrize("line", ["consensus: 3700", "token: 40000"])
@@ -118,7 +118,7 @@ def test_a_flaw_that_is_in_force_nowhere_yet_is_refused(line: str) -> None:
     """With such a token the next node that fails has the watchdog reset all others that HA has armed."""
     flawed = saying(NOW.text.replace("link_mode: passive\n", f"link_mode: passive\n  {line}\n"))
     nowhere = EachNode({node: replace(one, version=2) for node, one in NOW.loaded.by_node.items()}, {})
-    assert {*refused(replace(flawed, loaded=nowhere))} == {refusals_reload.FLAWED.en}
+    assert {*refused(replace(flawed, loaded=nowhere))} == {refusals_reload.FLAWED.code}
     assert refused(replace(flawed, loaded=running(2))) == [], "it only brings one node up to the others"
 
 
@@ -130,9 +130,9 @@ def told(seen: Facts) -> list[Finding]:
 
 def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
     found = told(facts(loaded=running(2)))
-    assert [one.text.to("en") for one in found if one.text.en == LATE.en] == ["Version 3 is new to pve02"]
-    assert NOTHING_NEW.en not in [one.text.en for one in found]
-    assert NOTHING_NEW.en in [one.text.en for one in told(NOW)]
+    assert [one.text.to("en") for one in found if one.code == LATE.code] == ["Version 3 is new to pve02"]
+    assert NOTHING_NEW.code not in [one.code for one in found]
+    assert NOTHING_NEW.code in [one.code for one in told(NOW)]
 
 
 def test_what_people_type_of_the_shell_asks_for_it_and_is_told_what_it_is_not() -> None:

@@ -56,7 +56,7 @@ def constants(module: ModuleType) -> dict[str, Text]:
 
 
 def blocking(found: list[Finding]) -> set[str]:
-    return {finding.text.en for finding in found if finding.blocks}
+    return {finding.code for finding in found if finding.blocks}
 
 
 def flawed(seen: Facts, node: NodeName, line: str = "token: 20") -> Facts:
@@ -142,17 +142,17 @@ STARTS: dict[str, Facts] = {
 
 @pytest.mark.parametrize("name", RESTARTS)
 def test_a_restart_is_refused(name: str) -> None:
-    assert constants(refusals_restart)[name].en in blocking(restart_check.check(ALL, RESTARTS[name]))
+    assert constants(refusals_restart)[name].code in blocking(restart_check.check(ALL, RESTARTS[name]))
 
 
 @pytest.mark.parametrize("name", STOPS)
 def test_a_stop_is_refused(name: str) -> None:
-    assert blocking(stop_check.check(THIRD, STOPS[name])) == {constants(refusals_stop)[name].en}
+    assert blocking(stop_check.check(THIRD, STOPS[name])) == {constants(refusals_stop)[name].code}
 
 
 @pytest.mark.parametrize("name", STARTS)
 def test_a_start_is_refused(name: str) -> None:
-    assert constants(refusals_start)[name].en in blocking(start_check.check(THIRD, STARTS[name]))
+    assert constants(refusals_start)[name].code in blocking(start_check.check(THIRD, STARTS[name]))
 
 
 @pytest.mark.parametrize(
@@ -160,7 +160,7 @@ def test_a_start_is_refused(name: str) -> None:
     [lambda one: restart_check.check(Rolling(node=one), NOW), lambda one: stop_check.check(Args(node=one), NOW)],
 )
 def test_a_node_that_the_cluster_does_not_have_is_all_that_is_said(check: Callable[[NodeName], list[Finding]]) -> None:
-    assert blocking(check(NodeName("pve09"))) == {refusals_stop.NO_SUCH_NODE.en}
+    assert blocking(check(NodeName("pve09"))) == {refusals_stop.NO_SUCH_NODE.code}
 
 
 def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> None:
@@ -170,15 +170,15 @@ def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> No
         restart_check.check(ALL, flawed(NOW, PVE01, line)),
     )
     for found in (start, restart):
-        assert refusals_start.FLAWED.en not in blocking(found)
-        assert CONSENSUS.en in [one.text.en for one in found if one.level is Level.WARNING]
+        assert refusals_start.FLAWED.code not in blocking(found)
+        assert CONSENSUS.code in [one.code for one in found if one.level is Level.WARNING]
 
 
 def test_another_clusters_file_is_refused_by_its_name() -> None:
     conf = STOPPED.identity.by_node[PVE03].conf
     assert conf is not None
     other = replace(STOPPED, identity=on(PVE03, Identity("pve03", replace(conf, name="other")), STOPPED.identity))
-    assert blocking(start_check.check(THIRD, other)) == {refusals_start.OTHER_CLUSTER.en}
+    assert blocking(start_check.check(THIRD, other)) == {refusals_start.OTHER_CLUSTER.code}
 
 
 def test_the_margin_is_told_with_its_numbers() -> None:
@@ -197,7 +197,7 @@ def test_of_two_nodes_none_may_restart_and_it_is_said_what_to_do_by_hand() -> No
 @pytest.mark.parametrize("disarmed", ["", "disarmed"])
 def test_services_of_ha_forbid_a_stop_also_while_it_is_disarmed(disarmed: str) -> None:
     seen = facts(ha=EachNode(dict.fromkeys(NOW.ha.by_node, replace(ARMED, disarm=disarmed)), {}))
-    assert blocking(stop_check.check(THIRD, seen)) == {refusals_stop.SERVICES.en}
+    assert blocking(stop_check.check(THIRD, seen)) == {refusals_stop.SERVICES.code}
     assert not blocking(stop_check.check(Args(node=PVE02), seen))
 
 
@@ -209,27 +209,27 @@ def test_services_that_no_watchdog_guards_forbid_no_stop() -> None:
 @pytest.mark.parametrize("asked", ["loaded", "sockets"])
 def test_what_a_node_runs_with_is_not_guessed(asked: str) -> None:
     seen = replace(NOW, **{asked: silent(PVE02, getattr(NOW, asked))})
-    assert blocking(restart_check.check(ALL, seen)) == {refusals_restart.NOT_KNOWN.en}
+    assert blocking(restart_check.check(ALL, seen)) == {refusals_restart.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["shared", "local", "conf", "change"])
 def test_a_node_that_does_not_say_which_file_it_has_or_who_is_at_it_is_not_restarted(asked: str) -> None:
     seen = replace(NOW, **{asked: silent(PVE02, getattr(NOW, asked))})
-    assert blocking(restart_check.check(Rolling(node=PVE02), seen)) == {refusals_restart.NOT_KNOWN.en}
+    assert blocking(restart_check.check(Rolling(node=PVE02), seen)) == {refusals_restart.NOT_KNOWN.code}
     assert not blocking(restart_check.check(Rolling(node=PVE01), seen)), "it is another's answer"
 
 
 def test_where_nobody_says_who_is_at_the_file_corosync_is_neither_stopped_nor_started() -> None:
-    assert blocking(stop_check.check(THIRD, facts(change=silent(PVE03, NOW.change)))) == {refusals_stop.NOT_KNOWN.en}
+    assert blocking(stop_check.check(THIRD, facts(change=silent(PVE03, NOW.change)))) == {refusals_stop.NOT_KNOWN.code}
     stopped = replace(STOPPED, change=silent(PVE03, STOPPED.change))
-    assert blocking(start_check.check(THIRD, stopped)) == {refusals_start.NOT_KNOWN.en}
+    assert blocking(start_check.check(THIRD, stopped)) == {refusals_start.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["quorum", "local"])
 def test_a_start_wants_to_know_with_which_file_the_others_run(asked: str) -> None:
     """One that answers and does not say: a node with an older file can hang /etc/pve on all."""
     stopped = replace(STOPPED, **{asked: silent(PVE02, getattr(STOPPED, asked))})
-    assert blocking(start_check.check(THIRD, stopped)) == {refusals_start.NOT_KNOWN.en}
+    assert blocking(start_check.check(THIRD, stopped)) == {refusals_start.NOT_KNOWN.code}
 
 
 def test_of_a_node_that_is_stopped_nothing_is_said_that_it_ran_with() -> None:

@@ -53,8 +53,8 @@ def test_a_qdevice_that_serves_only_the_one_that_leaves_gives_the_others_no_vote
     other: tuple[tuple[NodeName, str], ...],
 ) -> None:
     seen = served((PVE01, GOOD), *other)
-    assert refusals_restart.TOO_FEW.en in blocking(restart_check.check(Rolling(node=PVE01), seen))
-    assert refusals_stop.LOSES_QUORUM.en in blocking(stop_check.check(Args(node=PVE01), seen))
+    assert refusals_restart.TOO_FEW.code in blocking(restart_check.check(Rolling(node=PVE01), seen))
+    assert refusals_stop.LOSES_QUORUM.code in blocking(stop_check.check(Args(node=PVE01), seen))
     _, after = stop.votes(Args(node=PVE01), seen)
     assert after is not None
     assert (after.present, after.quorate) == (1, False)
@@ -62,8 +62,8 @@ def test_a_qdevice_that_serves_only_the_one_that_leaves_gives_the_others_no_vote
 
 def test_a_qdevice_that_serves_the_others_keeps_their_quorum() -> None:
     for seen in (served((PVE01, GOOD), (PVE02, GOOD)), served((PVE01, DEAF), (PVE02, GOOD))):
-        assert refusals_restart.TOO_FEW.en not in blocking(restart_check.check(Rolling(node=PVE01), seen))
-        assert refusals_stop.LOSES_QUORUM.en not in blocking(stop_check.check(Args(node=PVE01), seen))
+        assert refusals_restart.TOO_FEW.code not in blocking(restart_check.check(Rolling(node=PVE01), seen))
+        assert refusals_stop.LOSES_QUORUM.code not in blocking(stop_check.check(Args(node=PVE01), seen))
 
 
 def test_a_qdevice_that_dies_at_another_node_changes_what_a_plan_rests_on() -> None:

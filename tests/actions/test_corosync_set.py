@@ -55,7 +55,7 @@ def refused(seen: Facts, *words: str) -> list[str]:
 
 
 def blocking(found: list[Finding]) -> list[str]:
-    return [finding.text.en for finding in found if finding.blocks]
+    return [finding.code for finding in found if finding.blocks]
 
 
 def constants(module: ModuleType) -> dict[str, Text]:
@@ -116,7 +116,7 @@ CASES: dict[str, list[str]] = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert constants(refusals)[name].en in CASES[name]
+    assert constants(refusals)[name].code in CASES[name]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -135,7 +135,7 @@ def test_no_refusal_is_without_a_situation() -> None:
 def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old: str, new: str) -> None:
     broken = SharedConf(NOW.text.replace(old, new))
     assert broken.text != NOW.text
-    assert refused(facts(shared=EachNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [refusals.FLAWED.en]
+    assert refused(facts(shared=EachNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [refusals.FLAWED.code]
 
 
 @pytest.mark.parametrize(
@@ -148,7 +148,7 @@ def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old:
 )
 def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: RewriteArgs, own: list[Text]) -> None:
     held = facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))
-    assert blocking(check(args, held)) == [text.en for text in (*own, refusals.CHANGING)]
+    assert blocking(check(args, held)) == [text.code for text in (*own, refusals.CHANGING)]
 
 
 def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
@@ -172,7 +172,7 @@ def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) ->
     found = check(Args((KeyValue(word),), at_restart=True), NOW)
     assert blocking(found) == []
     assert any("takes effect at the next restart of corosync" in finding.text.to("en") for finding in found)
-    assert refused(NOW, word) == [refusals.NEEDS_RESTART.en]
+    assert refused(NOW, word) == [refusals.NEEDS_RESTART.code]
 
 
 @pytest.mark.parametrize(
@@ -180,7 +180,7 @@ def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) ->
 )
 def test_what_parts_the_nodes_is_refused_whatever_they_say(word: str) -> None:
     found = check(Args((KeyValue(word),), at_restart=True), NOW)
-    assert refusals.FOR_GOOD.en in blocking(found)
+    assert refusals.FOR_GOOD.code in blocking(found)
 
 
 @pytest.mark.parametrize("key", ["join=60", "max_messages=20", "token_retransmits_before_loss_const=10"])
@@ -191,7 +191,7 @@ def test_what_old_examples_have_is_told_to_be_needless(key: str) -> None:
 
 def test_a_consensus_below_what_the_effective_token_needs_is_refused() -> None:
     """Rows 29 and 30: token 5000 with consensus 6000, as notes have it, on three nodes and their coefficient."""
-    assert refusals.FLAWED.en in refused(NOW, "totem.token=5000", "totem.consensus=6000")
+    assert refusals.FLAWED.code in refused(NOW, "totem.token=5000", "totem.consensus=6000")
 
 
 def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
@@ -273,7 +273,7 @@ def test_timers_of_another_token_are_told_whether_it_held_or_not() -> None:
         (told.left(TOKEN, NOW, facts(running=on(PVE02, late, NOW.running)), 0), Level.WARNING),
     ):
         assert report.level is level
-        [found] = [one for one in report.findings if one.text.en == told.LATE_TIMERS.en]
+        [found] = [one for one in report.findings if one.code == told.LATE_TIMERS.code]
         assert (found.text.values["node"], found.fix) == ("pve02", told.RELOAD)
 
 
@@ -293,4 +293,4 @@ def test_what_a_node_does_not_say_of_its_file_or_its_corosync_is_not_taken_for_a
     said = getattr(seen, asked)
     known = {node: one for node, one in said.by_node.items() if node != PVE02}
     partly = replace(seen, **{asked: EachNode(known, {PVE02: same("no route")})})
-    assert [one.text.en for one in check(TOKEN, partly) if one.blocks] == [rewrite_refusals.SILENT.en]
+    assert [one.code for one in check(TOKEN, partly) if one.blocks] == [rewrite_refusals.SILENT.code]

@@ -105,7 +105,7 @@ FORBIDDEN: list[tuple[str, Said, str, str]] = [
 def test_what_forbids_it(name: str, more: Said, line: str, why: str) -> None:
     (found,) = [one for one in findings(more, line) if one.blocks]
     assert found.text.to("en").startswith(why)
-    assert found.text.en == getattr(refusals, name).en
+    assert found.code == getattr(refusals, name).code
     assert found.fix is not None
     assert found.fix.to("fr") != found.fix.to("en") or name == "NOT_LOCAL"
 
@@ -130,7 +130,7 @@ def test_all_that_forbids_it_is_said_at_once() -> None:
 )
 def test_what_is_left_of_a_cluster_is_put_away_as_it_can_be(files: tuple[str, ...], fix: str) -> None:
     found = next(
-        one for one in findings({("pve01", host.LEFTOVERS): host.leftovers(*files)}) if one.text.en == LEFTOVERS.en
+        one for one in findings({("pve01", host.LEFTOVERS): host.leftovers(*files)}) if one.code == LEFTOVERS.code
     )
     assert found.fix is not None
     assert fix in found.fix.to("en")
@@ -140,7 +140,7 @@ def test_a_node_comes_into_a_cluster_that_is_there_by_joining() -> None:
     found = next(
         one
         for one in findings({("pve02", host.MEMBERS): host.members("pve02", "old")})
-        if one.text.en == CLUSTER_THERE.en
+        if one.code == CLUSTER_THERE.code
     )
     assert found.fix is not None
     assert found.fix.to("en").endswith("/pve-cluster join 10.0.0.12 --node pve01")
@@ -186,7 +186,7 @@ def test_a_second_between_clocks_is_nothing(offset_s: float) -> None:
 @pytest.mark.parametrize(("offset_s", "forbids"), [(299, False), (-299, False), (302, True)])
 def test_a_clock_forbids_from_where_no_node_could_join(offset_s: float, forbids: bool) -> None:  # noqa: FBT001 - a case
     found = findings({("pve01", host.CLOCK): host.clock(offset_s)})
-    assert any(one.text.en == CLOCK.en for one in found) is forbids
+    assert any(one.code == CLOCK.code for one in found) is forbids
 
 
 @pytest.mark.parametrize(

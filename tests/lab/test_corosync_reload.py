@@ -73,7 +73,7 @@ def test_nodes_that_did_not_load_their_file_load_it(lab: Lab, bot: Changing) -> 
     assert loaded(lab) == before
     answer = bot.ask(f"{LINE} --dry-run")
     assert answer.report is not None
-    assert LATE.en in [found.text.en for found in answer.report.findings]
+    assert LATE.code in [found.code for found in answer.report.findings]
     ended = bot.change(LINE)
     require(ended, State.SUCCEEDED)
     assert IN_FORCE in said(ended)

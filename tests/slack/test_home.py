@@ -127,7 +127,15 @@ async def test_who_is_not_one_of_us_sees_only_why(visits: Visits, user: str, why
 
 
 @pytest.mark.parametrize(("asks", "buttons"), [({"wizard"}, 1), (set(), 0)])
-@pytest.mark.parametrize(("verdict", "are_alone"), [(STANDALONE, 1), (same("4 of 5 votes"), 0)])
+@pytest.mark.parametrize(
+    ("verdict", "are_alone"),
+    [
+        (STANDALONE, 1),
+        (same("reworded").with_code("status.standalone"), 1),
+        (same("Not in a cluster: the nodes that answered stand alone"), 1),
+        (same("4 of 5 votes"), 0),
+    ],
+)
 def test_hosts_that_stand_alone_have_the_wizard(asks: set[str], buttons: int, verdict: Text, are_alone: int) -> None:
     sight = Sight(1, {STATUS: Verdict(Level.NOTE, verdict)})
     household = Household(healths=(Health(ClusterName("pve-new"), frozenset(asks), sight, None),))
