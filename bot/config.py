@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import os
+import re
 import tomllib
+import unicodedata
 from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
 from typing import Annotated, Any
@@ -65,14 +67,24 @@ class BadConfig(Refused):
 def load(path: Path, actions: Collection[str] | None = None) -> Config:
     """Raise `BadConfig` with every mistake in the file. *actions*: those that a rule may speak of, if that is known."""
     try:
-        document = tomllib.loads(read_text(path))
+        text = read_text(path)
+        document = tomllib.loads(text)
     except OSError as error:
         raise BadConfig((NO_FILE.fill(path=path, why=error.strerror),)) from None
     except UnicodeDecodeError as error:
         raise BadConfig((NOT_UTF8.fill(path=path, line=error.object.count(b"\n", 0, error.start) + 1),)) from None
     except tomllib.TOMLDecodeError as error:
-        raise BadConfig((NOT_TOML.fill(path=path, why=error),)) from None
+        raise BadConfig((NOT_TOML.fill(path=path, why=_syntax_error(text, error)),)) from None
     return parse(document, path.absolute().parent, actions)
+
+
+def _syntax_error(text: str, error: tomllib.TOMLDecodeError) -> Text | str:
+    """Name a character that is easy to overlook, such as a no-break space or a curly quote pasted from a web page."""
+    at = re.search(r"\(at line (\d+), column (\d+)\)$", str(error))
+    character = text.split("\n")[int(at[1]) - 1][int(at[2]) - 1 :][:1] if at else ""
+    if character.isascii():
+        return str(error)
+    return NOT_ASCII.fill(error=error, character=f"U+{ord(character):04X} {unicodedata.name(character, '')}".strip())
 
 
 def parse(document: Mapping[str, Any], folder: Path, actions: Collection[str] | None = None) -> Config:
@@ -159,4 +171,8 @@ NO_SECRET = Text(
 NOT_UTF8 = Text(
     en="{path}, line {line}: invalid text encoding. Save the file as UTF-8",
     fr="{path}, ligne {line} : encodage non valide. Enregistrez le fichier en UTF-8",
+)
+NOT_ASCII = Text(
+    en="{error}. The character there is {character}; remove it or retype it in ASCII",
+    fr="{error}. Le caractère à cet endroit est {character} ; supprimez-le ou ressaisissez-le en ASCII",
 )

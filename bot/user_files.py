@@ -6,6 +6,17 @@ import codecs
 from io import BytesIO, TextIOWrapper
 from pathlib import Path
 
+from bot.text import Text
+
+BOM_NOT_ALLOWED = Text(
+    en="the file starts with a byte-order mark (BOM); save it as UTF-8 without BOM",
+    fr="le fichier commence par un indicateur d'ordre des octets (BOM) ; enregistrez-le en UTF-8 sans BOM",
+)
+
+
+def has_bom(content: bytes) -> bool:
+    return content.startswith(codecs.BOM_UTF8) or is_utf16(content)
+
 
 def is_utf16(content: bytes) -> bool:
     return content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))

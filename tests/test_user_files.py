@@ -2,11 +2,16 @@
 
 from pathlib import Path
 
+import paramiko
 import pytest
 
 from bot import config
+from bot.action import Unreachable
 from bot.cli import conf
+from bot.ssh import connection, host_keys
+from bot.ssh.login import Login
 from bot.text import Refused
+from bot.user_files import BOM_NOT_ALLOWED
 
 EXAMPLE = (Path(__file__).parents[1] / "config.example.toml").read_text(encoding="utf-8")
 ENCODINGS = pytest.mark.parametrize("encoding", ["utf-8", "utf-16-le", "utf-16-be"])
@@ -43,3 +48,28 @@ def test_a_utf16_corosync_conf_is_refused_for_its_encoding(tmp_path: Path) -> No
     with pytest.raises(Refused) as error:
         conf.lint(path)
     assert error.value.text == conf.UTF16.fill(file=path)
+
+
+@pytest.mark.parametrize(("value", "character"), [('\u00a0"root"', "U+00A0"), ("“root”", "U+201C")])
+def test_a_pasted_character_is_named(tmp_path: Path, value: str, character: str) -> None:
+    with pytest.raises(config.BadConfig) as error:
+        config.load(save_with_bom(tmp_path / "config.toml", f"[ssh]\nuser ={value}\n", "utf-8"))
+    assert character in str(error.value)
+
+
+@ENCODINGS
+@pytest.mark.parametrize(("marker", "counts"), [("", (1, 0)), ("@revoked ", (0, 1))])
+def test_known_hosts(tmp_path: Path, encoding: str, marker: str, counts: tuple[int, int]) -> None:
+    key = paramiko.ECDSAKey.generate()
+    path = save_with_bom(tmp_path / "known_hosts", f"{marker}pve01 {key.get_name()} {key.get_base64()}\n", encoding)
+    known = host_keys.expected(Login("pve01", 22, "root", tmp_path / "key", path))
+    assert (len(known.keys), len(known.revoked)) == counts
+
+
+@ENCODINGS
+def test_a_private_key_is_refused_for_its_byte_order_mark(tmp_path: Path, encoding: str) -> None:
+    path = tmp_path / "key"
+    paramiko.ECDSAKey.generate().write_private_key_file(str(path))
+    with pytest.raises(Unreachable) as error:
+        connection._private_key(Login("pve01", 22, "root", save_with_bom(path, path.read_text(), encoding)))
+    assert error.value.text.values["error"] == BOM_NOT_ALLOWED

@@ -17,6 +17,7 @@ from bot.ssh import words
 from bot.ssh.host_keys import HostKey, expected, refusal
 from bot.ssh.login import Login
 from bot.ssh.words import not_connected, unreachable
+from bot.user_files import BOM_NOT_ALLOWED, has_bom
 
 Connect = Callable[[str, int, float], socket.socket]
 
@@ -137,6 +138,8 @@ def _reason(error: Exception | None) -> str:
 
 def _private_key(login: Login) -> paramiko.PKey:
     try:
+        if has_bom(login.key.read_bytes()):
+            raise unreachable(words.KEY_UNUSABLE, login, error=BOM_NOT_ALLOWED)
         return paramiko.PKey.from_path(login.key)
     except OSError as error:
         raise unreachable(words.KEY_UNUSABLE, login, error=error.strerror) from error

@@ -14,6 +14,7 @@ from bot.action import Unreachable
 from bot.ssh.login import Login
 from bot.ssh.words import KNOWN_HOSTS_UNREADABLE, unreachable
 from bot.text import Text, same
+from bot.user_files import read_text
 
 RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # how a key of the type ssh-rsa signs today (RFC 8332)
 
@@ -57,7 +58,7 @@ def expected(login: Login) -> Expected:
     if login.known_hosts is None:
         return Expected(pinned=login.fingerprints)
     try:
-        text = login.known_hosts.read_text(encoding="utf-8", errors="replace")
+        text = read_text(login.known_hosts, errors="replace")
     except OSError as error:
         if isinstance(error, FileNotFoundError) and login.fingerprints:
             return Expected(pinned=login.fingerprints)
