@@ -161,10 +161,10 @@ def _way_out(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
 
 STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
 START = Text(
-    en="Start its corosync (/pve-cluster corosync start --node {node}); if {node} is dead, HA recovers its services, and the others are "
-    "started elsewhere by hand once it is known to be off",
-    fr="Démarrez son corosync (/pve-cluster corosync start --node {node}) ; si {node} est mort, la HA reprend ses services, et les autres "
-    "se relancent ailleurs à la main une fois qu'il est sûrement éteint",
+    en="Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
+    "by hand once it is known to be off",
+    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres machines "
+    "ailleurs à la main une fois son arrêt confirmé",
 )
 WAIT = Text(en="That is normal for about 10 s after a start", fr="C'est normal environ 10 s après un démarrage")
 LEAVE = Text(en="/pve-cluster maintenance leave {target}", fr="/pve-cluster maintenance leave {target}")
