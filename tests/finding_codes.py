@@ -25,6 +25,8 @@ def record_uncoded() -> Iterator[set[str]]:
             return
         frame = inspect.currentframe()
         while (module := frame.f_globals.get("__name__", "")) in HELPERS:
+            if module == "dataclasses" and getattr(frame.f_locals.get("obj"), "code", None) == "":
+                return  # a copy made by replace(); the original was checked where it was built
             frame = frame.f_back
         if module.startswith("bot.") and module != LOADER:
             uncoded.add(f"{module}:{frame.f_lineno}: {finding.text.en}")

@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 import bot
-from bot.action import no
+from bot.action import Level, Report, no
 from bot.cluster import authority_findings
 from bot.cluster.certificates import Certificates
+from bot.offers import offered
 from bot.text import same
 from tests.finding_codes import record_uncoded
 
@@ -45,5 +46,6 @@ def test_a_missing_code_is_detected(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_third_party_findings_need_no_code() -> None:
     with record_uncoded() as uncoded:
-        finding = no(same("from a plugin"))
+        report = Report(Level.BAD, same("refused"), findings=(no(same("from a plugin"), same("a fix")),))
+        (finding,) = offered(report, {}).findings
     assert (finding.code, uncoded) == ("", set())

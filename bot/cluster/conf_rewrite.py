@@ -209,7 +209,8 @@ class Rewrite:
     def loaded(self) -> Iterator[Finding]:
         for node, loaded in self.facts.loaded.by_node.items():
             if loaded.version is not None and loaded.version != self.conf.version:
-                yield no(OTHER_LOADED.fill(node=node, loaded=loaded.version, version=self.conf.version), RELOAD)
+                fix = DIAGNOSE if any(found.blocks for found in self.standing()) else RELOAD
+                yield no(OTHER_LOADED.fill(node=node, loaded=loaded.version, version=self.conf.version), fix)
 
     def _changing(self) -> Iterator[Finding]:
         for node, change in self.facts.change.by_node.items():
@@ -274,5 +275,9 @@ WAIT = Text(
 RELOAD = Text(
     en="Once all are in the ring, have every node load its file: /pve-cluster corosync reload",
     fr="Quand tous sont dans l'anneau, faites relire son fichier à chacun : /pve-cluster corosync reload",
+)
+DIAGNOSE = Text(
+    en="Find out why the file was not loaded: /pve-cluster diagnose",
+    fr="Cherchez pourquoi le fichier n'a pas été chargé : /pve-cluster diagnose",
 )
 UPGRADE = Text(en="Bring all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")

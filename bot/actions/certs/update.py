@@ -33,14 +33,13 @@ def targets(args: Args, facts: Facts) -> tuple[NodeName, ...]:
 def check(args: Args, facts: Facts) -> list[Finding]:
     nodes = targets(args, facts)
     bare = [node for node in nodes if _is_bare(node, facts)]
-    return [
+    refusals = [
         *(() if args.node else forbids.of_cluster(facts)),
         *forbids.of_nodes(nodes, facts, said.ONE_BY_ONE if len(nodes) > 1 else said.REACH),
         *forbids.of_authority(facts),
         *(forbids.of_signing(facts) if bare else ()),
-        *_notes(nodes, facts),
-        *(Finding(Level.NOTE, MAKES.fill(node=node)) for node in bare),
     ]
+    return refusals or [*_notes(nodes, facts), *(Finding(Level.NOTE, MAKES.fill(node=node)) for node in bare)]
 
 
 def _notes(nodes: tuple[NodeName, ...], facts: Facts) -> Iterator[Finding]:

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from bot.action import EachNode, Json
+from bot.cluster.clock import Clock
 from bot.cluster.cmap import LoadedTotem
 from bot.cluster.conf_change import ConfChange
 from bot.cluster.conf_copies import Copies
@@ -15,6 +16,7 @@ from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.corosync_unit import CorosyncUnit
 from bot.cluster.guests import Guests
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
 from bot.cluster.ha_package import HaPackage
 from bot.cluster.ha_standing import HaStanding
 from bot.cluster.identity import Identity
@@ -58,6 +60,7 @@ class Facts:
     ha: EachNode[Ha]
     ha_package: EachNode[HaPackage]
     lrm: EachNode[Lrms]
+    clocks: EachNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -74,7 +77,7 @@ class Facts:
 
     @property
     def standing(self) -> HaStanding:
-        return HaStanding(self.ha, self.ha_package, self.lrm)
+        return HaStanding(self.ha, self.ha_package, self.lrm, self.clocks)
 
     @property
     def ids(self) -> Mapping[NodeName, int]:

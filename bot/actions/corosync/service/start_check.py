@@ -84,8 +84,8 @@ JOIN = Text(
     fr="Pour en faire un membre : /pve-cluster help join",
 )
 RESTART = Text(
-    en="To restart it: /pve-cluster corosync restart --node {node}",
-    fr="Pour le redémarrer : /pve-cluster corosync restart --node {node}",
+    en="To restart it, use `corosync restart --node {node}`, which requires all nodes to be online",
+    fr="Pour le redémarrer, utilisez `corosync restart --node {node}`, qui exige que tous les nœuds soient en ligne",
 )
 EQUALISE = Text(
     en="Put the file of the others into its /etc/corosync/corosync.conf first, by hand; if it was removed from the cluster: "
