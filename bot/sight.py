@@ -20,6 +20,7 @@ from bot.cluster import (
     link_quality,
     node_health,
     pinned_host_keys,
+    qdevice_votes,
     quorum_findings,
     views,
 )
@@ -104,8 +105,9 @@ class Sight:
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Level.UNKNOWN
         is_seen = any(_covers(trouble.about, kind, names) for trouble in self.troubles)
+        is_explained = not {trouble.about for trouble in self.troubles}.isdisjoint(_explanations(about))
         is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
-        return is_blind or is_seen or is_unchecked or self._is_unsaid(kind, names)
+        return is_blind or is_seen or is_explained or is_unchecked or self._is_unsaid(kind, names)
 
     def _is_unsaid(self, kind: str, names: list[str]) -> bool:
         """Whether somebody was silent who could say it: of a whole link that is anybody."""
@@ -186,7 +188,19 @@ def _troubles(findings: Mapping[str, tuple[Finding, ...]], found: Views) -> tupl
     for line, reported in findings.items():
         for trouble in _named(reported, found):
             once.setdefault(trouble.about, replace(trouble, by=line))
-    return tuple(one for one in once.values() if _worse(*_split(one.about)) not in once)
+    return tuple(one for one in once.values() if once.keys().isdisjoint(_explanations(one.about)))
+
+
+def _explanations(about: str) -> Iterator[str]:
+    """Name the troubles that make this one redundant."""
+    kind, names = _split(about)
+    yield _worse(kind, names)
+    if kind == "daemons" and names[1] == "pve-ha-crm":
+        yield "ha-master"
+    if kind in {"metrics", "ha-lrm"}:
+        yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full"))
+    if kind == "ha-lrm":
+        yield f"daemons {names[0]} pve-ha-lrm"
 
 
 def _named(findings: tuple[Finding, ...], found: Views) -> Iterator[Trouble]:
@@ -251,7 +265,7 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("ha-recovery", _NODE, (ha_findings.IN_RECOVERY, ha_findings.RECOVERY_BLOCKED)),
     ("ha-error", ("sid",), (ha_findings.IN_ERROR,)),
     ("ha-lrm", _NODE, (ha_findings.MUTE, ha_findings.STANDBY_STALE)),
-    ("qdevice", (), (quorum_findings.QDEVICE_MUTE,)),
+    ("qdevice", (), (quorum_findings.QDEVICE_MUTE, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)),
     ("link", _PAIR, (link_findings.DOWN, link_findings.ONE_SIDED)),
     ("link", _LINK, (link_outages.EVERYWHERE,)),
     ("link", _END, (link_outages.OF_NODE,)),

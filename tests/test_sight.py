@@ -14,7 +14,7 @@ from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.cluster.situation import Situation
 from bot.look import Look
 from bot.names import NodeName
-from bot.sight import CERTS, LINKS, STATUS, WATCHED, Facts, Sight, read, seen
+from bot.sight import _OF, CERTS, LINKS, STATUS, Facts, Sight, read, seen
 from bot.workflow import Workflow
 from tests.actions.live_cluster import THREE, Live
 from tests.simulated import SimulatedNodes
@@ -136,5 +136,7 @@ def test_nobody_who_answers_makes_it_unknown() -> None:
 
 
 def test_what_is_watched_can_be_named_from_its_words() -> None:
-    for words, (_, names) in WATCHED.items():
-        assert {*names} <= {name for _, name, _, _ in Formatter().parse(words) if name}
+    for _, names, texts in _OF:
+        for text in texts:
+            assert text.code
+            assert {*names} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from bot.action import Finding, Level
+from bot.cluster import qdevice_votes
 from bot.cluster.quorum import View
 from bot.cluster.views import Views
 from bot.cluster.vote_rules import least, proposal, quorum_of, survived_failures
@@ -42,6 +43,8 @@ def offline(views: Views) -> list[Finding]:
 def mute(views: Views, view: View) -> list[Finding]:
     if views.file is None or views.file.device is None:
         return []
+    if suspended := qdevice_votes.restore_findings(views):
+        return suspended
     if not views.unheard and (view.qdevice is None or view.qdevice.cast == 0):
         return [Finding(Level.WARNING, QDEVICE_MUTE, SEE_QDEVICE)]
     return []
@@ -51,8 +54,8 @@ def stuck(view: View) -> list[Finding]:
     """That no number of expected votes brings the quorum back. *view* has the QDevice that is expected (`Views.counted`)."""
     if view.quorate or not view.total or proposal(view):
         return []
-    told = STUCK.fill(needed=quorum_of(least(view)), votes=view.total)
-    return [Finding(Level.BAD, told, WITHOUT_DEVICE.fill(votes=view.total))]
+    told = qdevice_votes.BLOCKS_QUORUM.fill(needed=quorum_of(least(view)), votes=view.total)
+    return [Finding(Level.BAD, told, qdevice_votes.FORCE_QUORUM.fill(n=view.total))]
 
 
 def sides(views: Views) -> dict[str, str]:
@@ -96,21 +99,6 @@ OFFLINE = Text(
 POWER = Text(en="See whether {node} has power and network", fr="Voyez si {node} a du courant et du réseau")
 QDEVICE_MUTE = Text(
     code="quorum.qdevice-vote-missing", en="The QDevice gives no vote", fr="Le QDevice ne donne pas sa voix"
-)
-STUCK = Text(
-    code="quorum.qdevice-votes-expected",
-    en="No number of expected votes brings the quorum back: the QDevice's are expected too, though it gives none. {needed} needed, "
-    "{votes} present",
-    fr="Aucun nombre de voix attendues ne rétablit le quorum : celles du QDevice sont attendues aussi, même s'il ne vote pas. "
-    "Il en faut {needed}, présentes : {votes}",
-)
-WITHOUT_DEVICE = Text(
-    en="Bring a node or the QDevice's host back. Only if all missing nodes are off, by hand: on each node that is left "
-    "`corosync-cmapctl -s quorum.device.votes u32 0`, then on one `pvecm expected {votes}`. A reload of corosync.conf undoes "
-    "that: before any `pvecm delnode` take the device out of the file, then set `pvecm expected {votes}` again",
-    fr="Ramenez un nœud ou l'hôte du QDevice. Seulement si tous les absents sont éteints, à la main : sur chaque nœud restant "
-    "`corosync-cmapctl -s quorum.device.votes u32 0`, puis sur l'un d'eux `pvecm expected {votes}`. Recharger corosync.conf "
-    "l'annule : avant tout `pvecm delnode`, ôtez le QDevice du fichier, puis refaites `pvecm expected {votes}`",
 )
 SEE_QDEVICE = Text(en="See why: /pve-cluster qdevice status", fr="Voir pourquoi : /pve-cluster qdevice status")
 WAITS_FOR_ALL = Text(

@@ -156,7 +156,7 @@ def pmxcfs_outages(views: Views) -> dict[NodeName, Finding]:
         for node, members in lists.items()
         if not members.mounted
     }
-    peers = [lists[peer] for peer in views.ring if peer in lists and lists[peer].quorate]
+    peers = [lists[peer] for peer in views.ring if peer in lists and _is_connected(peer, lists[peer])]
     for node, why in views.members.silent.items():
         # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
         online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
@@ -166,6 +166,10 @@ def pmxcfs_outages(views: Views) -> dict[NodeName, Finding]:
             reason = KEYS_GONE if why.code == "ssh.login-refused" and why.values.get("user") == "root" else why
             found[node] = Finding(Level.BAD, PMXCFS_OFFLINE.fill(node=node, why=reason), USE_CONSOLE.fill(node=node))
     return found
+
+
+def _is_connected(node: NodeName, members: Members) -> bool:
+    return members.quorate and node in members.nodes and members.nodes[node].online
 
 
 def _silence(views: Views, node: NodeName, why: Text) -> Finding:

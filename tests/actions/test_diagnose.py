@@ -41,11 +41,12 @@ def test_a_silent_node_is_told_and_the_others_are_looked_at() -> None:
 def test_what_one_fact_does_not_say_is_unknown() -> None:
     report = diagnosed("diagnose", said={("pve02", "systemctl show"): (1, "Failed to connect to bus")})
     assert first(report).level is Level.UNKNOWN
-    assert "Unknown of pve02: did not understand what `systemctl show" in en(first(report).text)
+    assert (first(report).code, first(report).text.values["node"]) == ("node.check-failed", "pve02")
+    assert report.data["not_checked"] == ["corosync", "daemons"]
 
 
 def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
-    report = diagnosed("diagnose", STOPPED)
+    report = diagnosed("diagnose", STOPPED, blemishes=BLEMISHED)
     assert en(report.headline).startswith("corosync does not run on pve03: it has no quorum")
     assert "Seen" not in en(report.headline)
     assert "more findings)" in en(report.headline)
@@ -107,7 +108,7 @@ def test_a_certificate_that_is_not_shown_needs_a_reload() -> None:
 def test_a_name_that_stands_for_a_loopback_address_is_told(address: str, level: Level) -> None:
     found = first(diagnosed("diagnose", said={("pve02", "hostname -i"): (0, address)}))
     assert (found.level, "pve02 resolves its own name to 127.0.1.1" in en(found.text)) == (level, True)
-    assert "10.0.1.12 pve02" in en(found.fix)
+    assert "10.0.0.12 pve02" in en(found.fix)
 
 
 def test_a_clock_that_is_off_is_told_in_seconds() -> None:
@@ -118,7 +119,7 @@ def test_a_clock_that_is_off_is_told_in_seconds() -> None:
 def test_ha_on_one_link_is_a_warning() -> None:
     status = '{"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {}}'
     layout = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3, links=1)
-    report = diagnosed("diagnose", layout=layout, said={("pve01", "cat /etc/pve/ha"): (0, status)})
+    report = diagnosed("diagnose", layout=layout, said={("pve01", "cat /etc/pve/ha/manager_status"): (0, status)})
     assert "HA is armed on pve01 and corosync has one link only" in all_of(report)
 
 

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bot.action import Finding, Level, Report
-from bot.actions.diagnose.evidence import plainly
+from bot.actions.diagnose.evidence import symptom_codes
 from bot.cluster import ha_findings
 from bot.cluster.quorum_findings import NO_MARGIN
 from bot.demo.cluster.blemishes import NONE
@@ -62,10 +62,14 @@ def lrm_status(*ages_s: int) -> str:
 
 def mute(lrms: str, *changes: Change, **manager: Any) -> list[str]:
     """What is told of HA's part on the first node, which runs a service."""
-    said = {(node, "cat /etc/pve/ha"): (0, json.dumps(SERVICE | manager)) for node in ("pve01", "pve02", "pve03")}
+    said = {
+        (node, "cat /etc/pve/ha/manager_status"): (0, json.dumps(SERVICE | manager))
+        for node in ("pve01", "pve02", "pve03")
+    }
+    said |= {(node, "cat /etc/pve/ha/resources.cfg"): (0, "vm: 100\n") for node in ("pve01", "pve02", "pve03")}
     said |= {(node, "grep -r --include=lrm_status"): (0, lrms) for node in ("pve01", "pve02", "pve03")}
     report = diagnosed("diagnose", *changes, blemishes=NONE, said=said)
-    return [en(one.text) for one in report.findings if plainly(one.text).en == ha_findings.MUTE.en]
+    return [en(one.text) for one in report.findings if one.code == ha_findings.MUTE.code]
 
 
 def test_a_node_whose_watchdog_is_armed_and_whose_part_of_ha_no_longer_writes() -> None:
@@ -118,7 +122,7 @@ def margin_of(*nodes: str, off: tuple[str, ...] = ()) -> str:
 
 
 def is_margin(found: Finding) -> bool:
-    return plainly(found.text).en == NO_MARGIN.en
+    return NO_MARGIN.code in {found.code, *symptom_codes(found)}
 
 
 def test_two_nodes_that_are_both_there_need_another_vote_and_no_repair() -> None:

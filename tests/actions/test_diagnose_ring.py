@@ -42,7 +42,7 @@ def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
     off: Change = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
     said = {("pve01", "cat /etc/pve/ha/manager_status"): (0, status)}
     report = diagnosed("diagnose quorum", off, silent=("pve02", "pve03"), said=said)
-    assert "HA is armed on pve01: 60 s without quorum" in en(report.findings[1].text)
+    assert "HA is armed on pve01: 60 s without quorum" in en(report.headline)
 
 
 def test_a_qdevice_without_a_vote_is_told() -> None:
@@ -53,12 +53,12 @@ def test_a_qdevice_without_a_vote_is_told() -> None:
     assert "pve01 has no connection to qnetd on 10.0.1.100:5403 (Connect failed)" in all_of(report)
 
 
-def test_where_the_votes_of_an_absent_qdevice_are_missed_no_number_is_offered() -> None:
+def test_expected_is_offered_when_the_qdevice_host_is_down_too() -> None:
     layout = Layout("pve-lab", ("pve01", "pve02"), links=1)
     off: Change = lambda now: now.with_power("pve02", Power.OFF).with_power("qnetd", Power.OFF)  # noqa: E731 - a value
     report = diagnosed("diagnose quorum", off, layout=layout, silent=("pve02", "pve03"))
-    assert not [one.ask for one in report.findings if one.ask.startswith("expected")]
-    assert "No number of expected votes brings the quorum back" in all_of(report)
+    assert (first(report).code, first(report).ask) == ("quorum.lost", "expected 1")
+    assert "qdevice.blocks-quorum" in report.data["findings"][0]["symptoms"]
 
 
 TWO = Layout("pve-lab", ("pve01", "pve02"), links=1, has_qdevice=False)

@@ -10,6 +10,7 @@ from bot.cluster.versions import Booted, PveVersion
 from bot.look import Look
 from bot.names import NodeName
 from bot.text import Text
+from tests.actions.healthy_reads import METRICS, healthy_reads
 from tests.recorded import RecordedNodes
 
 NAMES = ("pve01", "pve02", "pve03")
@@ -26,7 +27,7 @@ SAID: dict[str, str] = {
     VERSION: package("9.1.1"),
     "corosync -v": "Corosync Cluster Engine, version '3.1.9'\n",
     BOOTED: "90061.10 1.00\n6.17.2-1-pve\n",
-    " ".join(Guests.ARGV): f"==> /etc/pve/.vmlist <==\n{IDS}\n\n==> /etc/pve/.rrd <==\n{STATES}",
+    " ".join(Guests.ARGV): f"==> /etc/pve/.vmlist <==\n{IDS}\n\n==> /etc/pve/.rrd <==\n{STATES}{METRICS}",
     CLOCK: "0.000000000\n",
 }
 
@@ -35,7 +36,7 @@ def asked(args: Args | None = None, **changed: dict[str, str | Text]) -> Report:
     said: dict[tuple[str, str], str | Text] = {(n, c): text for n in NAMES for c, text in SAID.items()}
     said |= {(node, command): text for node, texts in changed.items() for command, text in texts.items()}
     args = args or Args()
-    facts = Look(RecordedNodes("healthy-3", said), on=on(args)).gather(Facts)
+    facts = Look(RecordedNodes("healthy-3", healthy_reads() | said), on=on(args)).gather(Facts)
     return report(args, facts, facts)
 
 

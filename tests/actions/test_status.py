@@ -10,6 +10,7 @@ from bot.cluster.lrm import Lrms
 from bot.look import Look
 from bot.names import NodeName
 from bot.text import Text, same
+from tests.actions.healthy_reads import healthy_reads
 from tests.recorded import SITUATIONS, RecordedNodes, lrm_holding, members, stopped
 
 
@@ -30,7 +31,7 @@ def test_every_recorded_situation_gets_an_answer_in_both_languages(situation: st
 
 
 def test_a_healthy_cluster_is_good_news_without_findings() -> None:
-    seen = asked(RecordedNodes("healthy-5"))
+    seen = asked(RecordedNodes("healthy-5", healthy_reads()))
     assert (seen.level, seen.findings) == (Level.GOOD, ())
     assert seen.headline.to("en") == "pve-lab has quorum: 5 of 5 votes. It survives 2 more failures"
     assert seen.data["survives"] == 2
@@ -126,7 +127,7 @@ def test_a_stopped_corosync_is_told_from_a_missing_node() -> None:
 
 
 def test_a_host_in_no_cluster_says_so() -> None:
-    seen = asked(RecordedNodes("standalone"))
+    seen = asked(RecordedNodes("standalone", healthy_reads()))
     assert (seen.level, seen.data["clustered"]) == (Level.NOTE, False)
     assert [found.ask for found in seen.findings] == ["wizard"]
 

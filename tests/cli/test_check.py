@@ -216,7 +216,7 @@ def test_a_login_that_is_refused_is_told_with_its_key(
         f'[clusters.pve-prod]\nnodes = [{{ name = "pve01", host = "127.0.0.1", port = {sshd.port} }}]',
     )
     (told,) = texts(shell.here(capsys, "check", "--ssh", "--json"), "pve-prod")
-    assert "add its public half to root's authorized_keys there" in told
+    assert "check root's authorized_keys there" in told
 
 
 def test_for_a_person_each_line_starts_with_its_part_and_says_what_to_do(

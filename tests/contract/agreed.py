@@ -34,12 +34,15 @@ from bot.cluster.login_keys import LoginKeys
 from bot.cluster.lrm import Lrms
 from bot.cluster.mounts import Mounts
 from bot.cluster.node_files import NodeFiles
+from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.own_key import OwnKey
+from bot.cluster.pinned_host_keys import PinnedHostKeys
 from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum
 from bot.cluster.resources import Resources
-from bot.cluster.services import Services
+from bot.cluster.root_disk import RootDisk
+from bot.cluster.services import Daemons, Services
 from bot.cluster.storages import Storages
 from bot.cluster.udp_sockets import UdpSockets
 from bot.cluster.versions import Booted, CorosyncVersion, PveVersion
@@ -268,4 +271,8 @@ PARTS: Mapping[Any, Callable[[Any], Plain]] = {
     Clock: _answered,
     Services: _services,
     PmxcfsLog: _answered,
+    Daemons: lambda fact: {unit: fact.by_name[unit].active for unit in ("pvedaemon", "pveproxy", "pvestatd")},
+    NodeMetrics: lambda fact: bool(fact.updated_s),
+    RootDisk: _answered,
+    PinnedHostKeys: lambda fact: len(fact.blobs),
 }

@@ -72,6 +72,14 @@ def test_corosync_stopped(bench: Bench) -> None:
             assert "systemctl start corosync" in told
 
 
+def test_stopped_pvestatd(bench: Bench) -> None:
+    assert {"daemons", "metrics", "disk", "pmxcfs", "host-keys"} <= {*diagnosed(bench).data["checked"]}
+    with faults.stopped(bench.lab, "pve02", "pvestatd"):
+        for line in ("diagnose", "status", "nodes"):
+            [found] = [one for one in diagnosed(bench, line).findings if one.code.startswith(("service.", "ssh."))]
+            assert (found.text.values["node"], found.text.values["unit"]) == ("pve02", "pvestatd")
+
+
 def test_a_minority(bench: Bench) -> None:
     bench.lab.kill("pve02", "pve03")
     bench.lab.wait_members(1, ["pve01"], quorate=False)

@@ -58,7 +58,7 @@ RULES = (
     Rule(_LINK_CUT, {"quorum.other-partition"}),
     Rule(
         {"quorum.lost"},
-        {"quorum.waiting-for-all", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},
+        {"quorum.waiting-for-all", "qdevice.blocks-quorum", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},
         on_any_node=True,
     ),
     Rule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
@@ -66,10 +66,14 @@ RULES = (
     Rule({"corosync.log-member-lost"}, _LOSS_LOG),
     Rule({"qdevice.odd-node-count"}, {"conf.qdevice-odd-nodes"}, on_any_node=True),
     Rule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),
+    Rule(
+        {"qdevice.votes-suspended", "qdevice.votes-not-counted"},
+        {"qdevice.daemon-stopped", "quorum.no-margin", "quorum.nodes-disagree"},
+    ),
     Rule({"qdevice.disconnected"}, {"qdevice.disconnected"}, on_any_node=True),
     Rule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
     Rule({"pmxcfs.not-mounted"}, _NAME),
-    Rule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", "ha.master-stale", *_STALE}),
+    Rule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
     Rule({"disk.root-full", "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
     Rule({"disk.root-full"}, {"pmxcfs.not-mounted"}),
     Rule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
@@ -79,10 +83,10 @@ RULES = (
 _RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
+    "qdevice.blocks-quorum",
     "quorum.no-margin",
     "quorum.waiting-for-all",
     "ha.armed-without-quorum",
-    "ha.master-stale",
     *_HA_WAITING,
 }
 

@@ -168,7 +168,7 @@ ONE_LINK_FIX = Text(
     fr="Donnez à corosync un second lien sur un autre réseau : /pve-cluster help links",
 )
 DISARMED = Text(
-    code="ha.still-disarmed",
+    code="diagnose.ha-disarmed",
     en="HA is {state}: it neither recovers nor moves anything, and no node resets itself, until it is armed again",
     fr="La HA est {state} : elle ne récupère ni ne déplace rien, et aucun nœud ne se réinitialise, tant qu'elle n'est pas réarmée",
 )

@@ -16,7 +16,7 @@ ORDER = (Level.BAD, Level.WARNING, Level.UNKNOWN, Level.NOTE, Level.GOOD)
 # Code prefixes, from the whole cluster to guests, one node, and redundancy.
 _IMPACT = (
     ("quorum.split-brain",),
-    ("quorum.lost", "quorum.qdevice-votes-expected"),
+    ("quorum.lost", "qdevice.vote-denied"),
     ("ha.master-", "ha.service-", "ha.recovery-"),
     ("quorum.no-margin",),
     ("node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition", "pmxcfs.", "disk.root-full"),

@@ -9,10 +9,10 @@ from bot.action import Finding, Level
 from bot.actions.diagnose.corosync import STARTING
 from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
-from bot.cluster import ha_standing, qdevice_findings, views
+from bot.cluster import ha_standing, qdevice_findings, qdevice_votes, views
 from bot.cluster.ha import Ha
 from bot.cluster.quorum import View
-from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, stuck, waiting_for_all
+from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, waiting_for_all
 from bot.cluster.views import Views
 from bot.cluster.vote_rules import proposal
 from bot.names import NodeName
@@ -50,7 +50,8 @@ def lost(facts: Facts, best: View) -> Iterator[Finding]:
     fix, ask = _cure(facts, best)
     yield seen(Finding(Level.BAD, text, fix, ask=ask), rings(facts.views))
     yield from waiting_for_all(best)
-    yield from stuck(facts.views.counted(best))
+    yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
+    yield from (replace(one, blocks=False) for one in qdevice_votes.vote_denied(facts.views, facts.daemon))
     armed = sorted(ha_standing.armed(facts.ha, facts.lrm, facts.clocks))
     if armed:
         yield Finding(Level.BAD, ARMED.fill(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
@@ -65,6 +66,10 @@ def _cure(facts: Facts, best: View) -> tuple[Text, str]:
     wanted = proposal(facts.views.counted(best))
     unheard = sides(facts.views)["unheard"] or ", ".join(missing)
     find_out = FIND_OUT.fill(unheard=unheard)
+    if qdevice_votes.vote_denied(facts.views, facts.daemon):
+        return find_out, ""
+    if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
+        return find_out, blocked[0].ask
     return (ONLY_IF_OFF.fill(find_out=find_out, n=wanted), f"expected {wanted}") if wanted else (find_out, "")
 
 

@@ -1,0 +1,23 @@
+"""Healthy answers to the node checks, to complete recordings that cover corosync only."""
+
+from bot.cluster.clock import Clock
+from bot.cluster.lrm import Lrms
+from bot.cluster.node_metrics import NodeMetrics
+from bot.cluster.pmxcfs_log import PmxcfsLog
+from bot.cluster.root_disk import RootDisk
+from bot.cluster.services import Daemons
+
+NODES = [f"pve0{number}" for number in range(1, 6)]
+METRICS = "".join(f"pve-node-9.0/{node}:600::0:0.2\n" for node in NODES)
+ANSWERS = {
+    Clock: "0.000000000\n",
+    Lrms: "",
+    NodeMetrics: f"==> /etc/pve/.rrd <==\n{METRICS}",
+    PmxcfsLog: "",
+    RootDisk: "/dev/mapper/pve-root 12340592 74504 12266088 1% /\n",
+    Daemons: "Id=pvestatd.service\nLoadState=loaded\nActiveState=active\nResult=success\nExecMainStatus=0\n",
+}
+
+
+def healthy_reads():
+    return {(node, " ".join(fact.ARGV)): text for node in NODES for fact, text in ANSWERS.items()}
