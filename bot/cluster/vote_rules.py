@@ -58,7 +58,7 @@ def reloaded(view: View, conf: CorosyncConf) -> View:
     """Once corosync has loaded *conf*: it expects what the nodes listed there are worth, or, if that is more, `least`."""
     cast, worth = view.qdevice.cast if view.qdevice else 0, conf.device.votes if conf.device else 0
     listed = conf.votes
-    if conf.device and conf.device.algorithm == "lms" and conf.root.last("quorum", "device", "votes") is None:
+    if conf.device and conf.root.last("quorum", "device", "votes") is None:
         # Only default device votes are added to the node list's (corosync 3.1.9, votequorum_readconfig).
         worth = len(conf.nodes) - 1
         listed += worth

@@ -52,7 +52,7 @@ def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
     (found,) = [one for one in findings(REMOVE, nodes) if one.blocks]
     assert found.text.to("en").startswith("pve02 is offline")
     assert found.fix is not None
-    assert "/pve-cluster remove pve02" in found.fix.to("en")
+    assert "`remove pve02`" in found.fix.to("en")
 
 
 def test_where_there_is_nothing_it_is_refused() -> None:

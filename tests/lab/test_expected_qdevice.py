@@ -100,11 +100,20 @@ def test_lms_survivors_regain_quorum_and_recover(tmp_path: Path) -> None:
         wait_votes(lab, 5, *lab.members)
 
 
+def test_lms_votes_return_with_the_nodes(tmp_path: Path) -> None:
+    with cluster(3, tmp_path) as (lab, bot):
+        power_off(lab, QNETD, "pve03")
+        succeed(bot, "expected 2")
+        lab.start(QNETD, "pve03")
+        wait_votes(lab, 5, *lab.members)
+        assert "qdevice.nothing-to-restore" in offers(bot, "qdevice restore")
+
+
 def test_denied_vote_is_refused_and_interrupted_run_can_be_repeated(tmp_path: Path) -> None:
     with cluster(2, tmp_path) as (lab, bot):
         # pve01 wins the tie and keeps running, out of the bot's reach.
         lab.exec("pve01", "systemctl", "stop", "ssh", check=True)
-        lab.partition("pve01")
+        lab.link("pve01", 0, "down")
         lab.wait_members(1, ["pve02"], quorate=False)
         lab.wait_members(1, ["pve01"], quorate=True)
         assert "qdevice.vote-denied" in offers(bot, "expected 1")

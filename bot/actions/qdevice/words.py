@@ -13,8 +13,8 @@ CONFIGURE = Text(
 )
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 BRING_BACK = Text(
-    en="Bring it back first. If it never comes back: /pve-cluster remove {node}, which is possible with a QDevice, then this",
-    fr="Ramenez-le d'abord. S'il ne revient jamais : /pve-cluster remove {node}, possible avec un QDevice, puis ceci",
+    en="Bring {node} back first. If it is gone for good, `remove {node}` works with a QDevice, given quorum and no guests on {node}",
+    fr="Remettez d'abord {node} en service. S'il est perdu, `remove {node}` fonctionne avec un QDevice, s'il y a quorum et aucune machine sur {node}",
 )
 RESTORE = Text(
     en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"

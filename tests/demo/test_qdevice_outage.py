@@ -1,0 +1,31 @@
+"""From Slack to the audit log: one survivor without the QDevice host, then recovery."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from tests.demo.asking import ask
+from tests.demo.running import running_demo
+
+pytestmark = pytest.mark.integration
+
+
+def test_expected_1_and_restore_complete_under_approval(tmp_path: Path) -> None:
+    with running_demo(tmp_path) as demo:
+        for host in ("qnetd", "pve02", "pve03"):
+            demo.sim("node", node=host, power="off")
+        card = ask(demo, "expected 1")
+        card.approve("U0BOB", statement="The other rack has no power")
+        card.becomes("done")
+        card.tells("Quorum: 1 vote of 1 expected")
+        assert "votes are suspended on pve01" in demo.types("qdevice status")
+
+        for host in ("qnetd", "pve02", "pve03", "pve04"):
+            demo.sim("node", node=host, power="on")
+        card = ask(demo, "qdevice restore")
+        card.click("U0BOB", "approve") if "approve" in card.buttons else card.approve("U0BOB")
+        card.tells("The QDevice votes again: 5 of 5 votes")
+        events = demo.ask("audit", "list", "--json", "--limit", "1000")["events"]
+        assert "The other rack has no power" in str(events)
