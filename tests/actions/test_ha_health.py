@@ -1,6 +1,7 @@
 """HA health and maintenance, on recordings of pve-ha-manager 5.2.0 and on variants of them."""
 
 import json
+import subprocess
 from dataclasses import replace
 
 import pytest
@@ -216,3 +217,13 @@ def test_managing_an_ignored_guest_arms_its_node(state):
 
 def test_a_service_in_error_offers_no_command():
     assert ask("healthy", service={"state": "error"}).finding("ha.service-error").ask == ""
+
+
+@pytest.mark.parametrize("line", ["maintenance enter pve02", "ha disarm"])
+@pytest.mark.parametrize(("state", "exit_code"), [("healthy", 0), ("crm-stopped", 1)])
+def test_the_guard_checks_the_master_again_on_the_node(line, state, exit_code):
+    status = next(one.answer.stdout for one in records(state) if one.argv == ("ha-manager", "status"))
+    guard = ask("healthy", line).plan.steps[0].guard
+    script = "\n".join(one for one in guard.splitlines() if "stale HA masters" in one or "()" in one)
+    done = subprocess.run(["sh", "-c", f"ha=$1\n{script}", "guard", status], capture_output=True, check=False)
+    assert done.returncode == exit_code, done.stderr

@@ -124,7 +124,7 @@ def approved(demo: Demo, line: str) -> Card:
 def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
     assert "HA looks after nothing" in demo.types("ha")
     card = ask(demo, "ha add 100")
-    assert "It is the first that HA keeps running" in card.text
+    assert "This arms the first HA watchdog" in card.text
     card.click("U0ALICE", "approve")
     assert "done" not in card.text
     card.click("U0BOB", "approve")

@@ -30,6 +30,7 @@ from tests.lab.maintenance_cases import (
     LEAVE_REFUSALS,
     OWN,
     SECOND,
+    SERVICES,
     SHORT,
     THIRD,
     VM,
@@ -38,7 +39,7 @@ from tests.lab.maintenance_cases import (
     with_services,
 )
 from tests.lab.network import connector
-from tests.lab.pve_files import ha_rule
+from tests.lab.pve_files import RESOURCES, ha_rule, pve_file
 from tests.lab.running_changes import Changing, changing, require, said
 from tests.ssh.sshd import until
 from tests.world import HOUR_US
@@ -132,6 +133,15 @@ def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: Cha
     assert places(lab, bot)[THIRD] == [CONTAINER, VM]
     assert has_guest(lab, THIRD, VM)
     assert has_guest(lab, THIRD, CONTAINER)
+
+
+def test_leave_succeeds_when_a_service_has_no_failback(lab: Lab, bot: Changing) -> None:
+    no_failback = SERVICES.replace("vm: 300\n", "vm: 300\n\tfailback 0\n")
+    with entered(lab, THIRD), pve_file(lab, FIRST, RESOURCES, no_failback):
+        require(bot.change(f"{LEAVE} {SHORT}"), State.SUCCEEDED)
+        assert bot.reports[-1].level is Level.GOOD
+        assert "maintenance.services-stay-away" in [one.code for one in bot.reports[-1].findings]
+        assert places(lab, bot)[THIRD] == [CONTAINER]
 
 
 def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: Changing) -> None:

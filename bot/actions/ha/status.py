@@ -26,7 +26,9 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     found = (*_quorum(facts), *facts.health, *disarmed(facts), *facts.offerable((*_services(facts), *_nodes(facts))))
     guests = counted(len(sids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
     armed = ", ".join(sorted(facts.armed)) or "–"
-    text = NO_MASTER if facts.master_problem else LOOKS_AFTER
+    text = LOOKS_AFTER
+    if any(one.level is Level.BAD for one in found):
+        text = NO_MASTER if facts.master_problem else DEGRADED
     headline = text.fill(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
         worst_of(one.level for one in found),
@@ -115,6 +117,10 @@ IN_MAINTENANCE = Text(
 NO_MASTER = Text(
     en="HA is not protecting {guests}: there is no active master",
     fr="La HA ne protège pas {guests} : aucun maître n'est actif",
+)
+DEGRADED = Text(
+    en="HA is degraded. It manages {guests}. Master: {master}. Watchdogs armed on {armed}",
+    fr="La HA est dégradée. Elle gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
 )
 NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucune machine")
 STILL_ARMED = Text(

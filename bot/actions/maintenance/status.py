@@ -38,7 +38,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     master = facts.master_problem
     return Report(
         Level.BAD if master else Level.WARNING if there else Level.GOOD,
-        headline,
+        NO_MASTER.fill(summary=headline) if master else headline,
         findings=(
             *([master] if master else []),
             *facts.offerable(_of(node, facts) for node in there),
@@ -75,6 +75,7 @@ NOT_SEEN = Text(
     fr="Aucun nœud ne dit ce que fait la HA ; on ne sait pas quels nœuds sont en maintenance",
 )
 NONE = Text(en="No node is in maintenance", fr="Aucun nœud n'est en maintenance")
+NO_MASTER = Text(en="HA has no active master. {summary}", fr="La HA n'a pas de maître actif. {summary}")
 SOME = Text(en="In maintenance: {nodes}", fr="En maintenance : {nodes}")
 IN = Text(
     code="maintenance.enabled",

@@ -28,7 +28,7 @@ def place(status, resources: dict[str, dict[str, str]], known) -> None:
         node, kind = guests[vmid]
         service = services.setdefault(sid, {"state": "request_start"})
         service["node"], wanted = node, STATES.get(keys["state"], keys["state"])
-        target = _target(service, wanted, status["node_status"], _possible(sid, status["node_status"], known))
+        target = _target(service, keys, status["node_status"], _possible(sid, status["node_status"], known))
         if target in (None, node) or not known.get(target, {}).get("online"):
             _keep(service, wanted, vmid)
         elif may_move and service["state"] == MOVING[kind]:
@@ -62,13 +62,17 @@ def _recover(status, known) -> None:
             write(status_file(vmid, node), "stopped")
 
 
-def _target(service, wanted: str, states: dict[str, str], possible: set[str]):
+def _target(service, keys: dict[str, str], states: dict[str, str], possible: set[str]):
     """Where it was told to go; else away from a node in maintenance, and home again afterwards."""
     if target := service.pop("target", None):
         return target
-    if wanted == "started" and states.get(service["node"]) == "maintenance":
+    if STATES.get(keys["state"], keys["state"]) != "started":
+        return None
+    if states.get(service["node"]) == "maintenance":
         service["maintenance_node"] = service["node"]
         return min(possible, default=None)
+    if keys.get("failback") == "0":  # the mark stays (pve-ha-manager 5.2.0, Manager.pm, select_service_node)
+        return None
     return service.pop("maintenance_node") if service.get("maintenance_node") in possible else None
 
 
@@ -78,7 +82,8 @@ def _possible(sid: str, states: dict[str, str], known) -> set[str]:
     for rule in rules():
         is_strict = rule["type"] == "node-affinity" and rule.get("strict") == "1"
         if is_strict and sid in words(rule.get("resources", "")):
-            found &= {node.partition(":")[0] for node in words(rule.get("nodes", ""))}
+            named = {node.partition(":")[0] for node in words(rule.get("nodes", ""))}
+            found = found - named if rule.get("affinity") == "negative" else found & named
     return found
 
 
