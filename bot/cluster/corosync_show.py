@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.action import Cell, Code, EachNode, Finding, Json, Level, NoArgs, Report, Table
 from bot.cluster.cmap import LoadedTotem, RunningConfig
@@ -67,7 +67,8 @@ def _findings(copies: Copies, facts: Facts) -> Iterator[Finding]:
     for node, loaded in facts.loaded.by_node.items():
         if loaded.version is None and _on_disk(facts.local, node) is not None:
             yield Finding(Level.BAD, STOPPED.fill(node=node), STOPPED_FIX.fill(node=node))
-    yield from not_loaded(facts.loaded, facts.local)
+    for found in not_loaded(facts.loaded, facts.local):  # whether a reload can help depends on the log and the ring
+        yield replace(found, fix=DIAGNOSE_FIX.fill(**found.text.values))
     yield from _different_timeouts(facts)
     for node, why in {
         **facts.running.silent,
@@ -189,9 +190,13 @@ NOT_LOADED = Text(
     en="{node} runs with version {loaded} while its file says {disk}: the reload failed or was never done",
     fr="{node} tourne avec la version {loaded} alors que son fichier dit {disk} : le rechargement a échoué ou n'a pas eu lieu",
 )
+DIAGNOSE_FIX = Text(
+    en="Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}",
+    fr="Vérifiez si un rechargement suffit ou s'il faut redémarrer : /pve-cluster diagnose corosync {node}",
+)
 NOT_LOADED_FIX = Text(
-    en="Have every node load it: /pve-cluster corosync reload; a changed link address needs a restart instead; before any restart check the file: /pve-cluster corosync lint",
-    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; une adresse de lien modifiée exige plutôt un redémarrage ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
+    en="Have every node load it: /pve-cluster corosync reload; before any restart check the file: /pve-cluster corosync lint",
+    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
 )
 TIMEOUTS_DIFFER = Text(
     code="corosync.timeouts-differ",

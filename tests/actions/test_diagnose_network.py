@@ -117,3 +117,10 @@ def test_udpu_still_reports_a_stopped_corosync():
     stopped = {"pve03": {"commands": {STATS: [1, "", "Failed to initialize the cmap API. Error CS_ERR_LIBRARY"]}}}
     result = play("f-udpu", "links", stopped)
     assert (result.report.level, result.alarms) == (Level.BAD, ["link.corosync-stopped"])
+
+
+@pytest.mark.parametrize("line", ["corosync", "diagnose"])
+def test_no_reload_is_offered_while_a_node_is_cut_off(line):
+    result = play("b-renumbered", line, without_log_lines("b-renumbered", "."))
+    assert "corosync.config-not-loaded" in result.codes
+    assert "corosync reload" not in {one.ask for one in result.findings}

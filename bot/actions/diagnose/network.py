@@ -56,7 +56,10 @@ def not_loaded(facts: Facts) -> Iterator[Finding]:
     """Report nodes that run an outdated configuration, except those for which `look` asks for a restart."""
     conf = facts.views.file
     stuck = link_causes.needing_restart(facts, conf) if conf else {}
-    return (one for one in corosync_show.not_loaded(facts.loaded, facts.local) if one.text.values["node"] not in stuck)
+    all_online = all(facts.views.online(node) for node in facts.views.ids)
+    for found in corosync_show.not_loaded(facts.loaded, facts.local):
+        if found.text.values["node"] not in stuck:
+            yield found if all_online else replace(found, fix=RELOAD_LATER)
 
 
 def logged(facts: Facts) -> Iterator[Finding]:
@@ -166,3 +169,7 @@ PINGS = Text(
 )
 LOGGED = Text(en="corosync's log: {meaning}", fr="Journal de corosync : {meaning}")
 TIMES = Text(en="{node}, {times}, last {last}", fr="{node}, {times}, la dernière le {last}")
+RELOAD_LATER = Text(
+    en="Bring the missing nodes back first, then reload corosync",
+    fr="Ramenez d'abord les nœuds absents, puis rechargez corosync",
+)
