@@ -142,7 +142,7 @@ EVIDENCE = {
     "RevertTimer": DEBIAN,
     "RootDisk": HEALTHY,
     "RunningConfig": HEALTHY,
-    "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.13")),
+    "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.11")),
     "Services": HEALTHY,
     "SharedConf": HEALTHY,
     "SshTrust": DEBIAN,
