@@ -29,10 +29,8 @@ from tests.actions.dead_node import (
     QUORUM,
     RULES,
     STORAGES,
-    WITH_DEVICE,
     Said,
     everywhere,
-    expecting,
     findings,
     headed,
     listed,
@@ -62,10 +60,6 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
         (
             everywhere(MEMBERS, members("pve01", IDS, quorate=False, online=ALIVE)),
             "/etc/pve is still read-only on pve01, although corosync has quorum there",
-        ),
-        (
-            {**expecting(1), ("pve01", CONF_CMD): WITH_DEVICE},
-            "Without pve05 there would be no quorum: 3 of 4 votes needed, 1 present",
         ),
         (
             {("pve03", MEMBERS): members("pve03", IDS, quorate=True, online=(*ALIVE, "pve05"))},

@@ -4,16 +4,22 @@ from __future__ import annotations
 
 import json
 from dataclasses import replace
+from functools import partial
+
+import pytest
 
 from bot.action import Votes
 from bot.actions.remove import outcome
 from bot.actions.remove.facts import Args
 from bot.actions.remove.left import left
 from bot.cluster.lrm import Lrms
+from bot.demo.cluster import expected, shared
 from bot.text import same
 from tests.actions.dead_node import CONF_CMD, HA, PVE05, WITH_DEVICE, everywhere, expecting, look, refused, three, told
 from tests.actions.gone_node import WITHOUT
+from tests.actions.qdevice_outage import outage
 from tests.actions.two_of_five import planned
+from tests.in_process import run
 from tests.recorded import lrm_holding
 
 
@@ -64,3 +70,25 @@ def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
 
 def test_nobody_is_told_to_bring_back_a_node_that_they_say_is_dead_for_good() -> None:
     assert not any(text.startswith("While ") for text in told(look(expecting(1))))
+
+
+@pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])
+def test_a_lone_survivor_suspends_the_qdevice_again_after_the_reload(count: int) -> None:
+    nodes = outage(count)
+    assert "remove.no-quorum" in run(nodes, "remove pve02").codes
+    nodes.cluster.change(lambda now: expected.force(expected.suspend_qdevice(now, "pve01"), "pve01", 1))
+    moved = tuple((vmid, "pve01") for vmid in (200, 201, 202))
+    nodes.cluster.change(lambda now: shared.write(now, "pve01", homes=moved))
+    result = run(nodes, "remove pve02")
+    assert "remove.suspends-qdevice" in result.codes
+    assert result.plan.steps[0].argv[3:] == ("delnode-suspend-and-expect", "pve02", "1")
+    assert result.plan.after == Votes(present=1, expected=1, needed=1, quorate=True, survives=0)
+    assert "QDevice" in result.plan.statement.to("en")
+
+
+def test_several_survivors_are_refused_if_the_qdevice_would_block_quorum() -> None:
+    nodes = outage(5, survivors=2)
+    for node in ("pve01", "pve02"):
+        nodes.cluster.change(partial(expected.suspend_qdevice, node=node))
+    nodes.cluster.change(lambda now: expected.force(now, "pve01", 2))
+    assert run(nodes, "remove pve05").finding("remove.would-lose-quorum").blocks

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from bot.cluster.conf_change import LOCK
+from bot.run import KEPT
 from tests.demo.asking import until
 from tests.lab import removal
 from tests.lab.lab import Lab
@@ -37,6 +38,7 @@ class NodeLoss(Story):
         lab.wait_for("pve03", command="grep -q running /var/lib/pve-cluster/db/ha/manager_status")
         removal.power_off(lab)
         lab.wait_for("pve01", command="ha-manager status | grep -q 'vm:100 (pve01, started)'")
+        lab.wait_for(*removal.MEMBERS, command="! grep -q pve03 /etc/pve/.vmlist")
         self._done("remove pve03", "pve03")
 
         removal.power_on_as_it_was(lab)
@@ -70,9 +72,7 @@ class NodeLoss(Story):
         self._done("expected 1", CLUSTER)
         self._done("remove pve03", "pve03")
         self._done("remove pve02", "pve02")
-        assert (
-            "released the lock left by pvecm delnode" in self.site.shell("audit", "show", self.chapters[-2].id).stdout
-        )
+        assert "\npve-cluster-bot: released the lock" in removal.run(lab, "pve01", f"cat {KEPT}/*.out")
         lab.wait_for("pve01", command=f"{removal.QUORATE} && ! test -d {LOCK} && ! {requested}")
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from pathlib import Path
 
 import pytest
 
@@ -14,7 +15,9 @@ from tests.lab import qdevice, removal
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
+from tests.lab.plan import QNETD
 from tests.lab.running_changes import Changing, changing, require
+from tests.lab.test_expected_qdevice import cluster, power_off, succeed
 
 
 @dataclass(frozen=True)
@@ -64,3 +67,15 @@ def test_one_of_two_dead_nodes_goes_and_all_is_told_to_be_well(beside: Beside) -
     require(beside.bot.change("remove pve04"), State.SUCCEEDED)
     told = beside.bot.reports[-1]
     assert (told.level, told.headline.to("en").endswith("3 votes of 3 expected, 2 needed")) == (Level.GOOD, True), told
+
+
+@pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])
+def test_a_lone_survivor_removes_the_others_while_the_qdevice_is_down(count: int, tmp_path: Path) -> None:
+    with cluster(count, tmp_path) as (lab, bot):
+        _, *dead = lab.members
+        power_off(lab, QNETD, *dead)
+        for node in dead:
+            removal.unplug(lab, node)
+        for line in ("expected 1", *(f"remove {node}" for node in dead)):
+            succeed(bot, line)
+            lab.wait_for("pve01", command=f"test -w /etc/pve/priv && {removal.QUORATE}")

@@ -70,7 +70,8 @@ def _delnode(removal: Removal) -> Step:
             tuple(address for node in standing.dead(removal) for address in removal.facts.of(node).addresses)
         ),
     )
-    argv = lowering.argv(removal.node, n) if n else ("pvecm", "delnode", removal.node)
+    suspend = standing.suspends_qdevice(removal)
+    argv = lowering.argv(removal.node, n, suspend_qdevice=suspend) if n else ("pvecm", "delnode", removal.node)
     text = (DELNODE_AND_EXPECT if n else DELNODE).fill(node=removal.node, n=n)
     return Step(removal.executor, text, argv, guard.guard(*lines), timeout_s=TIMEOUT_S + (lowering.EXTRA_S if n else 0))
 
@@ -117,7 +118,8 @@ def statement(args: Args, facts: Facts) -> Text | None:
     removal = facts.of(args.node)
     if standing.lowered(removal) is None:
         return HOW_KNOWN.fill(node=args.node)
-    return HOW_ALL_KNOWN.fill(nodes=", ".join(standing.dead(removal)))
+    question = HOW_KNOWN_WITH_QDEVICE if standing.suspends_qdevice(removal) else HOW_ALL_KNOWN
+    return question.fill(nodes=", ".join(standing.dead(removal)))
 
 
 REMOVE = Text(
@@ -153,4 +155,8 @@ HOW_KNOWN = Text(
 HOW_ALL_KNOWN = Text(
     en="How do you know that these are off, and will not come back on this network: {nodes}?",
     fr="Comment savez-vous que ceux-ci sont éteints, et ne reviendront pas sur ce réseau : {nodes} ?",
+)
+HOW_KNOWN_WITH_QDEVICE = Text(
+    en="The QDevice may still be voting for these nodes: {nodes}. How do you know that they are off for good?",
+    fr="Le QDevice vote peut-être encore pour ces nœuds : {nodes}. Comment savez-vous qu'ils sont définitivement éteints ?",
 )

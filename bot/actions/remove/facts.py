@@ -9,10 +9,12 @@ from functools import cached_property
 from bot.action import NOT_ASKED, EachNode
 from bot.cluster.api_status import ApiStatus
 from bot.cluster.ceph import Ceph
+from bot.cluster.clock import Clock
 from bot.cluster.conf_change import ConfChange
 from bot.cluster.corosync_conf import CorosyncConf, is_ip
 from bot.cluster.guests import Guests
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
 from bot.cluster.ha_rules import HaRules
 from bot.cluster.key_lists import KeyLists
 from bot.cluster.local_guests import LocalGuests
@@ -54,6 +56,7 @@ class Facts:
     keys: EachNode[KeyLists]
     api: EachNode[ApiStatus]
     paths: EachNode[Paths] = NOT_ASKED
+    clocks: EachNode[Clock] = NO_CLOCKS
 
     def of(self, node: NodeName) -> Removal:
         return Removal(node, self)

@@ -11,10 +11,12 @@ from bot.actions.remove.facts import Removal
 from bot.cluster import ha_standing
 from bot.cluster.conf_change import HELD_S, LOCK
 from bot.cluster.ha import Ha
+from bot.cluster.qdevice_votes import SUSPEND_LINES
 from bot.names import NodeName
 from bot.text import Text
 
 NAME = "delnode-and-expect"
+QDEVICE_NAME = "delnode-suspend-and-expect"
 _WAIT_S = 30
 EXTRA_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
 
@@ -56,8 +58,17 @@ done
 """
 
 
-def argv(node: NodeName, n: int) -> tuple[str, ...]:
+def argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
+    if suspend_qdevice:
+        script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")
+        return ("sh", "-c", script, QDEVICE_NAME, node, str(n))
     return ("sh", "-c", _SCRIPT, NAME, node, str(n))
+
+
+def recovery_command(removal: Removal) -> str:
+    """Return the shell line that restores quorum after the reload."""
+    suspend = SUSPEND_LINES.splitlines() if standing.suspends_qdevice(removal) else []
+    return "; ".join([*suspend, f"pvecm expected {standing.lowered(removal)}"])
 
 
 def consequences(removal: Removal) -> list[Finding]:
@@ -65,10 +76,11 @@ def consequences(removal: Removal) -> list[Finding]:
     n = standing.lowered(removal)
     if n is None:
         return []
-    by_hand = BY_HAND.fill(executor=removal.executor, n=n)
-    armed = sorted(ha_standing.armed(removal.facts.ha, removal.facts.lrm) & removal.ring.keys())
+    by_hand = BY_HAND.fill(executor=removal.executor, command=recovery_command(removal))
+    armed = sorted(ha_standing.armed(removal.facts.ha, removal.facts.lrm, removal.facts.clocks) & removal.ring.keys())
     reset = [Finding(Level.WARNING, RESET.fill(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S))] if armed else []
-    return [Finding(Level.WARNING, WITHOUT_QUORUM.fill(node=removal.node, n=n), by_hand), *reset]
+    device = [Finding(Level.WARNING, SUSPENDS_QDEVICE)] if standing.suspends_qdevice(removal) else []
+    return [Finding(Level.WARNING, WITHOUT_QUORUM.fill(node=removal.node, n=n), by_hand), *device, *reset]
 
 
 WITHOUT_QUORUM = Text(
@@ -79,11 +91,18 @@ WITHOUT_QUORUM = Text(
     "étape ait réglé les voix attendues à {n}",
 )
 BY_HAND = Text(
-    en="If it stops in between, at once on {executor}: pvecm expected {n}",
-    fr="Si elle s'arrête entre les deux, aussitôt sur {executor} : pvecm expected {n}",
+    en="If it stops in between, at once on {executor}: {command}",
+    fr="Si elle s'arrête entre les deux, aussitôt sur {executor} : {command}",
 )
 RESET = Text(
     code="remove.watchdog-armed",
     en="HA is armed on {nodes}: should the quorum stay away for {seconds} s, they reset themselves",
     fr="La HA est armée sur {nodes} : si le quorum reste perdu {seconds} s, ils se réinitialisent",
+)
+SUSPENDS_QDEVICE = Text(
+    code="remove.suspends-qdevice",
+    en="The step suspends the QDevice's votes again after the reload. A missing node that still runs and reaches the QDevice "
+    "can form a second quorate partition",
+    fr="L'étape suspend de nouveau les voix du QDevice après le rechargement. Un nœud absent qui tourne encore et joint le QDevice "
+    "peut former une seconde partition avec quorum",
 )

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.action import Code, Finding, Json, Level, Report, Table
-from bot.actions.remove import cleanup, offline, standing
+from bot.actions.remove import cleanup, lowering, offline, standing
 from bot.actions.remove.facts import Args, Facts, Removal
 from bot.actions.remove.remains import remains
 from bot.names import NodeName
@@ -69,7 +69,7 @@ def _is_behind(after: Removal, member: NodeName, expected: int | None) -> bool:
 def reload(before: Removal, after: Removal) -> Code:
     """What tells every corosync of the ring to read its file again, to copy; and gives back the quorum where that takes it."""
     n = standing.lowered(before)
-    lines = f"{RELOAD}; sleep 2; pvecm expected {n}" if n else RELOAD
+    lines = f"{RELOAD}; sleep 2; {lowering.recovery_command(before)}" if n else RELOAD
     return Code(RELOAD_ON.fill(executor=after.executor), lines)
 
 

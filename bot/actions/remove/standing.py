@@ -8,11 +8,10 @@ from dataclasses import replace
 from bot.action import Finding, Level, Votes, no
 from bot.actions.remove import refusals
 from bot.actions.remove.facts import Removal
-from bot.cluster import vote_rules
+from bot.cluster import qdevice_votes, vote_rules
 from bot.cluster.conf_change import HELD_S, LOCK, NEW
 from bot.cluster.old_conf import ALSO_OFF
 from bot.cluster.quorum import View
-from bot.cluster.quorum_findings import stuck
 from bot.cluster.views import side_by_side
 from bot.cluster.vote_rules import least, outcome, proposal
 from bot.cluster.votes_without import as_votes
@@ -25,7 +24,7 @@ def before(removal: Removal) -> Votes:
 
 
 def after(removal: Removal) -> Votes:
-    view, n = reloaded(removal), lowered(removal)
+    view, n = _before_lowering(removal), lowered(removal)
     if n is None:
         return as_votes(view)
     then = outcome(view, n)
@@ -41,7 +40,22 @@ def reloaded(removal: Removal) -> View:
 
 def lowered(removal: Removal) -> int | None:
     """The expected votes to set right after the reload, where that takes the quorum from the last ones and all others are off."""
-    return None if _up(removal) else proposal(reloaded(removal))
+    return None if _up(removal) else proposal(_before_lowering(removal))
+
+
+def suspends_qdevice(removal: Removal) -> bool:
+    """Whether the step must suspend the QDevice's votes again, because the reload undoes what `expected 1` did.
+
+    Only on a lone survivor: every member needs the setting, and the step runs on one node.
+    """
+    view = removal.view
+    is_alone = len(view.members) == 1 and not _up(removal) and not qdevice_votes.is_voting(view)
+    is_suspended = qdevice_votes.is_suspended(removal.views, view)
+    return is_alone and is_suspended and qdevice_votes.blocks_quorum(reloaded(removal))
+
+
+def _before_lowering(removal: Removal) -> View:
+    return qdevice_votes.suspended(reloaded(removal)) if suspends_qdevice(removal) else reloaded(removal)
 
 
 def dead(removal: Removal) -> tuple[NodeName, ...]:
@@ -61,8 +75,8 @@ def _writable(removal: Removal) -> list[Finding]:
     found = [no(refusals.READ_ONLY.fill(executor=removal.executor), WAIT)] if not can_write(removal) else []
     if not then.quorate:
         lost = {"needed": then.needed, "expected": then.expected, "votes": then.present}
-        by_hand = next((each.fix for each in stuck(reloaded(removal))), BRING_BACK)
-        found.append(no(refusals.LOSES_QUORUM.fill(node=removal.node, **lost), by_hand))
+        fix = qdevice_votes.BRING_BACK if qdevice_votes.blocks_quorum(reloaded(removal)) else BRING_BACK
+        found.append(no(refusals.LOSES_QUORUM.fill(node=removal.node, **lost), fix))
     return found
 
 

@@ -25,6 +25,12 @@ def _delnode_and_expect(asked: Asked) -> Act:
     return Act((*pvecm_delnode(Asked((name,), "")).stages, Stage(lower, PACE)))
 
 
+def _delnode_suspend_and_expect(asked: Asked) -> Act:
+    *delnode, lower = _delnode_and_expect(asked).stages
+    suspend = Stage(lambda now, node, _clock: (Said(), expected.suspend_qdevice(now, node)))
+    return Act((*delnode, suspend, lower))
+
+
 def _checked(asked: Asked) -> Effect:
     def effect(now: Situation, node: str, clock: float) -> tuple[Said, Situation]:
         name = pvecm_words.read(asked.words, DELNODE_USAGE).name
@@ -67,4 +73,8 @@ DELNODE_USAGE = "pvecm delnode <node>"
 NOT_READY = "cluster not ready - no quorum?\n"
 UNKNOWN = "Node/IP: {name} is not a known host of the cluster.\n"
 NOT_KILLED = "Could not kill node (error = CS_ERR_NOT_EXIST)\n"
-SCRIPTS: Scripts = {**cleaning.SCRIPTS, "delnode-and-expect": _delnode_and_expect}
+SCRIPTS: Scripts = {
+    **cleaning.SCRIPTS,
+    "delnode-and-expect": _delnode_and_expect,
+    "delnode-suspend-and-expect": _delnode_suspend_and_expect,
+}
