@@ -106,10 +106,10 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
     return Report(level, text, findings=findings, next=(same("/pve-cluster certs"),), data=data)
 
 
-def left(args: Args, before: Facts, after: Facts, number: int) -> Report:
+def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
     """Each step is whole, or did nothing that a second time does not mend."""
     nodes = targets(args, before)
-    succeeded = {step.on for step in plan(args, before)[:number]}
+    succeeded = {step.on for step in plan(args, before)[:_number]}
     done = [node for node in nodes if _is_written(node, before, after, succeeded) and _is_shown(node, before, after)]
     rest = [node for node in nodes if node not in done]
     undone = [node for node in rest if node in after.files.by_node]
