@@ -27,7 +27,7 @@ class NodeMetrics:
     def parse(cls, output: Output) -> Self:
         _, header, rrd = output.stdout.partition("==> /etc/pve/.rrd <==\n")
         if output.exit != 0 or not header:
-            raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+            raise Unreadable(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         if output.truncated or len(rrd) >= int(cls.ARGV[cls.ARGV.index("-c") + 1]):
             raise Unreadable("the answer was cut off")
         return cls(dict(sorted((node, int(at_s)) for node, at_s in _NODE.findall(rrd))), output.sent_at_us)

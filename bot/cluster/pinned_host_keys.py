@@ -28,7 +28,7 @@ class PinnedHostKeys:
             return cls(exists=False)
         keys = [key for line in output.stdout.splitlines() if (key := read_key(line.partition(" ")[2]))]
         if output.exit != 0 or (output.stdout.strip() and not keys):
-            raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+            raise Unreadable(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         return cls(frozenset(key.blob for key in keys))
 
 

@@ -24,5 +24,5 @@ class RootDisk:
     def parse(cls, output: Output) -> Self:
         row = _ROW.search(output.stdout)
         if output.exit != 0 or row is None:
-            raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+            raise Unreadable(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         return cls(max(0, int(row[1])), int(row[2]))

@@ -1,5 +1,6 @@
 """Node health, root causes and ranking, on variants of the field cases and on the recordings."""
 
+import json
 from pathlib import Path
 
 import pytest
@@ -201,6 +202,7 @@ def test_host_that_has_not_joined_is_a_note():
     nodes = FieldNodes("0-control")
     host = FieldNodes("c-crashed").states["pve03"]
     host["journal"] = {}
+    host["commands"] = json.loads(json.dumps(host["commands"]).replace("10.77.0.13", "10.77.0.14"))
     host["files"] = {
         "/etc/pve/.members": '{"nodename": "pve04", "version": 0}',
         "/etc/pve/.vmlist": "{}",
