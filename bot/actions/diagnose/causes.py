@@ -130,8 +130,8 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
     summary = joined((plainly(one.text) for one in (consequences if is_restated else [cause, *consequences])), ". ")
     summary = summary.fill(**{**plainly(cause.text).values, **summary.values}, symptoms=codes).with_code(cause.code)
-    # "Stop no node" would contradict the fix of a cause that needs a restart.
-    advice = [one for one in consequences if one.code != "quorum.no-margin" or cause.code == "node.offline"]
+    # "Stop no node" would contradict the network fixes that restart corosync.
+    advice = [one for one in consequences if one.code != "quorum.no-margin" or cause.code not in _NETWORK]
     fixes = _unique(one.fix for one in (cause, *advice) if one.fix)
     evidence = [*evidence_of(cause.text)]
     for symptom in symptoms:
