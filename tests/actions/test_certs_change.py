@@ -203,7 +203,7 @@ def test_a_renewal_beside_a_custom_certificate_warns_that_nothing_changes_on_por
     assert renew.STAYS.code in [one.code for one in found if one.level is Level.WARNING]
     assert renew.PINNED.code not in [one.code for one in found]
     orders = [named(one.fix, load_actions()) for one in found if one.fix and one.code == renew.STAYS.code]
-    assert orders == [f"certs acme order --node {RENEW.node} --force"]
+    assert orders == [""], "no button: an order is refused on a node without ACME domains"
     assert renew.PINNED.code in [one.code for one in renew.check(RENEW, NOW)]
 
 

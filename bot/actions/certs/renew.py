@@ -161,8 +161,8 @@ STAYS = Text(
     "8006 rien ne change",
 )
 ELSEWHERE = Text(
-    en="Renew that one where it came from; for ACME: /pve-cluster certs acme order --node {node} --force",
-    fr="Renouvelez celui-là d'où il vient ; pour ACME : /pve-cluster certs acme order --node {node} --force",
+    en="Renew that one where it came from; if the node has ACME domains, with `certs acme order --node {node} --force`",
+    fr="Renouvelez celui-là d'où il vient ; si le nœud a des domaines ACME, avec `certs acme order --node {node} --force`",
 )
 PINNED = Text(
     code="cert.fingerprint-changes",

@@ -91,4 +91,5 @@ def _device(joining: Joining) -> Iterator[Finding]:
     """The code does not refuse it; the new node then has no certificate for the QDevice and no vote of it (seen: NR)."""
     device = joining.conf.device if joining.conf else None
     if device is not None:
-        yield no(refusals.QDEVICE.fill(host=device.host), words.DEVICE_FIRST.fill(host=device.host))
+        fix = words.DEVICE_FIRST if all(map(joining.views.online, joining.views.ids)) else words.ONLINE_FIRST
+        yield no(refusals.QDEVICE.fill(host=device.host), fix.fill(host=device.host))

@@ -58,14 +58,15 @@ def _left(joining: Joining) -> Iterator[Finding]:
     yield from unknown(node, facts.quorum, words.ITS_COROSYNC)
     left = facts.leftovers.by_node.get(node)
     files = ", ".join(each for each in left.files if each != KEY) if left else ""
+    reset = words.ALREADY_MEMBER if joining.views.online(node) else words.RESET
     if files:
-        yield no(refusals.HAS_CONF.fill(node=node, files=files), words.RESET.fill(node=node))
+        yield no(refusals.HAS_CONF.fill(node=node, files=files), reset.fill(node=node))
     if left and KEY in left.files:
-        fix = words.RESET if files else words.REMOVE_KEY
+        fix = reset if files else words.REMOVE_KEY
         yield no(refusals.HAS_AUTHKEY.fill(node=node), fix.fill(node=node))
     quorum = facts.quorum.by_node.get(node)
     if quorum and quorum.view:
-        fix = words.RESET if files else words.STOP_COROSYNC
+        fix = reset if files else words.STOP_COROSYNC
         yield no(refusals.COROSYNC_RUNS.fill(node=node), fix.fill(node=node))
 
 

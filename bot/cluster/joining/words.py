@@ -116,6 +116,15 @@ DEVICE_FIRST = Text(
     fr="Tous les nœuds étant en ligne : /pve-cluster qdevice remove. Puis joignez, et ne le remettez que si le nombre de nœuds "
     "est pair : /pve-cluster qdevice setup {host}",
 )
+ONLINE_FIRST = Text(
+    en="Bring all nodes online, then run `qdevice remove` and join. Set up the QDevice again only if the node count is even",
+    fr="Remettez tous les nœuds en ligne, puis lancez `qdevice remove` et ajoutez le nœud. Ne reconfigurez le QDevice que si "
+    "le nombre de nœuds est pair",
+)
+ALREADY_MEMBER = Text(
+    en="{node} is already a member of this cluster: /pve-cluster status",
+    fr="{node} est déjà membre de ce cluster : /pve-cluster status",
+)
 OTHER_ID = Text(en="Leave --nodeid out: a free one is taken", fr="Retirez --nodeid : un libre sera pris")
 SET_CLOCK = Text(
     en="On both: chronyc tracking; systemctl restart chrony",

@@ -10,6 +10,7 @@ from bot.actions.corosync.service.facts import Facts
 from bot.actions.corosync.service.refusals import APART, OTHER_LOADED, OTHER_SOCKET
 from bot.actions.corosync.service.standing import unknown
 from bot.cluster.conf_loaded import Difference, apart, at_start, unheard
+from bot.cluster.conf_rewrite import DIAGNOSE
 from bot.cluster.corosync_conf import CorosyncConf
 from bot.names import NodeName
 from bot.text import Text, same
@@ -47,7 +48,8 @@ def _differences(node: NodeName, file: CorosyncConf, facts: Facts) -> Iterator[F
     loaded, sockets = facts.loaded.by_node.get(node), facts.sockets.by_node.get(node)
     if loaded is not None and loaded.version is not None:
         if loaded.version != file.version:
-            yield no(OTHER_LOADED.fill(node=node, loaded=loaded.version, version=file.version), words.RELOAD)
+            fix = words.RELOAD if all(map(facts.in_ring, facts.ids)) else DIAGNOSE
+            yield no(OTHER_LOADED.fill(node=node, loaded=loaded.version, version=file.version), fix)
         for one in apart(loaded, file.root):
             yield no(APART.fill(node=node, **values(one)), words.PUT_BACK)
     if sockets is not None and facts.view(node) is not None:

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from bot.action import Finding, Level, no
 from bot.actions.corosync.service import in_force, standing, start_check, words
-from bot.actions.corosync.service.facts import Args, Facts, Rolling
+from bot.actions.corosync.service.facts import Facts, Rolling
 from bot.actions.corosync.service.refusals_restart import (
     NO_QUORUM,
     NO_VIEW,
@@ -42,16 +42,11 @@ def check(args: Rolling, facts: Facts) -> list[Finding]:
 def _ring(best: View, facts: Facts) -> Iterator[Finding]:
     """All nodes are in it, so that none is missed while another is away."""
     stopped = [node for node in facts.ids if facts.runs(node) is False]
-    yield from (no(NOT_RUNNING.fill(node=node), _how_to_start(node, facts)) for node in stopped)
+    yield from (no(NOT_RUNNING.fill(node=node), start_check.how_to_start(node, facts)) for node in stopped)
     if away := [node for node in facts.ids if not facts.in_ring(node) and node not in stopped]:
         yield no(NOT_ALL_THERE.fill(nodes=", ".join(away)), LOOK)
     if not best.quorate:
         yield no(NO_QUORUM.fill(present=best.total, needed=best.needed), words.STATUS)
-
-
-def _how_to_start(node: NodeName, facts: Facts) -> Text:
-    is_refused = any(finding.blocks for finding in start_check.check(Args(node=node), facts))
-    return CANNOT_START if is_refused else words.TO_START.fill(node=node)
 
 
 def _of_node(node: NodeName, best: View, facts: Facts) -> Iterator[Finding]:
@@ -80,10 +75,6 @@ def _notes(nodes: tuple[NodeName, ...], best: View, facts: Facts) -> Iterator[Fi
     yield Finding(Level.NOTE, GUESTS)
 
 
-CANNOT_START = Text(
-    en="It cannot be started yet. Find the cause: /pve-cluster diagnose",
-    fr="Il ne peut pas encore être démarré. Cherchez la cause : /pve-cluster diagnose",
-)
 LOOK = Text(
     en="See why: /pve-cluster status, /pve-cluster links status. A node that runs corosync alone is stopped and started "
     "again: /pve-cluster corosync stop --node NODE",

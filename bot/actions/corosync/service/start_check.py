@@ -35,6 +35,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     ]
 
 
+def how_to_start(node: NodeName, facts: Facts) -> Text:
+    """Suggest `corosync start` only if it would be accepted."""
+    is_refused = any(finding.blocks for finding in check(Args(node=node), facts))
+    return CANNOT_START if is_refused else words.TO_START.fill(node=node)
+
+
 def _others(args: Args, facts: Facts) -> Iterator[NodeName]:
     """Those that answer, and may run. Of one that is silent people are told: it may be off, as all are before the first start."""
     for node in facts.ids:
@@ -79,6 +85,10 @@ def _numbers(after: Votes) -> dict[str, int]:
     return {"present": after.present, "needed": after.needed}
 
 
+CANNOT_START = Text(
+    en="corosync cannot be started there yet. Find the cause: /pve-cluster diagnose",
+    fr="corosync ne peut pas encore y être démarré. Cherchez la cause : /pve-cluster diagnose",
+)
 JOIN = Text(
     en="To make it a member: /pve-cluster help join",
     fr="Pour en faire un membre : /pve-cluster help join",

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.action import Finding, Level, no
-from bot.actions.corosync.service import standing, words
+from bot.actions.corosync.service import standing, start_check, words
 from bot.actions.corosync.service.facts import Args, Facts
 from bot.actions.corosync.service.refusals_stop import ALREADY_STOPPED, LOSES_QUORUM, SERVICES, WATCHDOG
 from bot.actions.corosync.service.stop import services
@@ -31,7 +31,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _runs(args: Args, facts: Facts) -> Iterator[Finding]:
     if args.node in facts.quorum.by_node and facts.view(args.node) is None:
-        yield no(ALREADY_STOPPED.fill(node=args.node), words.TO_START.fill(node=args.node))
+        yield no(ALREADY_STOPPED.fill(node=args.node), start_check.how_to_start(args.node, facts))
 
 
 def _quorum(args: Args, facts: Facts) -> Iterator[Finding]:
