@@ -36,7 +36,7 @@ def findings(line: str, seen: Facts) -> list[Finding]:
 
 def blocking(line: str, seen: Facts | None = None, **other: Any) -> list[str]:
     seen = replace(seen or look(line), **other)
-    return [finding.text.en for finding in findings(line, seen) if finding.blocks]
+    return [finding.code for finding in findings(line, seen) if finding.blocks]
 
 
 def told_of(line: str, seen: Facts | None = None) -> str:

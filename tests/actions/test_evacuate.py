@@ -73,10 +73,10 @@ def without_quorum() -> SimulatedCluster:
 
 def test_what_names_nothing_is_said_together_with_what_holds_for_the_whole_cluster() -> None:
     line = "evacuate pve01 --to pve09,pve02 --keep 7"
-    found = [one.text.en for one in check(usual(line=line, cluster=without_quorum()), line) if one.blocks]
-    assert found == [refusals.NO_QUORUM.en, refusals.NO_SUCH_TARGET.en, refusals.NO_SUCH_GUEST.en]
-    mute = [one.text.en for one in check(usual(line=line, mute="move-conditions"), line) if one.blocks]
-    assert mute == [refusals.NOT_KNOWN.en, refusals.NO_SUCH_TARGET.en], "which guests it has is not known"
+    found = [one.code for one in check(usual(line=line, cluster=without_quorum()), line) if one.blocks]
+    assert found == [refusals.NO_QUORUM.code, refusals.NO_SUCH_TARGET.code, refusals.NO_SUCH_GUEST.code]
+    mute = [one.code for one in check(usual(line=line, mute="move-conditions"), line) if one.blocks]
+    assert mute == [refusals.NOT_KNOWN.code, refusals.NO_SUCH_TARGET.code], "which guests it has is not known"
 
 
 LOCAL = {"volid": "local-lvm:vm-100-disk-0", "size": 10 * GIB}
@@ -135,7 +135,7 @@ def test_with_it_kept_there_the_others_go(text: Text, guest: G, named: str) -> N
 
 def test_all_that_hinders_a_guest_is_said() -> None:
     facts = look(G(100, file="lock: backup", answer={"local_resources": ["hostpci0"]}))
-    assert [found.text.en for found in check(facts) if found.blocks] == [refusals.LOCKED.en, refusals.DEVICES.en]
+    assert [found.code for found in check(facts) if found.blocks] == [refusals.LOCKED.code, refusals.DEVICES.code]
 
 
 @pytest.mark.parametrize(
@@ -223,13 +223,13 @@ def test_what_is_copied_is_said_with_its_size() -> None:
     guest = G(100, answer={"local_disks": [LOCAL]})
     assert "10 GiB in all: 100 g100" in finding(look(guest), consequences.COPIES).text.to("en")
     shared = G(100, "lxc", file="rootfs: nas:100/vm-100-disk-0.raw,size=8G")
-    assert consequences.COPIES.en not in [found.text.en for found in check(look(shared))]
+    assert consequences.COPIES.code not in [found.code for found in check(look(shared))]
 
 
 def test_maintenance_comes_first_unless_it_is_there() -> None:
     assert finding(usual(), consequences.NOT_IN_MAINTENANCE).ask == "maintenance enter pve01"
     entered = {"manager": manager(nodes={"pve01": "maintenance"})}
-    assert consequences.NOT_IN_MAINTENANCE.en not in [found.text.en for found in check(usual(files=entered))]
+    assert consequences.NOT_IN_MAINTENANCE.code not in [found.code for found in check(usual(files=entered))]
 
 
 def test_one_request_moves_a_hundred_at_most_and_says_so() -> None:

@@ -130,7 +130,7 @@ def test_where_one_cannot_leave_all_that_ha_keeps_with_it_are_offered_to_stay() 
     bound = G(101, "lxc", file="mp0: /srv/data,mp=/data")
     facts = look(G(100), bound, G(102), files=PAIR, rules=TOGETHER)
     assert finding(facts, OTHERS).ask == "evacuate pve01 --keep 100,101"
-    assert OTHERS.en not in [found.text.en for found in check(look(G(100), bound, files=PAIR, rules=TOGETHER))]
+    assert OTHERS.code not in [found.code for found in check(look(G(100), bound, files=PAIR, rules=TOGETHER))]
 
 
 def test_each_guest_of_a_step_that_failed_is_told() -> None:

@@ -194,7 +194,7 @@ def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
 def test_the_lock_that_a_migration_left_is_told_with_its_cure() -> None:
     after = look(G(100, file="lock: migrate"), G(101, runs=False), G(102, "lxc"))
     (found,) = left(usual(), after, 0).findings
-    assert found.text.en == LOCKED.en
+    assert found.code == LOCKED.code
     assert found.fix is not None
     assert "qm unlock 100" in found.fix.to("en")
 
@@ -216,4 +216,4 @@ def test_a_guest_that_moved_although_its_step_failed_is_told_where_it_is() -> No
 
 def test_an_order_to_ha_is_said_to_stand() -> None:
     found = left(look(G(100), files=HA), look(G(100), files=HA), 0).findings
-    assert [one.text.en for one in found] == [MAY_STILL.en]
+    assert [one.code for one in found] == [MAY_STILL.code]

@@ -110,7 +110,7 @@ def test_what_runs_and_goes_to_an_older_proxmox_is_named() -> None:
     facts = look(G(100), G(101, runs=False), G(102, "lxc"), cluster=upgraded("pve01"))
     assert finding(facts, consequences.TO_OLDER).text.values["guests"] == "100 g100 (pve02)"
     same_ = look(G(100), cluster=upgraded("pve01", "pve02", "pve03"))
-    assert consequences.TO_OLDER.en not in [found.text.en for found in check(same_)]
+    assert consequences.TO_OLDER.code not in [found.code for found in check(same_)]
 
 
 # Memory

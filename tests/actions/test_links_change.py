@@ -113,7 +113,7 @@ CONSTANTS = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert CONSTANTS[name].en in CASES[name]
+    assert CONSTANTS[name].code in CASES[name]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -143,7 +143,7 @@ def test_one_address_alone_in_its_network_is_no_mesh(ip: str) -> None:
     own = ADDED.addresses.by_node[PVE03]
     more = Interface("vmbr9", 1500, "UP", (ip_interface(ip),))
     addresses = on(PVE03, Addresses((*own.interfaces, more)), ADDED.addresses)
-    assert blocking(ADD.replace("10.0.0.13", ip), addresses=addresses) == [refusals_add.TWO_NETWORKS.en]
+    assert blocking(ADD.replace("10.0.0.13", ip), addresses=addresses) == [refusals_add.TWO_NETWORKS.code]
 
 
 def test_one_end_that_is_down_is_enough_to_be_apart() -> None:
@@ -159,7 +159,7 @@ def test_a_link_that_nobody_needs_goes_even_where_it_is_down() -> None:
 def test_what_is_missing_is_all_said_at_once() -> None:
     line = "links add 1 pve01=10.0.0.99 pve02=10.0.0.12 pve02=10.0.0.12 pve09=10.0.0.19"
     assert set(blocking(line)) == {
-        text.en
+        text.code
         for text in (
             refusals_add.TAKEN,
             refusals_add.NO_ADDRESS,
@@ -181,7 +181,7 @@ def test_what_is_missing_is_all_said_at_once() -> None:
 def test_a_wrong_number_of_a_link_hides_nothing_of_the_cluster(line: str, own: Text) -> None:
     """Who types it right next time would only then read that somebody is at the file, or that a member is gone."""
     held = on(PVE02, ConfChange(prepared=False, locked=True), RANKED.change)
-    assert blocking(line, change=held) == [own.en, refusals.CHANGING.en]
-    assert refusals.NOT_ALL_THERE.en in blocking(
+    assert blocking(line, change=held) == [own.code, refusals.CHANGING.code]
+    assert refusals.NOT_ALL_THERE.code in blocking(
         line, look(line, nodes_in(lambda cluster: cluster.power("pve03", Power.OFF)))
     )

@@ -129,7 +129,7 @@ def test_a_link_that_connects_not_all_is_no_success() -> None:
     )
     report = reported(ADD, before, replace(after, stats=on(PVE02, partly, after.stats)))
     assert report.level is Level.BAD
-    (found,) = [found for found in report.findings if found.text.en == told.NOT_CONNECTED.en]
+    (found,) = [found for found in report.findings if found.code == told.NOT_CONNECTED.code]
     assert "pve02 ↔ pve03" in found.text.to("en")
     assert found.fix is not None
     assert "or go back: /pve-cluster links remove 2" in found.fix.to("en")

@@ -33,7 +33,7 @@ from tests.actions.live_cluster import ADD, THREE, Live, look
 def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
     assert "Links: 2 → 3. Before two nodes lose each other, this many networks may fail: 1 → 2" in told_of(ADD)
     assert "Links: 2 → 1. Before two nodes lose each other, this many networks may fail: 1 → 0" in told_of(REMOVE)
-    (numbers,) = [found for found in findings(REMOVE, REMOVED) if found.text.en.startswith("Links:")]
+    (numbers,) = [found for found in findings(REMOVE, REMOVED) if found.code == "links.redundancy"]
     assert numbers.level is Level.WARNING
     assert "The traffic goes over link 0 now and will go over link 1" in told_of(RANK)
     assert "Priority by link: 0: 1 → 1, 1: 1 → 10" in told_of(RANK)

@@ -31,7 +31,7 @@ from tests.actions.live_cluster import THREE, Live, look
 
 
 def refused(seen: Facts, args: Args = ARGS) -> list[str]:
-    return [finding.text.en for finding in check(args, seen) if finding.blocks]
+    return [finding.code for finding in check(args, seen) if finding.blocks]
 
 
 def constants(module: ModuleType) -> dict[str, Text]:
@@ -91,7 +91,7 @@ CASES: dict[str, list[str]] = {
 
 @pytest.mark.parametrize("name", CASES)
 def test_each_refusal_has_a_situation_in_which_it_and_nothing_else_forbids_it(name: str) -> None:
-    assert CASES[name] == [constants(refusals_failover)[name].en]
+    assert CASES[name] == [constants(refusals_failover)[name].code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
@@ -106,50 +106,50 @@ def test_a_cut_lasts_from_3_to_30_seconds(typed: str) -> None:
 
 def test_a_watchdog_that_ha_holds_without_services_is_armed_too() -> None:
     held = Lrms({"pve02": Lrm("active", "active", at_s=1_000)}, asked_at_s=1_005)
-    assert refused(facts(lrm=on(PVE01, held, NOW.lrm))) == [refusals_failover.FENCED.en]
+    assert refused(facts(lrm=on(PVE01, held, NOW.lrm))) == [refusals_failover.FENCED.code]
 
 
 @pytest.mark.parametrize("asked", ["quorum", "conf", "stats", "tables", "running", "ha", "lrm"])
 def test_a_node_that_does_not_say_all_that_makes_the_cut_safe_is_not_cut(asked: str) -> None:
-    assert refusals_failover.SILENT.en in refused(replace(NOW, **{asked: without(PVE02, getattr(NOW, asked))}))
+    assert refusals_failover.SILENT.code in refused(replace(NOW, **{asked: without(PVE02, getattr(NOW, asked))}))
 
 
 def test_the_token_in_force_counts_not_the_one_of_the_file() -> None:
     slow = RunningConfig({"token": 16000})
-    assert refusals_failover.TOO_SHORT.en in refused(facts(running=on(PVE02, slow, NOW.running)))
+    assert refusals_failover.TOO_SHORT.code in refused(facts(running=on(PVE02, slow, NOW.running)))
 
 
 def told(seen: Facts) -> list[str]:
-    return [finding.text.en for finding in check(ARGS, seen) if not finding.blocks]
+    return [finding.code for finding in check(ARGS, seen) if not finding.blocks]
 
 
 def test_people_read_what_is_cut_and_what_is_not() -> None:
-    (finding,) = (one for one in check(ARGS, NOW) if one.text.en == CUTS.en)
+    (finding,) = (one for one in check(ARGS, NOW) if one.code == CUTS.code)
     assert "Only UDP port 5406 between 10.0.2.12 (pve02) and 10.0.2.11, 10.0.2.13 is cut" in finding.text.to("en")
 
 
 def test_ha_that_is_armed_elsewhere_is_a_warning() -> None:
     elsewhere = Ha({"vm:100": ("pve03", "started")}, {"pve03": "online"})
-    assert ARMED.en in told(facts(ha=on(PVE01, elsewhere, NOW.ha)))
-    assert HA_UNKNOWN.en in told(facts(ha=EachNode({}, {})))
+    assert ARMED.code in told(facts(ha=on(PVE01, elsewhere, NOW.ha)))
+    assert HA_UNKNOWN.code in told(facts(ha=EachNode({}, {})))
 
 
 def test_a_peer_of_which_nothing_was_heard_is_a_warning() -> None:
-    assert UNSEEN.en in told(facts(stats=without(PVE03, NOW.stats)))
+    assert UNSEEN.code in told(facts(stats=without(PVE03, NOW.stats)))
 
 
 @pytest.mark.parametrize("mode", ["rr", "active"])
 def test_where_several_links_carry_people_are_told_that_no_time_will_be_seen(mode: str) -> None:
     conf = CorosyncConf.of(parse(render(with_value(NOW.conf.by_node[PVE02].root, ("totem", "link_mode"), mode))))
-    assert NO_TIME.en in told(facts(conf=EachNode(dict.fromkeys(NOW.conf.by_node, conf), {})))
-    assert NO_TIME.en not in told(NOW)
+    assert NO_TIME.code in told(facts(conf=EachNode(dict.fromkeys(NOW.conf.by_node, conf), {})))
+    assert NO_TIME.code not in told(NOW)
 
 
 def test_where_the_qdevice_would_decide_people_are_told() -> None:
     view = NOW.quorum.by_node[PVE02].view
     assert view is not None
     with_device = replace(view, total=4, expected=5, needed=3, qdevice=QdeviceVotes(1, 1))
-    assert DEVICE_DECIDES.en in told(facts(quorum=on(PVE02, Quorum(with_device), NOW.quorum)))
+    assert DEVICE_DECIDES.code in told(facts(quorum=on(PVE02, Quorum(with_device), NOW.quorum)))
 
 
 def test_the_plan_is_one_step_on_the_node_and_proved_by_what_it_prints() -> None:

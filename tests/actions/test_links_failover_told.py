@@ -183,4 +183,4 @@ def test_a_node_that_is_away_since_is_told() -> None:
     gone.cluster.power("pve03", Power.OFF)
     report = left(facts(gone))
     assert [finding.text.to("en") for finding in report.findings] == ["pve03 is not in the ring now"]
-    assert [finding.text.en for finding in left(alone()).findings] == [told_failover.NO_QUORUM_NOW.en]
+    assert [finding.code for finding in left(alone()).findings] == [told_failover.NO_QUORUM_NOW.code]
