@@ -35,6 +35,7 @@ THIRD_STOPPED = "corosync start --node pve03"
 LINES: dict[str, Layout] = {
     lone_pair.SETUP: lone_pair.PAIR,
     lone_pair.REMOVE: lone_pair.WITH,
+    "qdevice restore": lone_pair.WITH,
     **dict.fromkeys(ACME_LINES, WITH_ACME),
     **dict.fromkeys(
         [
@@ -58,6 +59,8 @@ def nodes_of(line: str) -> Nodes:
     made = lone_pair.pair(layout) if len(layout.nodes) == 2 else Live(SimulatedCluster(Situation(layout)))
     if line == THIRD_STOPPED:
         made.cluster.service("pve03", "corosync", runs=False)
+    if line == "qdevice restore":
+        made.cluster.service("pve01", "corosync-qdevice", runs=False)
     return made
 
 

@@ -65,7 +65,7 @@ ACTION = Action(
                 fr="Rétablir les voix du QDevice suspendues par expected N ; demande approbation",
             ),
             args=NoArgs,
-            facts=status.Facts,
+            facts=restore.Facts,
             report=restore.report,
             change=replace(planned(restore, restore.check), settle_s=restore.SETTLE_S, left=restore.left),
         ),

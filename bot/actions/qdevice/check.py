@@ -8,7 +8,7 @@ from typing import Any
 from bot.action import EachNode, Finding, no
 from bot.actions.qdevice import refusals, words
 from bot.actions.qdevice.standing import Standing
-from bot.cluster.conf_change import HELD_MIN, LOCK, NEW
+from bot.cluster.conf_change import HELD_MIN, LOCK, NEW, ConfChange
 from bot.cluster.views import side_by_side
 from bot.names import NodeName
 from bot.text import Text
@@ -112,7 +112,10 @@ def _differences(standing: Standing) -> Iterator[Finding]:
 
 def _changing(standing: Standing) -> Iterator[Finding]:
     yield from silences(standing, standing.facts.change, words.THE_CHANGE)
-    found = standing.facts.change.by_node.get(standing.executor)
+    yield from conf_change_refusals(standing.facts.change.by_node.get(standing.executor))
+
+
+def conf_change_refusals(found: ConfChange | None) -> Iterator[Finding]:
     if found is not None and found.locked:
         yield no(refusals.CHANGING.fill(path=LOCK), words.EXPIRES.fill(seconds=HELD_MIN * 60))
     if found is not None and found.prepared:

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
-from bot.action import Finding, Json, Level, NoArgs, Report, Step, Votes, no
-from bot.actions.qdevice.status import Facts
+from bot.action import EachNode, Finding, Json, Level, NoArgs, Report, Step, Votes, no
+from bot.actions.qdevice import status
+from bot.actions.qdevice.check import conf_change_refusals
 from bot.cluster import guard, qdevice_findings, qdevice_votes
+from bot.cluster.conf_change import ConfChange
 from bot.cluster.views import Views
 from bot.cluster.votes_without import as_votes
 from bot.names import NodeName
@@ -15,17 +17,25 @@ from bot.text import Text, same
 SETTLE_S = 20
 
 
+@dataclass(frozen=True)
+class Facts(status.Facts):
+    change: EachNode[ConfChange]
+
+
 def _views(facts: Facts) -> Views:
     return Views(facts.quorum, facts.members, facts.conf)
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     views = _views(facts)
-    return qdevice_votes.restore_refusals(views) or [
+    if refusals := qdevice_votes.restore_refusals(views):
+        return refusals
+    missing_packages = [
         no(qdevice_findings.NO_PACKAGE.fill(node=node), qdevice_findings.INSTALL.fill(node=node))
         for node, daemon in facts.daemon.by_node.items()
         if node in views.ring and not daemon.installed
     ]
+    return [*missing_packages, *conf_change_refusals(facts.change.by_node.get(views.lowest))]
 
 
 def words(_args: NoArgs, facts: Facts) -> Text:
