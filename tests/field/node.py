@@ -113,6 +113,9 @@ class Node:
             return None
         return _ok(f"{args[0]}\n" if '"quorate": 1' in self.files["/etc/pve/.members"] else "")
 
+    def do_findmnt(self, args):
+        return _ok("ext4 /\n" + "fuse /etc/pve\n" * self.mounted)
+
     def do_ls(self, args):
         _, texts, stderr = self._open(_paths(args), "ls: cannot access '{}'")
         return 2 if stderr else 0, "".join(f"{path}\n" for path in texts), stderr

@@ -39,7 +39,7 @@ def _embedded_json(pattern):
 
 
 def _resources(text):
-    """Without containers, which were not recorded."""
+    """Without containers, whose rows were not recorded."""
     return [{f"{row['type']} {row['status']}": row} for row in json.loads(text) if row["type"] != "lxc"]
 
 

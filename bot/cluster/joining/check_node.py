@@ -58,7 +58,10 @@ def _left(joining: Joining) -> Iterator[Finding]:
     yield from unknown(node, facts.quorum, words.ITS_COROSYNC)
     left = facts.leftovers.by_node.get(node)
     files = ", ".join(each for each in left.files if each != KEY) if left else ""
-    reset = words.ALREADY_MEMBER if joining.views.online(node) else words.RESET
+    guests = facts.guests.by_node.get(node)
+    # Unlike a node whose join failed, an offline member with guests needs repair, and reset would refuse it.
+    is_member = joining.views.online(node) or (node in joining.views.ids and guests and guests.on(node))
+    reset = words.ALREADY_MEMBER if is_member else words.RESET
     if files:
         yield no(refusals.HAS_CONF.fill(node=node, files=files), reset.fill(node=node))
     if left and KEY in left.files:
