@@ -72,7 +72,9 @@ def _obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | N
 def _fatal_line(lines: tuple[LogLine, ...]) -> LogLine | None:
     """Find why the last run ended: a known fatal message, or else the line before the error exit."""
     if any("exiting normally" in line.text for line in lines):
-        return None
+        # corosync 3.1.9 also logs a normal exit when it stops itself because its config_version is old.
+        meanings = {message.meaning.code: line for line in lines if (message := known(line.text))}
+        return meanings.get("corosync.log-version-mismatch")
     end = next((index for index, line in enumerate(lines) if _EXIT.search(line.text)), None)
     fatal = [line for line in lines[:end] if (message := known(line.text)) and message.level is Level.BAD]
     if fatal:
