@@ -24,6 +24,7 @@ from bot.cluster.corosync_conf import CorosyncConf
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.corosync_package import CorosyncPackage
 from bot.cluster.corosync_unit import CorosyncUnit
+from bot.cluster.ha import Ha
 from bot.cluster.ha_package import HaPackage
 from bot.cluster.host_keys import HostKeys
 from bot.cluster.identity import Identity
@@ -200,6 +201,11 @@ def _resources(fact: Resources) -> Plain:
     return {"guests": guests, "online": sorted(fact.nodes)}
 
 
+def _ha(fact: Ha) -> Plain:
+    """Everything but the times, which differ on every run."""
+    return {one.name: plain(getattr(fact, one.name)) for one in fields(fact) if one.compare}
+
+
 def _lrms(fact: Lrms) -> Plain:
     return {node: [one.mode, one.state] for node, one in sorted(fact.by_node.items())}
 
@@ -261,6 +267,7 @@ PARTS: Mapping[Any, Callable[[Any], Plain]] = {
     OwnKey: _named,
     Storages: _storages,
     Resources: _resources,
+    Ha: _ha,
     Lrms: _lrms,
     Addresses: _addresses,
     CorosyncPackage: _answered,

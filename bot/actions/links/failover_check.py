@@ -93,7 +93,7 @@ def _of_tools(args: Args, test: Failover) -> Iterator[Finding]:
 def _of_ha(args: Args, test: Failover) -> Iterator[Finding]:
     if not test.facts.ha.by_node:
         yield Finding(Level.WARNING, HA_UNKNOWN)
-    armed = ha_standing.armed(test.facts.ha, test.facts.lrm)
+    armed = ha_standing.armed(test.facts.ha, test.facts.lrm, test.facts.clock)
     if args.node in armed:
         yield no(refusals.FENCED.fill(node=args.node), DISARM)
     elif armed:
