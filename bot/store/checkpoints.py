@@ -233,6 +233,7 @@ def leaves_between(connection: Connection, after: int, until: int) -> Iterator[b
 
 
 BROKEN = Text(
+    code="audit.log-altered",
     en="The ledger is not as it was written ({problem}), so no checkpoint is signed: pve-cluster-bot audit verify --config F",
     fr="Le registre n'est pas tel qu'il fut écrit ({problem}), donc aucun point de contrôle n'est signé : "
     "pve-cluster-bot audit verify --config F",
