@@ -17,8 +17,10 @@ NOT_THERE = 127  # env(1): the program was not found
 def incapable(node: NodeName, login: Login, answers: Mapping[Needed, Output | Unreachable]) -> Iterator[Finding]:
     """What cannot be run or read there; commands that fail for one reason are told together."""
     failed = {one: answer for one, answer in answers.items() if isinstance(answer, Unreachable)}
-    yield from _refused(node, login, {one: answer for one, answer in failed.items() if one.is_required})
-    if optional := [one for one in failed if not one.is_required]:
+    fatal_reasons = {str(answer) for one, answer in failed.items() if one.is_required}
+    fatal = {one: answer for one, answer in failed.items() if str(answer) in fatal_reasons}
+    yield from _refused(node, login, fatal)
+    if optional := [one for one in failed if one not in fatal]:
         commands = ", ".join(f"`{' '.join(one.argv)}`" for one in optional)
         text = NOT_CHECKED.fill(node=node, commands=commands, why=failed[optional[0]].text)
         yield Finding(Level.WARNING, text, _sudoers(login, optional) if login.sudo else None)
