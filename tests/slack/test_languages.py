@@ -18,7 +18,7 @@ def of_bob(user: str) -> Language:
 
 
 async def home_of(slack: LocalSlack, user: str) -> str:
-    seen = await asyncio.to_thread(Person(slack, user).opens_home)
+    seen = await asyncio.to_thread(Person(slack, user).opens_home, wait_s=20)
     return str(seen["view"])
 
 

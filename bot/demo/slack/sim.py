@@ -54,7 +54,7 @@ class Sim:
             "click": self._click,
             "submit": lambda asked: self.acts.submit(asked["user"], asked["view_id"], asked.get("values") or {}),
             "close": lambda asked: self.acts.close(asked["user"], asked["view_id"]),
-            "open_home": lambda asked: self.acts.open_home(asked["user"]),
+            "open_home": lambda asked: self.acts.open_home(asked["user"], **_wait(asked)),
             "fault": self._fault,
             "node": self._node,
             "link": self._link,

@@ -66,8 +66,8 @@ class Person:
     def submits(self, view_id: str, values: object = None) -> Any:
         return sim(self.slack, "submit", {"user": self.user, "view_id": view_id, "values": values or {}})
 
-    def opens_home(self) -> Any:
-        return sim(self.slack, "open_home", {"user": self.user})
+    def opens_home(self, **more: object) -> Any:
+        return sim(self.slack, "open_home", {"user": self.user, **more})
 
 
 def sim(slack: LocalSlack, what: str, body: object = None, headers: dict[str, str] | None = None) -> Any:
