@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+import asyncio
 import email.parser
 import email.policy
 import json
+import math
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -34,8 +36,14 @@ class WebApi:
     tiers: bool = True
     calls: list[tuple[str, Object]] = field(default_factory=list)
     _times: dict[tuple[str, str], list[float]] = field(default_factory=dict)
+    latency_s: float = 0.0  # real time, added to every call
+    errors: dict[str, str] = field(default_factory=dict)  # method -> the error it answers with
+    throttled: list[str] = field(default_factory=list)  # the method of each call answered with 429
 
     async def answer(self, request: Request) -> Response:
+        if self.latency_s:
+            await request.body()  # the client may be gone afterwards
+            await asyncio.sleep(self.latency_s)
         if self.faults.strikes("web_api_down"):
             return Response("upstream connect error", 503)
         if self.faults.strikes("slow"):
@@ -48,6 +56,7 @@ class WebApi:
         given = dict(request.query_params) | given
         wait_s = self._wait_s(name, given)
         if wait_s:
+            self.throttled.append(name)
             return JSONResponse({"ok": False, "error": "ratelimited"}, 429, {"Retry-After": str(wait_s)})
         answer = self._result(name, request.headers.get("authorization", ""), given)
         self.wire.note("slack", name, (given, answer))
@@ -59,6 +68,8 @@ class WebApi:
         try:
             method = self._allowed(name, authorization.removeprefix("Bearer").strip() or str(args.pop("token", "")))
             self.calls.append((name, args))
+            if name in self.errors:
+                raise Failed(self.errors[name])
             missing = [one for one in method.required if args.get(one) in (None, "")]
             if missing:
                 raise invalid_arguments(*(f"missing required field: {one}" for one in missing))
@@ -96,7 +107,7 @@ class WebApi:
         now = self.workspace.clock.now()
         recent = [one for one in self._times.get(key, []) if one > now - window_s]
         if len(recent) >= most:
-            return max(1, round(recent[0] + window_s - now))
+            return max(1, math.ceil(recent[0] + window_s - now))
         self._times[key] = [*recent, now]
         return 0
 

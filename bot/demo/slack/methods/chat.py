@@ -29,7 +29,8 @@ def update(call: Call) -> Object:
     message = _own_message(call, "cant_update_message")
     if call.workspace.channels[message.channel].is_archived:
         raise Failed("is_inactive")
-    if len(call.text("text")) > UPDATE_MOST:
+    # Documented as characters, but measured as UTF-8 bytes (openclaw/openclaw pull request 115027).
+    if len(call.text("text").encode()) > UPDATE_MOST:
         raise Failed("msg_too_long")
     body = message_of(call)
     call.workspace.change(message, body)
