@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
 
@@ -12,6 +12,7 @@ import paramiko
 
 from bot.action import Call, Output, Unreachable
 from bot.ssh import words
+from bot.ssh.batch import BatchSession, Read, unanswered
 from bot.ssh.connection import Connect, close, open_connection
 from bot.ssh.host_keys import HostKey
 from bot.ssh.login import Login
@@ -48,6 +49,7 @@ class KeptConnection:
         self._users: dict[paramiko.Transport, int] = {}
         self._used_at = time.monotonic()
         self._is_closed = False
+        self._without_batches: paramiko.Transport | None = None
 
     def read(self, call: Call) -> Output | Unreachable:
         """Run a command that changes nothing: a kept connection found dead is replaced, once."""
@@ -65,6 +67,28 @@ class KeptConnection:
             return hung.reason
         except Unreachable as reason:
             return reason
+
+    def read_batch(self, reads: Sequence[Read]) -> None:
+        """Answer *reads* from one exec, reconnecting like `read`. Those left unanswered must be sent one by one."""
+        try:
+            borrowed = self._borrow()
+            try:
+                self._run_batch(borrowed, reads)
+            except Lost:
+                if not borrowed.is_kept or self._is_closed:
+                    raise
+                if rest := unanswered(reads):
+                    self._run_batch(self._borrow(), rest)
+        except Lost:
+            failure = unreachable(words.CLOSED if self._is_closed else words.LOST, self._login)
+        except Hung as hung:
+            failure = hung.reason
+        except Unreachable as reason:
+            failure = reason
+        else:
+            return
+        for read in unanswered(reads):
+            read.answer.set_result(failure)
 
     def send(self, call: Call, stdin: bytes, fingerprint: str) -> Output | Unreachable:
         """Run a command that changes something, at most once, if the host is the one with *fingerprint*.
@@ -122,6 +146,19 @@ class KeptConnection:
             raise
         else:
             return output
+        finally:
+            self._give_back(borrowed.transport, is_sound=is_sound)
+
+    def _run_batch(self, borrowed: Borrowed, reads: Sequence[Read]) -> None:
+        is_sound = True
+        try:
+            if borrowed.transport is not self._without_batches:
+                BatchSession(self._login, reads, self._now_us).run_all(borrowed.transport, is_new=not borrowed.is_kept)
+                if unanswered(reads):
+                    self._without_batches = borrowed.transport
+        except (Lost, Hung):
+            is_sound = False
+            raise
         finally:
             self._give_back(borrowed.transport, is_sound=is_sound)
 

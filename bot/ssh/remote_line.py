@@ -1,4 +1,4 @@
-"""From words to the one line that the node's login shell reads. Nothing else builds a command line."""
+"""From words to the one line that the node's login shell reads. `batch_protocol` builds the line for several reads."""
 
 from __future__ import annotations
 
@@ -7,11 +7,12 @@ from collections.abc import Sequence
 
 KILL_AFTER_S = 2
 READS_NOTHING = " </dev/null"
+SUDO = ("sudo", "-n")
 
 
 def remote_line(argv: Sequence[str], timeout_s: int, *, sudo: bool, reads: bool) -> str:
     """The command as the login shell gets it. *reads*: as many bytes as it is told of."""
-    root = ("sudo", "-n") if sudo else ()
+    root = SUDO if sudo else ()
     # The shell becomes the command: else it stays beside it, a process more for each question.
     return f"exec {shlex.join((*root, *remote_words(argv, timeout_s)))}{'' if reads else READS_NOTHING}"
 

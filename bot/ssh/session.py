@@ -103,8 +103,11 @@ class Session:
             # sshd counts a session that just ended against MaxSessions for a moment; nothing was run yet.
             time.sleep(SESSION_AGAIN_S)
 
+    def _line(self) -> str:
+        return remote_line(self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin))
+
     def _send(self, channel: paramiko.Channel, limit_s: float) -> None:
-        line = remote_line(self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin))
+        line = self._line()
         # paramiko waits without limit for the node to confirm; closing the channel ends that wait.
         is_given_up = threading.Event()
         giving_up = threading.Timer(limit_s, _give_up, (channel, is_given_up))
