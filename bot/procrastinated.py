@@ -29,6 +29,7 @@ from bot.store.clock import clock_us
 from bot.store.docket import line
 from bot.store.engine import driver_connects, writing
 from bot.store.jobs import QUEUE, TASK, Jobs
+from bot.store.postgres import TERMINATE_STALLED_SQL, WRITE_IDLE_S, configure_worker
 from bot.text import Text
 from bot.turn import runnable
 
@@ -49,8 +50,8 @@ class Procrastinated:
     pause: Pause
     workers: int = 8
     look_s: float = 2.0
-    beat_s: float = 10.0
-    dead_s: float = 30.0
+    beat_s: float = 5.0
+    dead_s: float = 20.0
     leave_s: float = 25.0
     again_s: float = 1.0
 
@@ -131,7 +132,8 @@ class Procrastinated:
 
     def _app(self) -> App:
         _, arguments = driver_connects(self.engine)
-        app = App(connector=PsycopgConnector(kwargs=arguments, min_size=1, max_size=CONNECTIONS))
+        connector = PsycopgConnector(kwargs=arguments, configure=configure_worker, min_size=1, max_size=CONNECTIONS)
+        app = App(connector=connector)
 
         @app.task(name=TASK, queue=QUEUE)
         async def run(id: str) -> None:  # noqa: A002 - as the job calls it
@@ -158,10 +160,17 @@ class Procrastinated:
         Never `retry_job`: it fails where another job of the same request waits, and would do so for ever.
         """
         while True:
+            await self._terminate_stalled_writes(app)
             with suppress(ConnectorException):  # asked again soon
                 for job in await app.job_manager.get_stalled_jobs(queue=QUEUE, seconds_since_heartbeat=self.dead_s):
                     await self._close(app, job)
             await asyncio.sleep(self.look_s)
+
+    async def _terminate_stalled_writes(self, app: App) -> None:
+        """Use the worker's connections, because all of the engine's may be waiting for the stalled write."""
+        with suppress(ConnectorException):  # tried again soon
+            for row in await app.connector.execute_query_all_async(TERMINATE_STALLED_SQL, seconds=WRITE_IDLE_S):
+                log.warning("terminated a stalled write", postgres_pid=row["pid"])
 
     async def _close(self, app: App, job: Job) -> None:
         with suppress(ConnectorException):  # another process was faster

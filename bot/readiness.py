@@ -8,6 +8,7 @@ from dataclasses import dataclass, field
 from threading import Lock
 
 from bot.store import SqlInbox, behind_us, head_problem
+from bot.store.stalls import write_stall
 from bot.text import Refused, Text
 from bot.units import SECOND_US
 from bot.web.health import Health
@@ -41,10 +42,13 @@ class Readiness:
     def _amiss(self) -> dict[str, str]:
         """A database that does not answer is not asked for more."""
         database = _asked(self.inbox.try_out)
-        own: Mapping[str, Why] = {"ledger": lambda: head_problem(self.inbox.engine), "clock": self._clock}
+        own: Mapping[str, Why] = {"ledger": self._ledger, "clock": self._clock}
         found = {"database": database} if database else {part: _asked(why) for part, why in own.items()}
         found |= {part: _asked(why) for part, why in self.others.items()}
         return {part: why for part, why in found.items() if why}
+
+    def _ledger(self) -> Text | None:
+        return head_problem(self.inbox.engine) or write_stall(self.inbox.engine)
 
     def _clock(self) -> Text | None:
         late_us = behind_us(self.inbox.engine, self.machine_us)

@@ -15,12 +15,13 @@ from sqlalchemy import Engine
 
 from bot.store.engine import driver_connects
 from bot.store.ledger import rows_
+from bot.store.postgres import SESSION_SQL
 from bot.store.walk import KEPT
 from bot.stretch import Stretch
 from bot.stretch.share import Share
 
 MOST = 4  # then the one who puts them together has no time left
-_FIRST = {"sqlite": "PRAGMA trusted_schema=OFF", "postgresql": "SET TRANSACTION READ ONLY"}
+_FIRST = {"sqlite": "PRAGMA trusted_schema=OFF", "postgresql": f"SET TRANSACTION READ ONLY; {SESSION_SQL}"}
 
 
 @dataclass(frozen=True)

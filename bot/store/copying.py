@@ -22,6 +22,7 @@ from bot.store.ledger import append
 from bot.store.migrate import AtHead, Empty, Unknown, require_head, state
 from bot.store.moved import refuse_moved
 from bot.store.not_recorded import NotRecorded, shown
+from bot.store.postgres import allow_long_write
 from bot.store.revisions import bring_to_head
 from bot.store.sole import Sole
 from bot.store.tables import CHAIN, audit_event, audit_head, metadata
@@ -112,7 +113,7 @@ def _into(old: Connection, target: Engine, taking: _Taking) -> Copied:
         raise Refused(NOT_EMPTY.fill(database=shown(target.url)))
     try:
         with writing(target) as new:
-            new.execute(text("SET LOCAL statement_timeout = 0"))
+            allow_long_write(new)
             if not isinstance(found, Empty):
                 _require_fresh(new, target)
             bring_to_head(new)

@@ -15,23 +15,13 @@ from sqlalchemy import URL, Connection, Engine, RootTransaction, create_engine, 
 from sqlalchemy.exc import ArgumentError
 from sqlalchemy.pool import ConnectionPoolEntry
 
+from bot.store import postgres
 from bot.store.not_recorded import BUSY, CANNOT_OPEN, NotRecorded, refusing, shown
 from bot.text import Refused, Text
 
 ACK_BUSY_MS = 1_000
 BUSY_MS = 10_000
 CONNECTIONS_MAX = 10  # half of them are kept
-_POSTGRES = {
-    "connect_timeout": 5,
-    # The limits below are the server's own; a host that is gone keeps none, and the kernel would wait for it for hours.
-    "keepalives_idle": 10,
-    "keepalives_interval": 5,
-    "keepalives_count": 3,
-    "tcp_user_timeout": 20_000,
-    "application_name": "pve-cluster-bot",
-    # A server's own default may be off, which loses what was acknowledged.
-    "options": "-c synchronous_commit=on -c lock_timeout=10s -c statement_timeout=30s",
-}
 # Otherwise each statement there sees a moment of its own.
 _LOOK: dict[str, dict[str, int | str]] = {
     "sqlite": {"reads": True},
@@ -57,7 +47,7 @@ def open_engine(url: str) -> Engine:
         return _sqlite(parsed)
     if None in map(find_spec, ("psycopg", "procrastinate")):
         raise Refused(NO_DRIVER)
-    return create_engine(
+    engine = create_engine(
         parsed,
         pool_size=CONNECTIONS_MAX // 2,
         max_overflow=CONNECTIONS_MAX // 2,
@@ -65,8 +55,10 @@ def open_engine(url: str) -> Engine:
         pool_pre_ping=True,
         isolation_level="READ COMMITTED",
         hide_parameters=True,
-        connect_args=_POSTGRES,
+        connect_args=dict(postgres.connect_arguments(parsed)),
     )
+    event.listen(engine, "connect", lambda connection, _entry: postgres.configure(connection, parsed), insert=True)
+    return engine
 
 
 def parse_url(url: str) -> URL:
@@ -75,7 +67,7 @@ def parse_url(url: str) -> URL:
         parsed = make_url(url)
     except (ArgumentError, ValueError):
         raise Refused(NOT_A_URL) from None
-    if parsed.drivername in {"postgresql", "postgresql+psycopg"}:
+    if parsed.drivername in {"postgres", "postgresql", "postgresql+psycopg"}:
         return parsed.set(drivername="postgresql+psycopg")
     if parsed.drivername == "sqlite" and parsed.database and parsed.database != ":memory:":
         return parsed
@@ -86,18 +78,23 @@ def driver_connects(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
     """With what the driver connects, by place and by name, for one that has connections of its own."""
     places, names = engine.dialect.create_connect_args(engine.url)
     names.pop("context", None)  # SQLAlchemy's own types
-    return places, {**names, **(_POSTGRES if engine.dialect.name == "postgresql" else {})}
+    return places, {**names, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
 
 
 @contextmanager
 def writing(engine: Engine, busy_ms: int = BUSY_MS) -> Iterator[Connection]:
-    """One transaction that may write. Raise `NotRecorded` if it cannot; then nothing of it is kept."""
+    """One transaction that may write. Raise `NotRecorded` if it cannot; then nothing of it is kept.
+
+    Do no network I/O inside: PostgreSQL ends the transaction once it has been idle for `postgres.WRITE_IDLE_S`.
+    """
     with (
         refusing(engine.url),
         _turn(engine, busy_ms),
         engine.connect() as connection,
         _options(connection, busy_ms=busy_ms),
     ):
+        if engine.dialect.name == "postgresql":
+            postgres.limit_write(connection, busy_ms)
         yield connection
 
 

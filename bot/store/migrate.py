@@ -16,6 +16,7 @@ from bot.store.engine import open_engine, parse_url, reading, writing
 from bot.store.guards import guards_missing
 from bot.store.ledger import append
 from bot.store.not_recorded import NotRecorded, shown
+from bot.store.postgres import allow_long_write
 from bot.store.tables import CHAIN, audit_head, outbox
 from bot.text import Text
 
@@ -56,6 +57,7 @@ def upgrade(url: str, now_us: Callable[[], int]) -> None:
     engine = open_engine(url)
     try:
         with writing(engine) as connection:
+            allow_long_write(connection)
             before = _revisions().current(connection)
             _revisions().bring_to_head(connection)
             _require_guarded(connection)

@@ -43,9 +43,11 @@ def _why(error: SQLAlchemyError) -> Text:
         return OTHER
     said = str(error.orig)
     state = getattr(error.orig, "sqlstate", None)
-    by_state = {"25006": READ_ONLY, "42501": READ_ONLY, "53100": FULL, "55P03": BUSY, "57014": BUSY}
+    by_state = {"25006": READ_ONLY, "42501": READ_ONLY, "53100": FULL, "55P03": BUSY, "57014": BUSY, "25P03": BUSY}
     if state in by_state:
         return by_state[state]
+    if "unsupported startup parameter" in said:  # PgBouncer 1.18
+        return POOLER_OPTIONS
     return next((why for words, why in _SQLITE_SAYS.items() if words in said), _other(error))
 
 
@@ -88,6 +90,12 @@ UNREACHABLE = Text(
     "Start it, or correct database.url ({reason})",
     fr="Non enregistré, donc rien n'est fait : la base de données {database} ne répond pas. "
     "Démarrez-la, ou corrigez database.url ({reason})",
+)
+POOLER_OPTIONS = Text(
+    en="The connection pooler for {database} rejects a startup parameter. "
+    "Remove it from database.url or PGOPTIONS, and use ALTER ROLE … SET instead ({reason})",
+    fr="Le pooler de connexions de {database} refuse un paramètre de démarrage. "
+    "Retirez-le de database.url ou de PGOPTIONS, et utilisez plutôt ALTER ROLE … SET ({reason})",
 )
 CANNOT_OPEN = Text(
     en="Not recorded, so nothing is done: the file of {database} cannot be opened. "

@@ -152,9 +152,11 @@ def _carried(connection: Connection, segment: Segment) -> Mapping[str, Any]:
     carried["deployment"] = segment.signed.checkpoint.deployment
     kinds = (Kind.AUDIT_KEY_CHANGED, Kind.AUDIT_RECOVERED, Kind.REQUEST_CREATED)
     query = select(audit_event.c.kind, audit_event.c.body).where(_within(segment), audit_event.c.kind.in_(kinds))
-    for kind, body in connection.execute(query.order_by(audit_event.c.seq)):
-        name, value = _carries(kind, json.loads(body))
-        carried[name].append(value)
+    # In batches, so that the transaction is never idle for long.
+    with connection.execute(query.order_by(audit_event.c.seq), execution_options={"yield_per": 1000}) as rows:
+        for kind, body in rows:
+            name, value = _carries(kind, json.loads(body))
+            carried[name].append(value)
     return carried | _configured(connection, segment)
 
 
