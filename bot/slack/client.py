@@ -48,7 +48,9 @@ def proxy_for(url: str) -> str | None:
     """The environment's proxy, unless NO_PROXY names the host: the SDK takes it for every host, also this one."""
     parts = urlsplit(url)
     host = parts.hostname or ""
-    return None if host in LOOPBACK or proxy_bypass(host) else getproxies().get(parts.scheme)
+    proxy = None if host in LOOPBACK or proxy_bypass(host) else getproxies().get(parts.scheme)
+    # urllib accepts a bare host:port, but aiohttp needs the scheme.
+    return f"http://{proxy}" if proxy and "://" not in proxy else proxy
 
 
 def new_app(settings: SlackSettings, client: AsyncWebClient) -> AsyncApp:

@@ -56,7 +56,7 @@ def _features(address: dict[str, Json]) -> dict[str, Json]:
         "app_home": {
             "home_tab_enabled": True,
             "messages_tab_enabled": True,
-            "messages_tab_read_only_enabled": True,
+            "messages_tab_read_only_enabled": False,  # read-only also blocks slash commands in direct messages
         },
         "bot_user": {"display_name": "pve-cluster-bot", "always_online": True},
         "slash_commands": [slash],

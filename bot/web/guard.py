@@ -35,7 +35,7 @@ class Guard:
         if int(size) > BODY_MAX:
             return PlainTextResponse("too large", 413)
         body = await request.body()
-        if body == b"ssl_check=1" or body.startswith(b"ssl_check=1&"):
+        if _is_ssl_check(request, body):
             return PlainTextResponse("")  # Slack's own check of the address comes unsigned, and wants 200
         if not self._is_signed(request, body):
             return PlainTextResponse("not signed by Slack just now", 401)
@@ -50,3 +50,9 @@ class Guard:
             return False
         mac = hmac.new(self.secret.reveal().encode(), b"v0:" + stamp.encode() + b":" + body, sha256)
         return hmac.compare_digest(f"v0={mac.hexdigest()}", signature)
+
+
+def _is_ssl_check(request: Request, body: bytes) -> bool:
+    """Look for the form field in any position. In a JSON event the same bytes may be part of a user's text."""
+    is_json = request.headers.get("content-type", "").startswith("application/json")
+    return not is_json and b"ssl_check=1" in body.split(b"&")

@@ -28,7 +28,8 @@ GARBAGE = {
     "authorizations of a wrong kind": (JSON, f'{{"authorizations": "{MARK}"}}'.encode()),
     "a payload that is a list": (FORM, b"payload=[]"),
     "a payload that is no JSON": (FORM, f"payload={MARK}".encode()),
-    "a payload beside what Slack sends unsigned": (FORM, b"a=1&ssl_check=1&payload=[]"),
+    "a field that only resembles ssl_check": (FORM, b"no_ssl_check=1&payload=[]"),
+    "ssl_check inside JSON": (JSON, b'["&ssl_check=1&"]'),
     "not UTF-8": (FORM, b"\xff\xfe" * 10),
 }
 
@@ -126,6 +127,10 @@ def test_what_is_no_request_of_slacks_is_refused(demo: Demo) -> None:
 
 def test_slacks_own_check_of_the_address_is_answered(demo: Demo) -> None:
     assert request(demo, "/slack/events", b"ssl_check=1", {"Content-Type": FORM}) == (200, "")
+    before = received(demo)
+    for body in (b"token=x&ssl_check=1", form("unsigned") + b"&ssl_check=1&token=x"):
+        assert request(demo, "/slack/events", body, {"Content-Type": FORM}) == (200, "")
+    assert received(demo) == before
     assert request(demo, "/slack/events", b"ssl_check=1&payload=[]", {"Content-Type": FORM}) == (200, "")
 
 
