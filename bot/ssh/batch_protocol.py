@@ -107,7 +107,9 @@ while (@queue or @running or @dying or length $out) {
 }
 """
 _ONE_LINE = " ".join(re.sub(r"(?m)^ *#.*", "", _SUPERVISOR).split())
-_PREFIX = f"exec env LC_ALL=C perl -e {shlex.quote(_ONE_LINE)} {_STREAM_BYTES} {SLOTS} {SLOT_S} {KILL_AFTER_S}"
+# These variables would make Perl count characters instead of bytes (perlrun).
+_PERL = "env -u PERL_UNICODE -u PERLIO -u PERL5OPT LC_ALL=C perl"
+_PREFIX = f"exec {_PERL} -e {shlex.quote(_ONE_LINE)} {_STREAM_BYTES} {SLOTS} {SLOT_S} {KILL_AFTER_S}"
 
 
 class FramingError(Exception):
