@@ -12,7 +12,7 @@ from typing import Protocol
 
 from sqlalchemy import Engine
 
-from bot import requests_action, seals, store, taking_out, wiring
+from bot import policy, requests_action, seals, store, taking_out, wiring
 from bot.action import Json, Report
 from bot.answer import Answer
 from bot.attempts import Attempts
@@ -25,7 +25,7 @@ from bot.embedded import Embedded
 from bot.enclosing import Makers
 from bot.event import Event, Kind
 from bot.follow import Follower
-from bot.judge import Judge
+from bot.judge import Judge, WhoNow
 from bot.lasting import Pace, Reminders
 from bot.message import Asked
 from bot.names import ClusterName
@@ -33,6 +33,7 @@ from bot.operators import TEAM, Operators
 from bot.pause import Pause
 from bot.people import Account, Who
 from bot.redact import redacted
+from bot.request import Request
 from bot.requests_action import PutUp, Requests
 from bot.rounds import Rounds
 from bot.runner import Runner
@@ -40,7 +41,7 @@ from bot.slack.client import sync_client
 from bot.slack.forms import is_whole
 from bot.slack.notices import Notices
 from bot.slack.parcels import Make
-from bot.slack.people import SlackDirectory
+from bot.slack.people import SlackDirectory, Snapshot
 from bot.steady import monotonic_us, now_us
 from bot.sweep import Sweep
 from bot.text import Language, Text
@@ -65,6 +66,16 @@ class Everybody:
 
     def who_now(self, account: Account) -> Who:
         return self.operators.who(account) if account.team == TEAM else self.slack.who_now(account)
+
+    def look_up(self, workflow: Workflow, request: Request, accounts: Sequence[Account], glass_group: str) -> WhoNow:
+        """Start uncached lookups of *accounts*, and of only those groups that a decision on *request* depends on."""
+        plan = request.plan
+        cluster = ClusterName(plan.cluster) if plan.cluster else None
+        groups = request.demand.groups | (workflow.demand_now(plan) or request.demand).groups | {glass_group}
+        groups |= policy.requester_groups(plan.action, plan.verb, cluster, workflow.rules)
+        snapshot = Snapshot(self.slack, groups, fresh=True)
+        snapshot.prefetch(account for account in accounts if account.team != TEAM)
+        return lambda account: self.operators.who(account) if account.team == TEAM else snapshot.who(account)
 
 
 class Dispatcher(Protocol):
@@ -140,14 +151,17 @@ def approving(
     docket = made.docket(engine, clock, _handing_over(engine), notices.ended, gate.require, stamp=seals.stamp(config))
     cards, pause = store.SqlCards(engine), Pause()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
-    judge = made.judge(docket, people, record, notices.alarm, glass_group, rules=workflow, channels=slack)
+    look_up = partial(people.look_up, workflow)
+    judge = made.judge(
+        docket, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
+    )
     audit = _audit(config, engine, workflow, slack, clock)
     exports = taking_out.exports(config, engine, audit, people.who_now, gate.require_now)
     workflow = own(workflow, Requests(docket, judge, put_up(cards, clock), workflow.rules), exports.answer)
     workflow = replace(workflow, carried_out={AUDIT: exports.carried_out})
     clerk = Clerk(workflow, people, slack, judge, clock, made.new_id, language, is_whole)
     follower = _follower(config, clusters, pause)
-    runner = Runner(docket, workflow, people, notices.tell, follower, pause.sleep, owner(), glass_group)
+    runner = Runner(docket, workflow, people, notices.tell, follower, pause.sleep, owner(), glass_group, look_up)
     sweep = Sweep(docket, workflow, notices.remind, slack.called, cards.places)
     dispatcher = _dispatcher(docket, Attempts(runner.run, clock), sweep, pause)
     watch = _watching(config, docket, workflow, notices, clock, pause)

@@ -46,6 +46,11 @@ class Demand:
         return replace(self, slots=slots)
 
     @property
+    def groups(self) -> frozenset[str]:
+        """The configured groups that determine who may see or approve the request."""
+        return frozenset(slot.group for slot in self.slots).union(*self.seen_by) - {ANYONE, REQUESTER, MEMBER}
+
+    @property
     def text(self) -> str:
         document = json.loads(json.dumps(asdict(self)))
         if not self.seen_by:  # as it was written before there was such a thing: the ledger has these bytes

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.action import Json
 from bot.answer import Proposal
@@ -31,7 +31,7 @@ def filed(proposal: Proposal, asked: Asked, who: Who, id_: str, channel: str, at
         state=State.PENDING,
         version=1,
         cluster=proposal.plan.cluster,
-        requester=asked.account,
+        requester=replace(asked.account, team=who.account.team),
         person=who.person,
         name=who.name,
         channel=channel,

@@ -2,14 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Protocol
 
 from bot.act import Act, Deed
 from bot.action import Json
 from bot.decide import Decision, Glass, approved, decide, reconciled
-from bot.decide_words import UNREVIEWED
+from bot.decide_words import ALREADY, UNREVIEWED
 from bot.demand import ANYONE, MEMBER, REQUESTER, Demand, Slot, sees
 from bot.docket import BOT, Docket, Edit, Gone, Illegible, Unreviewed, happened
 from bot.event import Event, Kind
@@ -31,6 +31,11 @@ class People(Protocol):
 
     def who_now(self, account: Account) -> Who:
         """Raise `Refused` if it cannot be known now."""
+
+
+WhoNow = Callable[[Account], Who]
+LookUp = Callable[[Request, Sequence[Account], str], WhoNow]
+"""Starts the uncached lookups for one decision, given the request, the accounts, and the break-glass group if it matters."""
 
 
 class Rules(Protocol):
@@ -81,6 +86,7 @@ class Judge:
     glass_group: str = ""
     rules: Rules = field(kw_only=True)
     channels: Channels = field(kw_only=True)
+    look_up: LookUp | None = field(default=None, kw_only=True)
 
     def hear(self, act: Act, account: Account, channel: str | None = None) -> Text:
         """One sentence for *account*. *channel*: where they acted, None: where its card hangs.
@@ -134,10 +140,12 @@ class Judge:
         return why
 
     def _heard(self, request: Request, act: Act, account: Account, channel: str) -> Text:
-        who = self.people.who_now(account)
-        asker = self._asker(request, act, who, channel)
+        involved = [request.requester, *(vote.account for vote in request.votes)] if act.deed in COUNTED else []
+        who_now = self._start_lookups(request, act, [account, *involved])
+        who = who_now(account)
+        asker = self._asker(request, act, who, channel, who_now)
         glass = self._glass(act)
-        voters = {str(account): who}
+        voters = {str(who.account): who}
         said: list[Text] = []
 
         def edit(now: Request, at_us: int) -> Edit:
@@ -148,6 +156,7 @@ class Judge:
             now = _as_of_today(now, asker, today, who)
             decision = decide(now, act, who, at_us, glass)
             if decision.vote is not None:
+                _require_first_approval(now, act, who)
                 _require_known(now, decision.vote.verdict, voters)
             said.append(decision.said)
             return self._edit(now, act, who, at_us, decision, voters)
@@ -160,15 +169,21 @@ class Judge:
             except Unreviewed:  # another one was broken at this very moment
                 raise Refused(UNREVIEWED.fill(id=self.docket.unreviewed())) from None
             except Newcomers as newcomers:
-                voters |= {str(one): self.people.who_now(one) for one in newcomers.accounts}
+                if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
+                    who_now = self._start_lookups(request, act, newcomers.accounts)
+                voters |= {str(one): who_now(one) for one in newcomers.accounts}
         return said[-1]
 
-    def _asker(self, request: Request, act: Act, who: Who, channel: str) -> Who | None:
+    def _start_lookups(self, request: Request, act: Act, accounts: Sequence[Account]) -> WhoNow:
+        glass_group = self.glass_group if act.deed is Deed.BREAK_GLASS else ""
+        return self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
+
+    def _asker(self, request: Request, act: Act, who: Who, channel: str, who_now: WhoNow) -> Who | None:
         """Where *who* settles or reviews it: who asked for it, as they are now. Raise `Refused` where nothing is counted."""
         if act.deed not in COUNTED or not who.is_member:  # whoever is none hears of that
             return None
         self.channels.require_ours_now(channel)
-        asker = self.people.who_now(request.requester)
+        asker = who_now(request.requester)
         if act.deed not in VOTES:
             return asker
         if why := not_theirs(request, asker, self.rules):
@@ -225,6 +240,12 @@ def _superseded(now: Request, act: Act, who: Who) -> Edit:
 
 def _refusal(act: Act, why: Text) -> dict[str, Json]:
     return {"deed": act.deed, "via": act.via, "why": why.to("en")}
+
+
+def _require_first_approval(now: Request, act: Act, who: Who) -> None:
+    """Refuse a Slack user's second approval, even if the first is stored under another workspace or person."""
+    if act.deed is Deed.APPROVE and any(vote.account.user == who.account.user for vote in now.said(Verdict.APPROVE)):
+        raise Refused(ALREADY)
 
 
 def _require_known(now: Request, verdict: Verdict, voters: dict[str, Who]) -> None:

@@ -67,10 +67,36 @@ def surely(holds: Callable[..., bool], *people: Who) -> bool:
         return True
     if holds(*map(at_best, people)):
         unknown = {group: why for who in people for group, why in who.unknown_groups.items()}
-        raise Refused(GROUP_UNKNOWN.fill(groups=", ".join(sorted(unknown)), reason=unknown[min(unknown)]))
+        groups, reason = ", ".join(sorted(unknown)), unknown[min(unknown)]
+        raise Refused(permanent_group_error(groups, reason) or GROUP_UNKNOWN.fill(groups=groups, reason=reason))
     return False
 
 
+def permanent_group_error(groups: str, reason: str) -> Text | None:
+    """Explain a user group error that retrying will not fix. Return None for any other error."""
+    fix = GROUP_REMEDIES.get(reason)
+    return MEMBERSHIP_UNREADABLE.fill(groups=groups, reason=reason, fix=fix) if fix else None
+
+
+MEMBERSHIP_UNREADABLE = Text(
+    en="Cannot check membership of {groups} in Slack ({reason}). {fix}",
+    fr="Impossible de vérifier l'appartenance à {groups} dans Slack ({reason}). {fix}",
+)
+NEEDS_PAID_PLAN = Text(
+    en="User groups need a paid Slack plan. List the people in [groups] of the configuration instead",
+    fr="Les groupes d'utilisateurs exigent un abonnement Slack payant. Listez plutôt les personnes dans [groups] de la configuration",
+)
+GROUP_REMEDIES: Mapping[str, Text] = {
+    "plan_upgrade_required": NEEDS_PAID_PLAN,
+    "no_such_subteam": Text(
+        en="Correct the user group's ID (S…) in [groups] of the configuration",
+        fr="Corrigez l'identifiant du groupe (S…) dans [groups] de la configuration",
+    ),
+    "missing_scope": Text(
+        en="Add the usergroups:read scope to the Slack app and reinstall it",
+        fr="Ajoutez la permission usergroups:read à l'app Slack et réinstallez-la",
+    ),
+}
 GROUP_UNKNOWN = Text(
     en="This is for members of {groups}, and Slack does not say who they are ({reason}): try again in a minute",
     fr="Ceci revient aux membres de {groups}, et Slack ne dit pas qui ils sont ({reason}) : réessayez dans une minute",

@@ -9,7 +9,7 @@ from bot.action import Risk
 from bot.command_line import Command
 from bot.demand import ANYONE, REQUESTER, Demand, Slot
 from bot.names import ClusterName
-from bot.people import Standing, Who
+from bot.people import Standing, Who, permanent_group_error
 from bot.text import Refused, Text
 
 # How much each verb of each action can hurt. What is not listed is taken as destructive.
@@ -194,10 +194,17 @@ def closed(who: Who, command: Command, rules: Sequence[Rule]) -> dict[ClusterNam
     return found
 
 
+def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
+    """Return the groups that `require` consults for a command."""
+    risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
+    return {group for rule in rules if _is_about(rule, action, risk, cluster) for group in rule.groups}
+
+
 def _not_in_group(who: Who, rule: Rule) -> Text:
     unknown = sorted(rule.groups & who.unknown_groups.keys())
     if unknown:
-        return GROUP_UNKNOWN.fill(groups=", ".join(unknown), reason=who.unknown_groups[unknown[0]])
+        groups, reason = ", ".join(unknown), who.unknown_groups[unknown[0]]
+        return permanent_group_error(groups, reason) or GROUP_UNKNOWN.fill(groups=groups, reason=reason)
     return NOT_IN_GROUP.fill(groups=", ".join(sorted(rule.groups)))
 
 

@@ -20,7 +20,7 @@ from bot.demand import sees
 from bot.docket import Busy, Docket, Edit, Illegible
 from bot.follow import Follower
 from bot.hours import is_within
-from bot.judge import People, not_theirs
+from bot.judge import LookUp, People, not_theirs
 from bot.message import Letter
 from bot.people import surely
 from bot.propose import OTHER_POLICY, overtaken
@@ -54,6 +54,7 @@ class Runner:
     sleep: Callable[[float], object]
     owner: str
     glass_group: str = ""
+    look_up: LookUp | None = None
 
     def run(self, id_: str) -> bool:
         """Bring it to an end if it can be now; False: it must wait, for its turn or for somebody who does not answer."""
@@ -113,11 +114,14 @@ class Runner:
         """Why its approvals no longer stand. Raise `Refused` if Slack does not say."""
         if self.workflow.demand_now(request.plan) != request.demand:
             return OTHER_POLICY
-        asker = self.people.who_now(request.requester)
+        votes = request.said(Verdict.APPROVE)
+        accounts = [request.requester, *(vote.account for vote in votes)]
+        glass_group = self.glass_group if request.by_glass else ""
+        who_now = self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
+        asker = who_now(request.requester)
         if why := not_theirs(request, asker, self.workflow):
             return why
-        votes = request.said(Verdict.APPROVE)
-        voters = [self.people.who_now(vote.account) for vote in votes]
+        voters = [who_now(vote.account) for vote in votes]
         if request.by_glass:  # asked for at the shell, perhaps; broken in Slack
             may = lambda who: who.is_member and self.glass_group in who.groups and sees(who, request.demand)  # noqa: E731 - one use
             return None if surely(may, voters[-1]) else NO_LONGER.fill(name=voters[-1].name)

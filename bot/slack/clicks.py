@@ -7,8 +7,10 @@ import re
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
+import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 from slack_sdk.errors import SlackApiError, SlackClientError
@@ -24,6 +26,7 @@ from bot.request import Request
 from bot.slack import forms
 from bot.slack.app import HOME_S, WORDS_S, Reception
 from bot.slack.forms import Meant, entered, form, instead, is_whole, problems, told, well_filled
+from bot.slack.modal import Modal
 from bot.slack.parts import ASK, TURN, escape
 from bot.slack.presses import account_of, asked_for, channel_of, click, submission, turned, typed_again, value_of
 from bot.text import Refused, Text
@@ -34,7 +37,7 @@ FORMS = re.compile(r"\Aform/(" + "|".join(forms.KINDS) + r")\Z")
 SENT = re.compile(r"\Aform/")  # also of a form that another version opened
 AGAIN = "again"
 LOOK_S = 1.0  # for the database, before the acknowledgement
-NOT_REACHED = (SlackApiError, SlackClientError, OSError, TimeoutError)
+NOT_REACHED = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 WhoIs = Callable[[Account], Who]
 Opens = Callable[[str, str, Account, str], Awaitable[None]]
@@ -62,24 +65,17 @@ class Counter:
 
     async def open(self, kind: str, body: Body, value: str) -> None:
         """A trigger is good for three seconds: raise `Refused` for what cannot be shown, or not in time."""
+        account = account_of(body)
+        modal = Modal(self.app.client, body["trigger_id"], partial(self.reception.read_by, account.user))
         try:
-            view = await asyncio.to_thread(self._form, kind, value, account_of(body), channel_of(body))
-            await self.app.client.views_open(trigger_id=body["trigger_id"], view=view)
+            await modal.show(await modal.load(partial(self._form, kind, value, account, channel_of(body))))
         except NOT_REACHED as error:
             log.warning("a form was not opened", request=value.partition(" ")[0], kind=kind, error=str(error)[:200])
             raise Refused(NOT_OPENED) from None
 
     async def say(self, body: Body, respond: AsyncRespond, text: Text) -> None:
         """To who pressed, and nobody else; the card stays."""
-        user = account_of(body).user
-        said = escape(text.to(await self.reception.read_by(user, HOME_S)))
-        try:
-            if body.get("response_url"):
-                await respond(text=said, response_type="ephemeral", replace_original=False)
-            else:  # pressed in App Home
-                await self.app.client.chat_postMessage(channel=user, text=said)
-        except (ValueError, *NOT_REACHED) as error:
-            log.warning("a press was not answered", error=str(error)[:200])
+        await reply_privately(self.app, self.reception, body, respond, text)
 
     def _request(self, value: str) -> Request:
         request = self.docket.get(value.partition(" ")[0])
@@ -113,6 +109,19 @@ class Counter:
                 continue
             return True
         return False
+
+
+async def reply_privately(app: AsyncApp, reception: Reception, body: Body, respond: AsyncRespond, text: Text) -> None:
+    """Answer a button press so that only the user who pressed sees it."""
+    user = account_of(body).user
+    said = escape(text.to(await reception.read_by(user, HOME_S)))
+    try:
+        if body.get("response_url"):
+            await respond(text=said, response_type="ephemeral", replace_original=False)
+        else:  # pressed in App Home
+            await app.client.chat_postMessage(channel=user, text=said)
+    except (ValueError, *NOT_REACHED) as error:
+        log.warning("a press was not answered", error=str(error)[:200])
 
 
 def listen_to_clicks(counter: Counter) -> None:

@@ -7,6 +7,7 @@ import shlex
 from dataclasses import dataclass
 from typing import Any, Protocol
 
+import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp
 from slack_sdk.errors import SlackApiError, SlackClientError
@@ -31,7 +32,7 @@ log = structlog.get_logger()
 EDITED = "edited/corosync"
 CONF, REASON = "conf", "reason"
 REASON_MAX = 300
-NOT_REACHED = (SlackApiError, SlackClientError, OSError, TimeoutError)
+NOT_REACHED = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 
 

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, get_type_hints
 
+import aiohttp
 import structlog
-from slack_bolt.async_app import AsyncAck, AsyncApp
+from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
 from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot import command_line, policy
@@ -20,18 +20,20 @@ from bot.look import Look
 from bot.names import ClusterName
 from bot.people import Account, Who
 from bot.slack.app import WORDS_S, Reception
+from bot.slack.clicks import NOT_OPENED, reply_privately
 from bot.slack.editing import WhoIs
 from bot.slack.fields import ADDRESSES, Where
 from bot.slack.filling import FILLED, Filling, asked, entered, filling, line, looking, problems
 from bot.slack.forms import instead, told
 from bot.slack.homes import calendar_of
-from bot.slack.parts import FILL, Object
+from bot.slack.modal import Modal
+from bot.slack.parts import FILL
 from bot.slack.presses import account_of, channel_of, of_form
 from bot.text import Refused, Text
 from bot.workflow import Workflow
 
 log = structlog.get_logger()
-NOT_REACHED = (SlackApiError, SlackClientError, OSError, TimeoutError)
+NOT_REACHED = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 
 
@@ -55,31 +57,38 @@ class Filler:
         account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
         await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
 
-    async def pressed(self, body: Body, value: str) -> None:
+    async def pressed(self, body: Body, value: str) -> Text | None:
         """The same for the button under that answer, and for one that has the words of a whole command changed."""
-        await self._open(body["trigger_id"], value, account_of(body), channel_of(body))
+        return await self._open(body["trigger_id"], value, account_of(body), channel_of(body))
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """The same for a button that asks for such a command."""
         if self.objection(line):
             await self._open(trigger_id, line, account, channel)
 
-    async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+    async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> Text | None:
+        """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
         begun = self.begun(line)
         if begun is None:
-            return
+            return None
+
+        def authorize() -> tuple[Who, Where]:
+            who = self.who(account)
+            return who, self._where(begun, who, channel)
+
+        modal = Modal(self.app.client, trigger_id, partial(self.reception.read_by, account.user))
         try:
-            who = await asyncio.to_thread(self.who, account)
-            where = self._where(begun, who, channel)
-            draw = partial(filling, begun, channel=channel, language=who.language)
+            who, where = await modal.load(authorize)
             if where.nodes and any(word.kind in ADDRESSES for word in asked(begun)):
-                await self._show(trigger_id, looking(begun, who.language), lambda: draw(self._with_addresses(where)))
-            else:
-                await self.app.client.views_open(trigger_id=trigger_id, view=draw(where))
-        except Refused:
-            return  # the answer to the command says why
-        except NOT_REACHED as error:  # there is a button under the answer
+                await modal.show(looking(begun, who.language))
+                where = await asyncio.to_thread(self._with_addresses, where)
+            await modal.show(filling(begun, where, channel=channel, language=who.language))
+        except Refused as refused:
+            return refused.text
+        except NOT_REACHED as error:
             log.warning("a form was not opened", error=str(error)[:200])
+            return NOT_OPENED
+        return None
 
     def begun(self, typed: str) -> Command | None:
         """What was typed so far, its arguments by name; None where something is wrong with it but that words are missing."""
@@ -98,11 +107,6 @@ class Filler:
         except Refused as refused:
             return refused.text
         return None
-
-    async def _show(self, trigger_id: str, waiting: Object, draw: Callable[[], Object]) -> None:
-        """A trigger is good for three seconds: the window comes at once, and is filled when the nodes have answered."""
-        shown = await self.app.client.views_open(trigger_id=trigger_id, view=waiting)
-        await self.app.client.views_update(view_id=shown["view"]["id"], view=await asyncio.to_thread(draw))
 
     def _with_addresses(self, where: Where) -> Where:
         cluster = self.workflow.clusters[ClusterName(where.clusters[0])]
@@ -139,9 +143,10 @@ def listen_to_filling(filler: Filler) -> None:
         await ack(**await _taken(filler, body, view))
 
     @filler.app.action(FILL)
-    async def wanted(ack: AsyncAck, body: Body, action: Body) -> None:
+    async def wanted(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
-        await filler.pressed(body, str(action.get("value") or ""))
+        if problem := await filler.pressed(body, str(action.get("value") or "")):
+            await reply_privately(filler.app, filler.reception, body, respond, problem)
 
 
 async def _taken(filler: Filler, body: Body, view: Body) -> Body:

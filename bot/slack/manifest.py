@@ -20,6 +20,7 @@ SCOPES: Mapping[str, str | None] = {
     "files.getUploadURLExternal": "files:write",
     "usergroups.users.list": "usergroups:read",
     "users.info": "users:read",
+    "users.list": "users:read",
     "views.open": None,
     "views.publish": None,
     "views.update": None,

@@ -3,201 +3,304 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
+from http.client import HTTPException
 from itertools import islice
-from threading import Lock
 from typing import Any
 
 from slack_sdk import WebClient
 from slack_sdk.errors import SlackApiError, SlackClientError
 
-from bot.demand import ANYONE, REQUESTER, Demand
-from bot.people import Account, Standing, Who
+from bot.demand import ANYONE, REQUESTER, Demand, Slot, fills, sees
+from bot.people import GROUP_REMEDIES, Account, Standing, Who
+from bot.slack.check import NO_SCOPES_FIX, NO_TOKEN_FIX
+from bot.slack.lookups import KEPT_US as KEPT_US  # noqa: PLC0414 - released name
+from bot.slack.lookups import Key, LookupCache
 from bot.slack.settings import Group, SlackSettings
 from bot.slack.shared import DIRECT, FLAGS
 from bot.slack.trouble import trouble
 from bot.sweep import Called
 from bot.text import Language, Refused, Text
 
-KEPT_US = 60 * 1_000_000  # usergroups.users.list allows 20 a minute
 Object = dict[str, Any]
 SLACKBOT = "USLACKBOT"  # whose is_bot is false
 BOTS = ("is_bot", "is_app_user", "is_workflow_bot", "is_connector_bot")
 UNKNOWN = {"user_not_found", "user_not_visible"}
-ENOUGH = 15  # people of a channel beyond those needed: not each of its thousands is asked for
+TOKEN_ERRORS = {"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive"}
+ENOUGH = 12  # the requester, and one more approver than get direct cards (desk.DIRECTLY_MOST)
+SINGLE_LOOKUPS = 2 * ENOUGH  # users.info allows 100 a minute; beyond this, users.list rules out guests in bulk
+USER_PAGES = 10  # users.list allows 20 a minute
+PAGE_SIZE = 200
 GUESTS = ("is_restricted", "is_ultra_restricted")
 
 
 class Silent(Refused):
     """Slack did not answer, or did not say."""
 
-    def __init__(self, method: str, reason: str) -> None:
-        super().__init__(SLACK_IS_SILENT.fill(method=method, reason=reason))
+    def __init__(self, method: str, reason: str, subject: str = "") -> None:
+        super().__init__(_explain_failure(method, reason, subject))
         self.reason = reason
+
+
+def _explain_failure(method: str, reason: str, subject: str) -> Text:
+    if reason in TOKEN_ERRORS:
+        return TOKEN_REJECTED.fill(reason=reason, fix=NO_TOKEN_FIX)
+    if reason == "missing_scope":
+        return SCOPE_MISSING.fill(method=method, fix=NO_SCOPES_FIX)
+    if reason == "channel_not_found":
+        return CHANNEL_NOT_FOUND.fill(channel=subject)
+    if reason in GROUP_REMEDIES:
+        return GROUP_UNREADABLE.fill(group=subject, reason=reason, fix=GROUP_REMEDIES[reason])
+    return (SLACK_IS_SILENT if method == "users.info" else LOOKUP_FAILED).fill(method=method, reason=reason)
 
 
 @dataclass
 class SlackDirectory:
-    """Called from worker threads. What Slack said is believed for a minute. *_silent*: what it did not say, where it is
-    not to be asked the same again; else None.
-    """
+    """Called from worker threads. Answers are cached for a minute, but votes and runs never rely on the cache."""
 
     client: WebClient
     settings: SlackSettings
     now_us: Callable[[], int]
-    _known: dict[tuple[str, str], tuple[int, Any]] = field(default_factory=dict)
-    _lock: Lock = field(default_factory=Lock)
-    _silent: dict[tuple[str, str], str] | None = None
+    cache: LookupCache = field(init=False)
+    locales: dict[str, str] = field(default_factory=dict, init=False)
+
+    def __post_init__(self) -> None:
+        self.cache = LookupCache(self.now_us)
 
     def who(self, account: Account) -> Who:
         """Raise `Refused` if Slack does not say."""
-        user = self._user(account.user)
-        name = (
-            (user.get("profile") or {}).get("display_name") or user.get("real_name") or user.get("name") or account.user
-        )
-        own_teams = self._own_teams()
-        standing = standing_of(user, account, own_teams)
-        known_as = _known_as(user, account, own_teams)
-        person = next((self.settings.people[one] for one in known_as if one in self.settings.people), known_as[0])
-        groups, unknown = self._groups(account, known_as) if standing is Standing.MEMBER else (frozenset[str](), {})
-        return Who(account, person, name, standing, self._language(user), groups, unknown, str(user.get("tz") or ""))
+        return Snapshot(self, self._used_groups()).who(account)
 
     def who_now(self, account: Account) -> Who:
-        """As Slack says at this moment, nothing remembered: for whoever votes. Raise `Refused` if it does not say."""
-        return SlackDirectory(self.client, self.settings, self.now_us).who(account)
+        """As Slack says at this moment, nothing remembered. Raise `Refused` if it does not say."""
+        return Snapshot(self, self._used_groups(), fresh=True).who(account)
 
     def of(self, demand: Demand, channel: str) -> list[Who]:
-        """Everybody who might fill a slot. Raise `Refused` if it cannot be known, or if *channel* is shared."""
-        self._require_ours(channel)
-        team = self._own_team()
-        named = sorted({account for slot in demand.slots for account in self._who_fill(slot.group)})
-        found = list(self._members_of(_account(one, team) for one in named))
-        if any(slot.group == ANYONE for slot in demand.slots):
-            seats = sum(slot.count for slot in demand.slots)
-            others = self._members_of(self._who_see(demand, channel, team))
-            found += islice(others, seats + ENOUGH)
-        return found
+        """Return the possible approvers: all of them if there are few, otherwise enough to fill every slot.
+
+        Raise `Refused` if they cannot be determined, or if a card must not or cannot be posted in *channel*.
+        """
+        snapshot = Snapshot(self, demand.groups)
+        snapshot.prefetch(())
+        if snapshot.posting_problem(channel):  # the bot may have been invited since the answer was cached
+            problem = Snapshot(self, fresh=True).posting_problem(channel)
+            if problem:
+                raise Refused(problem)
+        return snapshot.approvers(demand, channel)
 
     def called(self, group: str) -> Called:
         """A user group of which Slack does not say who is in it must not hide those whom the configuration names."""
-        known, once = self.settings.groups.get(group, Group()), replace(self, _silent={})
+        known, snapshot = self.settings.groups.get(group, Group()), Snapshot(self, self._used_groups())
         names, is_all = [*known.accounts], True
         for usergroup in known.usergroups:
             try:
-                names += once._members(usergroup)
+                names += snapshot.members(usergroup)
             except Silent:
                 is_all = False
         found: list[Who] = []
         for name in dict.fromkeys(names):
             try:
-                found.append(once.who(_account(name, once._own_team())))
+                found.append(snapshot.who(_account(name, snapshot.own_team())))
             except Silent:
                 is_all = False
         return Called(tuple({who.account: who for who in found}.values()), is_all)
 
-    def _members_of(self, accounts: Iterable[Account]) -> Iterator[Who]:
-        """Those of them who are full members."""
-        return (who for who in map(self.who, accounts) if who.is_member)
-
-    def _who_see(self, demand: Demand, channel: str, team: str) -> list[Account]:
-        """Those to whom the policy keeps the request; if it does not, those in *channel*."""
-        if not demand.seen_by:
-            return [Account(team, user) for user in self._in_channel(channel)]
-        named = ((one for group in groups for one in self._who_fill(group)) for groups in demand.seen_by)
-        return sorted(set.intersection(*({_account(one, team) for one in each} for each in named)), key=str)
-
-    def _who_fill(self, group: str) -> list[str]:
-        """The accounts named for it as `TEAM/USER`, or as the user alone; nobody is named for ANYONE."""
-        if group == REQUESTER:
-            return [*self.settings.people]  # also of who asked at the server's shell
-        known = self.settings.groups.get(group, Group())
-        return [*known.accounts, *(user for id_ in known.usergroups for user in self._members(id_))]
-
-    def _in_channel(self, channel: str) -> list[str]:
-        ask = lambda: self.client.conversations_members(channel=channel, limit=200)["members"]  # noqa: E731 - one use
-        return list(self._kept("conversations.members", channel, ask))
-
     def require_ours_now(self, channel: str) -> None:
         """As Slack says at this moment: for a vote. Raise `Refused` if *channel* is shared, or if Slack does not say."""
-        SlackDirectory(self.client, self.settings, self.now_us)._require_ours(channel)
-
-    def _require_ours(self, channel: str) -> None:
-        """What is approved is never shown where another organisation reads."""
-        if channel.startswith(DIRECT):
-            return
-        ask = lambda: self.client.conversations_info(channel=channel)["channel"]  # noqa: E731 - one use
-        if any(self._kept("conversations.info", channel, ask).get(flag) for flag in FLAGS):
+        if not channel.startswith(DIRECT) and _is_shared(Snapshot(self, fresh=True).channel(channel)):
             raise Refused(SHARED_CHANNEL.fill(channel=channel))
 
     def language_of(self, user: str) -> Language:
         """What they read, as far as Slack says."""
-        try:
-            return self._language(self._user(user))
-        except Refused:
-            return self.settings.language
+        with suppress(Refused):
+            Snapshot(self).user(user)
+        return self.remembered_language_of(user)
 
     def remembered_language_of(self, user: str) -> Language:
         """What they read, as far as Slack has ever said: it is not asked."""
-        with self._lock:
-            _, known = self._known.get(("users.info", user), (0, None))
-        return self._language(known or {})
+        by_locale: dict[str, Language] = {"fr": "fr", "en": "en"}
+        return by_locale.get(self.locales.get(user, "")[:2], self.settings.language)
 
-    def _user(self, user: str) -> Object:
-        ask = lambda: self.client.users_info(user=user, include_locale=True)["user"]  # noqa: E731 - one use, one line
+    def _used_groups(self) -> frozenset[str]:
+        return frozenset(self.settings.groups) - self.settings.unused_groups
+
+
+@dataclass
+class Snapshot:
+    """The lookups of one operation. Each call is made at most once, even if it fails; failures raise `Silent`.
+
+    *groups*: the configured groups whose Slack user groups are read. *fresh*: bypass the directory's cache.
+    """
+
+    directory: SlackDirectory
+    groups: frozenset[str] = frozenset()
+    fresh: bool = False
+    _calls: dict[Key, Future[Any]] = field(default_factory=dict)
+
+    def prefetch(self, accounts: Iterable[Account]) -> None:
+        """Start, in parallel, every call that `who` needs for *accounts*."""
+        for account in accounts:
+            self._start("users.info", user=account.user, include_locale=1)
+        self._start("auth.test")
+        for name in self.groups:
+            for usergroup in self._group(name).usergroups:
+                self._start("usergroups.users.list", usergroup=usergroup)
+
+    def who(self, account: Account) -> Who:
+        self.prefetch([account])
+        user, settings = self.user(account.user), self.directory.settings
+        name = (
+            (user.get("profile") or {}).get("display_name") or user.get("real_name") or user.get("name") or account.user
+        )
+        workspaces, joined = settings.teams | {self.own_team()}, _grid_teams(user)
+        own_teams = workspaces | {*filter(None, [self._read("auth.test").get("enterprise_id")])}
+        # Where Slack lists a user's workspaces, belonging to the organisation alone is not enough.
+        standing = standing_of(user, account, workspaces if joined else own_teams)
+        known_as = _known_as(user, account, own_teams)
+        person = next((settings.people[one] for one in known_as if one in settings.people), known_as[0])
+        groups, unknown = self._groups_of(known_as) if standing is Standing.MEMBER else (frozenset[str](), {})
+        if standing is Standing.MEMBER and account.team not in workspaces and joined & workspaces:
+            account = replace(account, team=self.own_team() if self.own_team() in joined else min(joined & workspaces))
+        language = self.directory.remembered_language_of(account.user)
+        return Who(account, person, name, standing, language, groups, unknown, str(user.get("tz") or ""))
+
+    def user(self, id_: str) -> Object:
         try:
-            return dict(self._kept("users.info", user, ask))
+            user = dict(self._read("users.info", user=id_, include_locale=1)["user"])
         except Silent as silent:
             if silent.reason not in UNKNOWN:
                 raise
             return {"deleted": True}  # who voted, or asked, and is gone for good must not keep a request from its end
+        self.directory.locales[id_] = str(user.get("locale") or "")
+        return user
 
-    def _own_team(self) -> str:
-        return str(self._kept("auth.test", "", self.client.auth_test)["team_id"])
+    def own_team(self) -> str:
+        return str(self._read("auth.test")["team_id"])
 
-    def _own_teams(self) -> frozenset[str]:
-        own = self._kept("auth.test", "", self.client.auth_test)
-        return self.settings.teams | {str(own["team_id"]), *filter(None, [own.get("enterprise_id")])}
+    def members(self, usergroup: str) -> list[str]:
+        return list(self._read("usergroups.users.list", usergroup=usergroup)["users"])
 
-    def _groups(self, account: Account, known_as: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
+    def channel(self, id_: str) -> Object:
+        return dict(self._read("conversations.info", channel=id_)["channel"])
+
+    def posting_problem(self, id_: str) -> Text | None:
+        """Return why an approval card must not or cannot be posted in the channel."""
+        if id_.startswith(DIRECT):
+            return None
+        channel = self.channel(id_)
+        name = f"#{channel.get('name', id_)}"
+        if _is_shared(channel):
+            return SHARED_CHANNEL.fill(channel=id_)
+        if channel.get("is_archived"):
+            return CHANNEL_ARCHIVED.fill(channel=name)
+        if channel.get("is_member") is False:
+            return NOT_INVITED.fill(channel=name, bot=self._read("auth.test")["user"])
+        return None
+
+    def approvers(self, demand: Demand, channel: str) -> list[Who]:
+        """Look candidates up until each slot has more people than the demand has seats.
+
+        Every seat can then be filled, whoever the requester is and however the groups overlap.
+        """
+        seats = sum(slot.count for slot in demand.slots)
+        found: list[Who] = []
+
+        def has_enough(slot: Slot) -> bool:
+            able = {who.person for who in found if fills(who, slot, "")}
+            return len(able) > seats and len({who.person for who in found}) >= ENOUGH
+
+        for slot in demand.slots:
+            candidates = self._without_guests(self._candidates(slot, demand, channel))
+            size = None if slot.group == REQUESTER else ENOUGH  # any configured person may be the requester
+            while not has_enough(slot) and (batch := list(islice(candidates, size))):
+                self.prefetch(batch)
+                people = [who for who in map(self.who, batch) if who.is_member and sees(who, demand)]
+                found += [who for who in people if slot.group == REQUESTER or fills(who, slot, "")]
+        return list({who.account: who for who in found}.values())
+
+    def _candidates(self, slot: Slot, demand: Demand, channel: str) -> Iterable[Account]:
+        """Return the accounts that might fill *slot*, without looking any of them up."""
+        team = self.own_team()
+        if slot.group == REQUESTER:  # also of who asked at the server's shell
+            return [_account(name, team) for name in sorted(self.directory.settings.people)]
+        if slot.group == ANYONE and not demand.seen_by:
+            pages = self._pages("conversations.members", channel=channel)
+            return (Account(team, user) for page in pages for user in page)
+        accounts = self._accounts_in(demand.seen_by[0] if slot.group == ANYONE else [slot.group])
+        for groups in demand.seen_by:
+            with suppress(Silent):  # this only saves lookups: `sees` decides
+                viewers = {account.user for account in self._accounts_in(groups)}
+                accounts = [account for account in accounts if account.user in viewers]
+        return accounts
+
+    def _accounts_in(self, names: Iterable[str]) -> list[Account]:
+        groups = [self._group(name) for name in names]
+        listed = {account for group in groups for account in group.accounts}
+        listed |= {user for group in groups for id_ in group.usergroups for user in self.members(id_)}
+        return sorted({_account(name, self.own_team()) for name in listed}, key=str)
+
+    def _without_guests(self, accounts: Iterable[Account]) -> Iterator[Account]:
+        """Yield *accounts*. Once the search gets long, skip guests, bots and deactivated users."""
+        skipped: set[str] = set()
+        for number, account in enumerate(accounts):
+            if number == SINGLE_LOOKUPS:
+                with suppress(Silent):
+                    for page in islice(self._pages("users.list"), USER_PAGES):
+                        skipped |= {user["id"] for user in page if any(map(user.get, ("deleted", *BOTS, *GUESTS)))}
+            if account.user not in skipped:
+                yield account
+
+    def _groups_of(self, known_as: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
         """Those that the account is in, and those of which Slack does not say so: they must not hide the others."""
-        found: set[str] = set()
+        ids = {name.rpartition("/")[2] for name in known_as}
+        found = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*known_as}}
         unknown: dict[str, str] = {}
-        for name, group in self.settings.groups.items():
-            try:
-                is_in = not group.accounts.isdisjoint(known_as) or self._is_in(account, group)
-                found |= {name} if is_in else set()
-            except Silent as silent:
-                unknown[name] = silent.reason
-        return frozenset(found), unknown
+        for name in self.groups - found:
+            for usergroup in self._group(name).usergroups:
+                try:
+                    if ids.intersection(self.members(usergroup)):
+                        found.add(name)
+                except Silent as silent:
+                    unknown[name] = silent.reason
+        return frozenset(found), {name: reason for name, reason in unknown.items() if name not in found}
 
-    def _is_in(self, account: Account, group: Group) -> bool:
-        return any(account.user in self._members(id_) for id_ in group.usergroups)
+    def _group(self, name: str) -> Group:
+        return self.directory.settings.groups.get(name, Group())
 
-    def _members(self, usergroup: str) -> list[str]:
-        ask = lambda: self.client.usergroups_users_list(usergroup=usergroup)["users"]  # noqa: E731 - one use, one line
-        return list(self._kept("usergroups.users.list", usergroup, ask))
+    def _pages(self, method: str, **params: str) -> Iterator[list[Any]]:
+        while True:
+            page = self._read(method, **params, limit=PAGE_SIZE)
+            yield page["members"]
+            params["cursor"] = (page.get("response_metadata") or {}).get("next_cursor", "")
+            if not params["cursor"]:
+                return
 
-    def _language(self, user: Object) -> Language:
-        by_locale: dict[str, Language] = {"fr": "fr", "en": "en"}
-        return by_locale.get(str(user.get("locale") or "")[:2], self.settings.language)
-
-    def _kept(self, method: str, of: str, ask: Callable[[], Any]) -> Any:
-        with self._lock:
-            at_us, value = self._known.get((method, of), (0, None))
-        if value is not None and self.now_us() - at_us < KEPT_US:
-            return value
-        if self._silent and (method, of) in self._silent:
-            raise Silent(method, self._silent[method, of])
+    def _read(self, method: str, **params: str | int) -> Any:
         try:
-            value = ask()
-        except (SlackApiError, SlackClientError, OSError) as error:
-            reason = trouble(error).reason
-            if self._silent is not None:
-                self._silent[method, of] = reason
-            raise Silent(method, reason) from error
-        with self._lock:
-            self._known[method, of] = (self.now_us(), value)
-        return value
+            return self._start(method, **params).result()
+        except (SlackApiError, SlackClientError, HTTPException, OSError) as error:
+            subject = params.get("channel") or params.get("usergroup", "")
+            raise Silent(method, trouble(error).reason, str(subject)) from error
+
+    def _start(self, method: str, **params: str | int) -> Future[Any]:
+        key = (method, *map(str, params.values()))
+        if key not in self._calls:
+            call = partial(self.directory.client.api_call, method, params=params)
+            fresh = self.fresh and method != "auth.test"  # a token's workspace does not change
+            self._calls[key] = self.directory.cache.start(key, call, fresh=fresh)
+        return self._calls[key]
+
+
+def _is_shared(channel: Object) -> bool:
+    return any(channel.get(flag) for flag in FLAGS)
+
+
+def _grid_teams(user: Object) -> frozenset[str]:
+    """Return the user's workspaces in an Enterprise Grid organisation."""
+    return frozenset((user.get("enterprise_user") or {}).get("teams") or ())
 
 
 def _account(name: str, own_team: str) -> Account:
@@ -210,7 +313,10 @@ def _known_as(user: Object, account: Account, own_teams: frozenset[str]) -> tupl
     whole = user.get("enterprise_user") or {}
     own = f"{user.get('team_id') or account.team}/{user.get('id') or account.user}"
     first = f"{whole['enterprise_id']}/{whole['id']}" if whole.get("id") else own
-    return (first, str(account), own, *(f"{team}/{account.user}" for team in sorted(own_teams)))
+    # The order must not depend on the payload's workspace, or one user could map to two people.
+    teams = (*sorted(own_teams), *sorted(_grid_teams(user)))
+    ids = sorted({account.user, *filter(None, (user.get("id"), whole.get("id")))})
+    return (first, own, *(f"{team}/{id_}" for team in teams for id_ in ids))
 
 
 def standing_of(user: Object, account: Account, own_teams: frozenset[str]) -> Standing:
@@ -219,8 +325,11 @@ def standing_of(user: Object, account: Account, own_teams: frozenset[str]) -> St
         return Standing.DEACTIVATED
     if account.user == SLACKBOT or any(user.get(flag) for flag in BOTS):
         return Standing.BOT
-    teams = {user.get("team_id"), *(user.get("enterprise_user") or {}).get("teams", [])}
-    if user.get("is_stranger") or not teams & own_teams or account.team not in own_teams:
+    joined = _grid_teams(user)
+    teams = {user.get("team_id"), *joined}
+    # On Enterprise Grid a payload may name any workspace of the user, or the organisation (slackapi/bolt-js#1875).
+    aliases = {*teams, user["enterprise_user"].get("enterprise_id")} if joined & own_teams else set()
+    if user.get("is_stranger") or not teams & own_teams or account.team not in own_teams | aliases:
         return Standing.EXTERNAL
     if any(user.get(flag) for flag in GUESTS):
         return Standing.GUEST
@@ -236,4 +345,36 @@ SLACK_IS_SILENT = Text(
 SHARED_CHANNEL = Text(
     en="The channel {channel} is shared with another organisation: approvals are never shown there",
     fr="Le canal {channel} est partagé avec une autre organisation : les approbations n'y sont jamais affichées",
+)
+LOOKUP_FAILED = Text(
+    en="A call to Slack failed ({method}: {reason}), so nothing was done. Try again in a minute",
+    fr="Un appel à Slack a échoué ({method} : {reason}), donc rien n'a été fait. Réessayez dans une minute",
+)
+TOKEN_REJECTED = Text(
+    en="Slack rejected the bot token ({reason}), so nothing was done. {fix}",
+    fr="Slack a rejeté le jeton du bot ({reason}), donc rien n'a été fait. {fix}",
+)
+SCOPE_MISSING = Text(
+    en="The Slack app lacks a scope for {method} (missing_scope), so nothing was done. {fix}",
+    fr="Il manque à l'app Slack une permission pour {method} (missing_scope), donc rien n'a été fait. {fix}",
+)
+GROUP_UNREADABLE = Text(
+    en="Cannot read the Slack user group {group} ({reason}), so nothing was done. {fix}",
+    fr="Impossible de lire le groupe Slack {group} ({reason}), donc rien n'a été fait. {fix}",
+)
+CHANNEL_NOT_FOUND = Text(
+    en="The bot cannot see channel {channel} (channel_not_found), so nothing was done. "
+    "If the channel is private, add the bot with /invite. Otherwise correct its ID in the configuration",
+    fr="Le bot ne voit pas le canal {channel} (channel_not_found), donc rien n'a été fait. "
+    "Si le canal est privé, ajoutez-y le bot avec /invite. Sinon, corrigez son identifiant dans la configuration",
+)
+CHANNEL_ARCHIVED = Text(
+    en="{channel} is archived, so no request was created. Unarchive it, or configure another channel for the cluster",
+    fr="{channel} est archivé, donc aucune demande n'a été créée. Désarchivez-le ou configurez un autre canal pour le cluster",
+)
+NOT_INVITED = Text(
+    en="The bot is not in {channel} and cannot post the approval card. No request was created. "
+    "Type /invite @{bot} there and try again",
+    fr="Le bot n'est pas dans {channel} et ne peut pas y publier la carte d'approbation. Aucune demande n'a été créée. "
+    "Tapez-y /invite @{bot}, puis réessayez",
 )

@@ -79,10 +79,15 @@ def turned(body: dict[str, Any], action: dict[str, Any], now_us: int) -> Asked:
 
 
 def account_of(body: dict[str, Any]) -> Account:
-    """Of who pressed: *user.team_id* is theirs, also where the channel is shared with another organisation."""
+    """Return the account that pressed, as a slash command typed in the same place would name it.
+
+    *user.team_id* is the user's own workspace, also over Slack Connect. On Enterprise Grid it is an arbitrary one of
+    their workspaces (slackapi/bolt-js#1875), so *team.id* is used there. Membership is decided by users.info.
+    """
     user, team = body["user"], body.get("team") or {}
     enterprise = (body.get("enterprise") or {}).get("id") or ""
-    return Account(user.get("team_id") or team.get("id") or "", user["id"], enterprise)
+    home, here = user.get("team_id") or "", team.get("id") or ""
+    return Account((here or home) if enterprise else (home or here), user["id"], enterprise)
 
 
 def _asked(

@@ -30,3 +30,4 @@ class SlackSettings:
     people: Mapping[str, str] = field(default_factory=dict)
     groups: Mapping[str, Group] = field(default_factory=dict)
     channels: frozenset[str] = frozenset()
+    unused_groups: frozenset[str] = frozenset()  # no permission depends on these, so commands do not look them up

@@ -38,6 +38,7 @@ from bot.slack.delivery import Delivery
 from bot.slack.editing import Editor, listen_to_edits
 from bot.slack.filler import Filler, listen_to_filling
 from bot.slack.hanging import Hanging
+from bot.slack.modal import PLACEHOLDER
 from bot.slack.people import SlackDirectory
 from bot.slack.recorder import Recorder
 from bot.slack.settings import Group, SlackSettings
@@ -198,7 +199,8 @@ class Office:
         changes = self.slack.workspace.changes
 
         def open_for() -> list[Seen]:
-            return [one for one in self.slack.sim.state()["views"] if one["user"] == user]
+            views = self.slack.sim.state()["views"]
+            return [one for one in views if one["user"] == user and one.get("callback_id") != PLACEHOLDER]
 
         await asyncio.to_thread(self.slack.run, changes.until(lambda: bool(open_for()), 60))
         return self.slack.on_loop(open_for)[-1]

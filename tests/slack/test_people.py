@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field, replace
 from typing import Any
 
 import pytest
 
 from bot.actions import load_actions
-from bot.demo.slack.people import BOT_USER, PARTNER, SLACKBOT, TEAM, Person
+from bot.demand import ANYONE, Demand, Slot
+from bot.demo.slack.people import BOT_USER, ENTERPRISE, PARTNER, SLACKBOT, TEAM, Channel, Person
 from bot.demo.slack.server import LocalSlack
 from bot.desk import Done
 from bot.help import with_help
@@ -19,6 +21,7 @@ from bot.policy import Rule
 from bot.slack.client import sync_client
 from bot.slack.people import KEPT_US, SlackDirectory
 from bot.slack.settings import Group
+from bot.text import Refused
 from bot.workflow import Workflow
 from tests.clerks import reading_clerk
 from tests.conftest import NOON_US
@@ -163,7 +166,7 @@ def test_one_user_seen_through_two_teams_of_a_grid_is_one_person(door: Door) -> 
     door.configured(groups={"net": Group(frozenset({str(ANN)}))})
     seen = [door.directory.who(Account(team, ANN.user)) for team in (ANN.team, "T0THIRD", "T0OTHER")]
     assert len({one.person for one in seen}) == 1
-    assert [one.groups for one in seen if one.is_member] == [frozenset({"net"})] * 2
+    assert [one.groups for one in seen if one.is_member] == [frozenset({"net"})] * 3
 
 
 def test_a_person_mapped_by_one_team_is_mapped_by_all(door: Door) -> None:
@@ -198,7 +201,10 @@ def gone(door: Door) -> None:
     door.slack.workspace.groups.clear()
 
 
-@pytest.mark.parametrize(("fails", "reason"), [(unpaid, "plan_upgrade_required"), (gone, "no_such_subteam")])
+@pytest.mark.parametrize(
+    ("fails", "reason"),
+    [(unpaid, "(plan_upgrade_required). User groups need a paid"), (gone, "(no_such_subteam). Correct the user group")],
+)
 def test_a_user_group_that_slack_does_not_open_refuses_only_what_needs_it(
     door: Door, fails: Callable[[Door], None], reason: str
 ) -> None:
@@ -206,10 +212,8 @@ def test_a_user_group_that_slack_does_not_open_refuses_only_what_needs_it(
     door.configured(groups={"ops": Group(usergroups=frozenset({"S0PVEOPS"})), "plain": plain})
     door.slack.on_loop(lambda: fails(door))
     assert door.refusal(ALICE) == door.refusal(ALICE, Rule(groups=frozenset({"plain"}))) == ""
-    assert door.refusal(ALICE, OPS) == (
-        f"“help” is for members of ops, and Slack does not say who they are ({reason}). "
-        "Try again in a minute, or name the people in [groups] of the configuration"
-    )
+    assert door.refusal(ALICE, OPS).startswith(f"Cannot check membership of ops in Slack {reason}")
+    assert door.calls("usergroups.users.list") == 1
 
 
 def test_somebody_named_beside_a_user_group_does_not_need_it(door: Door) -> None:
@@ -276,3 +280,60 @@ def test_the_person_s_own_language_is_used_and_else_the_configured_one(door: Doo
     assert door.directory.language_of(ALICE.user) == "en"
     assert door.directory.language_of("U0NOBODY") == "fr"
     assert door.refusal(ANN).startswith("ann est un invité de cet espace de travail")
+
+
+@pytest.mark.parametrize("home", [TEAM, "T0OTHER", ENTERPRISE])
+def test_a_grid_member_has_one_account_and_person_whichever_workspace_a_payload_names(door: Door, home: str) -> None:
+    door.knows(team_id=home, grid_teams=(TEAM, "T0OTHER"))
+    door.configured(people={"T0OTHER/U0ANN": "ann"})
+    seen = [door.directory.who(Account(team, ANN.user)) for team in (TEAM, "T0OTHER", ENTERPRISE)]
+    assert {(who.account, who.person, who.standing) for who in seen} == {(ANN, "ann", Standing.MEMBER)}
+    assert door.directory.who(Account(PARTNER, ANN.user)).standing is Standing.EXTERNAL
+
+
+@pytest.mark.parametrize("home", ["T0OTHER", ENTERPRISE])
+def test_a_grid_user_outside_our_workspace_is_external(door: Door, home: str) -> None:
+    door.knows(team_id=home, grid_teams=("T0OTHER",))
+    seen = {door.directory.who(Account(team, ANN.user)).standing for team in (TEAM, "T0OTHER", ENTERPRISE)}
+    assert seen == {Standing.EXTERNAL}
+
+
+def test_conflicting_mappings_do_not_split_a_grid_user_in_two(door: Door) -> None:
+    door.knows(grid_teams=(TEAM, "T0OTHER"))
+    door.configured(teams=frozenset({"T0OTHER"}), people={str(ANN): "ann", "T0OTHER/U0ANN": "anna"})
+    assert {door.directory.who(Account(team, ANN.user)).person for team in (TEAM, "T0OTHER")} == {"ann"}
+
+
+@pytest.mark.parametrize(
+    ("method", "error", "remedy"),
+    [
+        ("users.info", "token_revoked", "slack.bot_token"),
+        ("auth.test", "account_inactive", "slack.bot_token"),
+        ("users.info", "missing_scope", "pve-cluster-bot manifest"),
+        ("conversations.info", "channel_not_found", "C0OPS .* /invite"),
+        ("usergroups.users.list", "plan_upgrade_required", "S0PVEOPS .* paid Slack plan"),
+        ("conversations.info", "internal_error", "Try again in a minute"),
+    ],
+)
+def test_a_failed_lookup_names_its_remedy(door: Door, method: str, error: str, remedy: str) -> None:
+    door.configured(groups={"ops": Group(usergroups=frozenset({"S0PVEOPS"}))})
+    door.slack.web_api.errors[method] = error
+    with pytest.raises(Refused, match=remedy):
+        door.directory.of(Demand((Slot("ops"),)), "C0OPS")
+
+
+def test_an_approver_listed_after_250_guests_is_found_within_the_rate_limit(door: Door) -> None:
+    guests = {f"U00{n:03}": Person(f"U00{n:03}", "guest", "Guest", is_restricted=True) for n in range(250)}
+    door.slack.workspace.people.update(guests)
+    door.slack.workspace.channels["C0BIG"] = Channel("C0BIG", "big", frozenset({*guests, BOT_USER, CAROL.user}))
+    assert [who.name for who in door.directory.of(Demand((Slot(ANYONE),)), "C0BIG")] == ["carol"]
+    assert (door.calls("conversations.members"), door.calls("users.info")) == (2, 25)
+
+
+def test_simultaneous_commands_share_their_lookups_and_skip_unused_groups(door: Door) -> None:
+    groups = {id_: Group(usergroups=frozenset({id_})) for id_ in ("S0PVEOPS", "S0READERS")}
+    door.configured(groups=groups, unused_groups=frozenset({"S0READERS"}))
+    door.slack.web_api.latency_s = 0.05
+    with ThreadPoolExecutor(8) as pool:
+        assert {who.groups for who in pool.map(door.directory.who, [ALICE] * 8)} == {frozenset({"S0PVEOPS"})}
+    assert (door.calls("users.info"), door.calls("usergroups.users.list")) == (1, 1)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.demo.slack import modals
-from bot.demo.slack.people import APP, BOT_USER, TEAM, TEAM_DOMAIN, Channel, Object, Person
+from bot.demo.slack.people import APP, BOT_USER, ENTERPRISE, TEAM, TEAM_DOMAIN, Channel, Object, Person
 from bot.demo.slack.workspace import Message, View, Workspace
 
 VERIFICATION_TOKEN = "local-deprecated-token"
@@ -11,10 +11,13 @@ PARTNER_DOMAIN = "partner"
 
 
 def slash(person: Person, channel: Channel, words: tuple[str, str], response_url: str, trigger: str) -> Object:
-    """*words*: the command and its text. The team is the person's own."""
+    """*words*: the command and its text. The team is the person's own; on Enterprise Grid, it is the workspace
+    where the command was typed (slackapi/bolt-js#1875).
+    """
     return {
         "token": VERIFICATION_TOKEN,
-        "team_id": person.team_id,
+        "team_id": TEAM if TEAM in person.grid_teams else person.team_id,
+        **({"enterprise_id": ENTERPRISE} if person.grid_teams else {}),
         "team_domain": _domain(person),
         "channel_id": channel.id,
         "channel_name": "privategroup" if channel.is_private else channel.name,
@@ -36,7 +39,7 @@ def _interaction(kind: str, person: Person) -> Object:
         "user": {"id": person.id, "username": person.name, "name": person.name, "team_id": person.team_id},
         "api_app_id": APP,
         "token": VERIFICATION_TOKEN,
-        "enterprise": None,
+        "enterprise": {"id": ENTERPRISE, "name": "Local"} if person.grid_teams else None,
         "is_enterprise_install": False,
     }
 

@@ -9,6 +9,7 @@ Object: TypeAlias = dict[str, Any]  # what JSON gives
 TEAM = "T0LOCAL"
 TEAM_DOMAIN = "local"
 PARTNER = "T0PARTNER"
+ENTERPRISE = "E0LOCAL"
 APP = "A0PVEBOT"
 BOT_USER = "U0PVEBOT"
 BOT = "B0PVEBOT"
@@ -32,6 +33,7 @@ class Person:
     is_restricted: bool = False
     is_ultra_restricted: bool = False
     is_admin: bool = False
+    grid_teams: tuple[str, ...] = ()  # the workspaces of an Enterprise Grid user
 
     def shown(self, *, locale: bool = False) -> Object:
         """The user object of users.info; a deactivated one has no time zone and no guest flags, as in Slack."""
@@ -45,6 +47,8 @@ class Person:
             "is_app_user": False,
             "updated": 1_700_000_000,
         }
+        if self.grid_teams:
+            common["enterprise_user"] = {"id": self.id, "enterprise_id": ENTERPRISE, "teams": [*self.grid_teams]}
         return common if self.deleted else {**common, **self._active(), **({"locale": self.locale} if locale else {})}
 
     def _active(self) -> Object:

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
+import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncApp
 from slack_sdk.errors import SlackApiError, SlackClientError
@@ -26,7 +27,7 @@ from bot.slack.wizard.draft import Draft, Offer, Page
 from bot.text import Language, Refused, Text
 
 log = structlog.get_logger()
-NOT_REACHED = (SlackApiError, SlackClientError, OSError, TimeoutError)
+NOT_REACHED = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 Ask = Callable[[Asked], Answer]
 """Has a read done and recorded, as if it was typed. It asks nodes, so it takes its time."""
