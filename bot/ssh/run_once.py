@@ -19,6 +19,7 @@ _ENOENT, _EEXIST = "No such file or directory", "File exists"
 
 # $1: the ticket; $2, $3, $4: how many bytes of the guard, of the command and of the secret come in. A connection that is
 # cut leaves one incomplete, and then nothing is started. What has its place is never replaced: a unit may be about to read it.
+# The result is linked into place, so that it appears complete and the first one stays.
 _START = f"""set -eu
 umask 077
 mkdir -p {KEPT} {SECRETS}
@@ -35,23 +36,25 @@ take "{KEPT}/$1.run" "$3"
 [ "$4" -eq 0 ] || take "{SECRETS}/$1.in" "$4"
 cat > "{KEPT}/$1.$$" <<'END'
 rm -f "{SECRETS}/$1.in"
-set -C
-echo $SERVICE_RESULT $EXIT_CODE $EXIT_STATUS > "{KEPT}/$1.result"
-sync {KEPT}
+result="{KEPT}/$1.result"
+echo $SERVICE_RESULT $EXIT_CODE $EXIT_STATUS > "$result.$$" && ln -T "$result.$$" "$result" 2>/dev/null
+rm -f "$result.$$"
+sync "$result" {KEPT}
 END
 mv -f "{KEPT}/$1.$$" {KEPT}/ended
 shift 4
 exec "$@"
 """
 # The unit first: if it has ended by then, its result was written before. A line of the output is never one of ours.
+# An empty result file, left by a power cut or being written by an older bot's unit, counts as no result.
 _TRACE = f"""set -u
 cat /proc/sys/kernel/random/boot_id
 systemctl show --property=ActiveState --property=Job "pve-cluster-bot-$1.service" | tr '\\n' ' '
 echo
 stat -c %F "{KEPT}/$1.spent" 2>&1
-cat "{KEPT}/$1.result" 2>&1 || true
 most={SHOWN_BYTES}
-[ ! -e "{KEPT}/$1.result" ] || most={KEPT_BYTES}
+if result=$(cat "{KEPT}/$1.result" 2>&1) && [ -n "$result" ]; then most={KEPT_BYTES}; fi
+printf '%s\\n' "$result"
 printf '%s\\n' --out
 tail -c "$most" "{KEPT}/$1.out" 2>/dev/null | sed 's/^/ /'
 printf '%s\\n' '' --err
@@ -85,7 +88,7 @@ def burn(ticket: Ticket) -> tuple[str, ...]:
 def traced(output: Output) -> Trace:
     """Raise `Unreadable` for what does not prove anything: only ENOENT means that the ticket is whole."""
     head, _, rest = output.stdout.partition("\n--out\n")
-    lines = head.splitlines()
+    lines = head.split("\n")
     if output.exit != 0 or len(lines) != 4 or not rest:
         raise Unreadable(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
     boot_id, unit, spent, result = lines

@@ -61,3 +61,26 @@ def test_of_what_is_too_long_the_last_whole_lines_arrive_and_more_when_it_has_en
     for said in (trace.out, trace.err):
         assert set(said.splitlines(keepends=True)) == {line}
         assert most - 2 * len(line.encode()) < len(said.encode()) <= most
+
+
+def test_an_empty_result_file_is_no_result(tmp_path: Path) -> None:
+    (tmp_path / "t1-0.result").touch()
+    trace = traced(tmp_path, "begun\n", "", result="")
+    assert (trace.result, trace.spent, trace.out) == ("", True, "begun\n")
+
+
+def test_the_result_appears_complete_is_synced_and_is_never_replaced(tmp_path: Path) -> None:
+    argv, stdin = run_once.start(TICKET)
+    words = [word.replace(KEPT, str(tmp_path)).replace(run_once.SECRETS, str(tmp_path)) for word in argv]
+    subprocess.run([*words[: words.index("systemd-run")], "true"], input=stdin, check=True)
+
+    def end(result: str, setup: str = ":") -> str:
+        script = f'sync() {{ printf "%s\\n" "$@"; }}; SERVICE_RESULT={result}; {setup}; . {tmp_path}/ended'
+        return subprocess.check_output(["sh", "-c", script, "sh", TICKET.id], text=True)
+
+    file = tmp_path / "t1-0.result"
+    end("success", setup="echo() { false; }")
+    assert not file.exists()
+    assert end("success").split() == [str(file), str(tmp_path)]
+    end("exec-condition")
+    assert [path.read_text() for path in tmp_path.glob("*.result*")] == ["success\n"]
