@@ -7,9 +7,10 @@ from dataclasses import replace
 
 import pytest
 
-from bot.action import Output
+from bot.action import EachNode, Output
 from bot.actions.expected.check import check
 from bot.actions.expected.facts import Args
+from bot.cluster.clock import Clock
 from bot.cluster.lrm import Lrms
 from bot.names import NodeName, Number
 from bot.text import Text, same
@@ -225,6 +226,14 @@ def test_the_watchdog_is_told_where_services_keep_it_armed() -> None:
 def test_the_watchdog_is_told_where_it_is_held_without_services() -> None:
     held = found(2, look({**SILENT, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve02")}), blocks=False)
     assert "HA is armed: pve02 reset themselves 60 s after the quorum is lost" in "\n".join(held)
+
+
+def test_the_watchdog_warning_does_not_depend_on_the_bots_clock() -> None:
+    facts = look({**SILENT, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve02")})
+    node = NodeName("pve01")
+    lrm = EachNode({node: replace(facts.lrm.by_node[node], asked_at_s=300)}, {})
+    facts = replace(facts, lrm=lrm, clocks=EachNode({node: Clock(-300_000_000, 0)}, {}))
+    assert "expected.ha-armed" in [finding.code for finding in check(Args(Number("2")), facts)]
 
 
 def test_a_qdevice_that_gives_no_vote_here_may_vote_there() -> None:

@@ -111,7 +111,7 @@ def _consequences(facts: Facts) -> list[Finding]:
             found.append(
                 Finding(Level.WARNING, SUSPENDS, RECOVER_LMS if device.algorithm == "lms" else RECOVER_FFSPLIT)
             )
-    if nodes := sorted(armed(facts.ha, facts.lrm)):
+    if nodes := sorted(armed(facts.ha, facts.lrm, facts.clocks)):
         found.append(Finding(Level.WARNING, WATCHDOG.fill(seconds=Ha.WATCHDOG_S, nodes=", ".join(nodes))))
     return [*found, Finding(Level.NOTE, CLIMBS)]
 

@@ -7,9 +7,11 @@ from dataclasses import dataclass, field
 from bot.action import EachNode
 from bot.cluster import qdevice_votes
 from bot.cluster.api_status import ApiStatus
+from bot.cluster.clock import Clock
 from bot.cluster.corosync_conf import CorosyncConf, Device
 from bot.cluster.guests import Guests
 from bot.cluster.ha import Ha
+from bot.cluster.ha_clock import NO_CLOCKS
 from bot.cluster.lrm import Lrms
 from bot.cluster.members import Members
 from bot.cluster.qdevice import QdeviceDaemon
@@ -33,6 +35,7 @@ class Facts:
     lrm: EachNode[Lrms]
     api: EachNode[ApiStatus]
     daemon: EachNode[QdeviceDaemon] = field(default_factory=lambda: EachNode({}, {}))
+    clocks: EachNode[Clock] = NO_CLOCKS
 
     @property
     def views(self) -> Views:
