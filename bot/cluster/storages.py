@@ -11,6 +11,9 @@ from bot.action import Output
 from bot.cluster.section_config import Entry, of_file
 from bot.names import NodeName
 
+# Shared without the option (pve-storage, Storage/Plugin.pm: @SHARED_STORAGE; glusterfs in older versions).
+_SHARED_TYPES = frozenset({"cephfs", "cifs", "drbd", "glusterfs", "iscsi", "iscsidirect", "nfs", "pbs", "rbd", "zfs"})
+
 
 @dataclass(frozen=True)
 class Storage:
@@ -24,6 +27,8 @@ class Storage:
     is_sparse: bool = False
     has_snapshot_chains: bool = False
     bwlimit: int = 0
+    is_shared: bool = False
+    is_disabled: bool = False
 
 
 @dataclass(frozen=True)
@@ -47,7 +52,15 @@ class Storages:
 
 def _storage(entry: Entry) -> Storage:
     bwlimit = migration_limit(entry.keys.get("bwlimit", ""))
-    return Storage(entry.type, entry.nodes(), entry.has("sparse"), entry.has("snapshot-as-volume-chain"), bwlimit)
+    return Storage(
+        entry.type,
+        entry.nodes(),
+        entry.has("sparse"),
+        entry.has("snapshot-as-volume-chain"),
+        bwlimit,
+        is_shared=entry.type in _SHARED_TYPES or entry.has("shared"),
+        is_disabled=entry.has("disable"),
+    )
 
 
 def migration_limit(bwlimit: str) -> int:

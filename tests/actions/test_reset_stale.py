@@ -107,3 +107,13 @@ def test_the_guard_accepts_only_the_approved_leftovers(tmp_path: Path, changed: 
 def test_storage_that_is_still_mounted_afterwards_is_a_warning() -> None:
     report = change.report(Args(PVE05), recovered(NAS), recovered({**NAS, **ALONE}))
     assert (report.level, report.headline.values["mounts"]) == (Level.WARNING, "/mnt/pve/nas")
+
+
+def test_shared_storage_that_stays_usable_is_named_in_a_warning() -> None:
+    config = (
+        "nfs: nas\n\nrbd: ceph\n\nlvm: san\n\tshared 1\n\nlvm: own\n\n"
+        "rbd: off\n\tdisable\n\nrbd: theirs\n\tnodes pve01\n\npbs: backups\n\tnodes pve01,pve05\n"
+    )
+    findings = check(Args(PVE05), recovered({**NAS, ("pve05", STORAGES): config}))
+    (kept,) = (found for found in findings if found.code == "reset.shared-storage-kept")
+    assert (kept.level, kept.text.values["storages"]) == (Level.WARNING, "ceph, san, backups")

@@ -14,6 +14,7 @@ from tests.lab import faults
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
+from tests.lab.remove_cases import instead
 from tests.lab.running_changes import Changing, changing, require, said
 
 NODE = "pve03"
@@ -156,6 +157,33 @@ def test_a_script_that_breaks_says_where_and_leaves_the_door_open(stuck: Stuck) 
     assert "what to do: put the backup back, or finish by hand" in said(ended)
     assert lab.ssh(NODE, "true").returncode == 0
     put_back(lab)
+
+
+def test_an_armed_watchdog_aborts_the_step(stuck: Stuck) -> None:
+    stuck.lab.exec(NODE, "mkdir", "/run/watchdog-mux.active", check=True)
+    try:
+        ended = stuck.bot.change(f"reset {NODE}")
+    finally:
+        stuck.lab.exec(NODE, "rmdir", "/run/watchdog-mux.active", check=True)
+    require(ended, State.ABORTED)
+    assert "the HA watchdog is armed" in said(ended)
+
+
+def test_a_failure_in_local_mode_resumes_the_daemons_and_keeps_the_node_out_of_the_ring(stuck: Stuck) -> None:
+    lab = stuck.lab
+    lab.exec(NODE, "systemd-run", "--unit=pvescheduler", "sleep", "600", check=True)
+    state = "grep State /proc/$(systemctl show --value -p MainPID pvescheduler)/status"
+    with instead(NODE, "rm", f'[ "$2" != /etc/pve/corosync.conf ] || {{ {state}; exit 1; }}; exec /bin/rm "$@"')(lab):
+        ended = stuck.bot.change(f"reset {NODE}")
+    try:
+        require(ended, State.FAILED)
+        assert "(stopped)" in said(ended)
+        assert "(sleeping)" in lab.ssh(NODE, state).stdout
+        assert lab.exec(NODE, "systemctl", "start", "corosync").returncode != 0
+        assert not stuck.bot.ask(f"reset {NODE} --dry-run").blocked
+    finally:
+        lab.exec(NODE, "sh", "-c", "systemctl stop pvescheduler; systemctl reset-failed")
+        put_back(lab)
 
 
 def test_a_node_is_separated_and_joins_again_by_hand(stuck: Stuck) -> None:

@@ -35,6 +35,13 @@ _NO_GUESTS = """\
 _FIND_MOUNTS = f'found=$(findmnt --raw --noheadings --output TARGET --types {",".join(SHARED)}) || [ "$?" -eq 1 ]'
 _NO_MOUNTS = '[ -z "$found" ] || { echo "shared storage is mounted: $found" >&2; exit 1; }'
 _NO_SERVICES = """! grep -q '"node" *: *"%s"' /etc/pve/ha/manager_status 2>/dev/null || { echo "HA has services here" >&2; exit 1; }"""
+# watchdog-mux keeps this directory while it has a client, and resets the node once a client is silent for 60 s
+# (pve-ha-manager 5.2.0, watchdog-mux.c). The script silences both HA daemons.
+_NO_WATCHDOG = """[ ! -e /run/watchdog-mux.active ] || {
+  echo "the HA watchdog is armed and could reboot this node. With quorum: systemctl stop pve-ha-lrm pve-ha-crm." \\
+    "Without quorum: wait 2 minutes; the node may reboot. Then try again" >&2
+  exit 1
+}"""
 
 
 def words(args: Args, facts: Facts) -> Text:
@@ -71,6 +78,7 @@ def _guard(node: NodeName, facts: Facts) -> str:
         _NO_MOUNTS,
         # An outdated manager_status proves nothing; a new service would bring its guest's file.
         *(() if stale.services(node, facts) else (_NO_SERVICES % node,)),
+        _NO_WATCHDOG,
     )
 
 
@@ -158,10 +166,10 @@ SEPARATE = Text(
 UNDO = Text(
     en="As long as the others list it, on {node}, with the directory that the output names: systemctl stop pve-cluster; "
     "cp -a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
-    "/var/lib/pve-cluster; systemctl start pve-cluster corosync",
+    "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now corosync-qdevice",
     fr="Tant que les autres le listent, sur {node}, avec le dossier que la sortie nomme : systemctl stop pve-cluster ; "
     "cp -a {backup}/etc-corosync/. /etc/corosync/ ; rm -rf /var/lib/pve-cluster ; cp -a {backup}/var-lib-pve-cluster "
-    "/var/lib/pve-cluster ; systemctl start pve-cluster corosync",
+    "/var/lib/pve-cluster ; systemctl start pve-cluster corosync. Avec un QDevice : systemctl enable --now corosync-qdevice",
 )
 NO_ANSWER = Text(
     en="{node} gives no answer, so whether it stands alone is unknown: {why}",

@@ -123,9 +123,28 @@ def _unknown(node: NodeName, asked: EachNode[Any], what: Text) -> list[Finding]:
     return [no(NOT_KNOWN.fill(node=node, what=what, why=asked.silent[node]))] if node in asked.silent else []
 
 
+def _kept_storages(node: NodeName, facts: Facts) -> Finding:
+    """Name the shared storages that stay usable. Block storage has no mount that would refuse the reset."""
+    config, detached = facts.storages.by_node.get(node), stale.storages(node, facts).values()
+    shared = [
+        id_
+        for id_, storage in (config.by_id.items() if config else ())
+        if storage.is_shared and not storage.is_disabled and id_ not in detached
+        if not storage.nodes or node in storage.nodes
+    ]
+    if not shared or _is_all_of_it(node, facts):
+        return Finding(Level.NOTE, STORAGES.fill(node=node))
+    return Finding(Level.WARNING, SHARED_KEPT.fill(node=node, storages=", ".join(shared)), DISABLE.fill(node=node))
+
+
 def _consequences(node: NodeName, facts: Facts) -> list[Finding]:
     rest = facts.rest(node)
-    found = [Finding(Level.NOTE, BACKUP), Finding(Level.NOTE, LEFT_OVER), Finding(Level.NOTE, STORAGES.fill(node=node))]
+    found = [
+        Finding(Level.NOTE, BACKUP),
+        Finding(Level.NOTE, LEFT_OVER),
+        _kept_storages(node, facts),
+        Finding(Level.NOTE, PAUSED.fill(node=node)),
+    ]
     if not rest.seen:
         return [Finding(Level.WARNING, NOBODY_ELSE.fill(node=node)), *found]
     if rest.best is not None and not rest.best.quorate:
@@ -183,9 +202,11 @@ RECOVER_GUESTS = Text(
 STALE_GUESTS = Text(
     code="reset.stale-guests",
     en="{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
-    "deleted on {node} only. No disk is deleted",
+    "deleted on {node} only. No disk is deleted, but local disks may hold data that was never replicated: "
+    "save it before {node} joins again",
     fr="{node} a des fichiers de configuration périmés pour des machines désormais sur d'autres nœuds : {guests}. Ces fichiers "
-    "sont sauvegardés puis supprimés sur {node} uniquement. Aucun disque n'est supprimé",
+    "sont sauvegardés puis supprimés sur {node} uniquement. Aucun disque n'est supprimé, mais les disques locaux "
+    "peuvent contenir des données jamais répliquées : sauvegardez-les avant de réintégrer {node}",
 )
 RUNNING = Text(
     code="reset.guests-running",
@@ -282,6 +303,24 @@ STORAGES = Text(
     code="reset.storage-config-kept",
     en="{node} keeps its storage.cfg: take shared storages out of it before guests are created there",
     fr="{node} garde son storage.cfg : ôtez-en les stockages partagés avant d'y créer des machines",
+)
+SHARED_KEPT = Text(
+    code="reset.shared-storage-kept",
+    en="{node} keeps access to the cluster's shared storage: {storages}. Creating, destroying or backing up guests on {node} "
+    "can then destroy the cluster's disks or backups",
+    fr="{node} garde l'accès au stockage partagé du cluster : {storages}. Créer, détruire ou sauvegarder des machines sur {node} "
+    "peut alors détruire des disques ou des sauvegardes du cluster",
+)
+DISABLE = Text(
+    en="After the reset, join {node} again, or run `pvesm set ID --disable 1` there for each storage",
+    fr="Après la séparation, réintégrez {node} au cluster, ou lancez-y `pvesm set ID --disable 1` pour chaque stockage",
+)
+PAUSED = Text(
+    code="reset.services-paused",
+    en="HA, scheduled jobs and guest autostart are paused on {node} during the step, and new SSH logins as root fail. "
+    "The step does not start while the node's HA watchdog is armed",
+    fr="La HA, les tâches planifiées et le démarrage automatique des machines sont suspendus sur {node} pendant l'étape, et les "
+    "nouvelles connexions SSH de root échouent. L'étape ne démarre pas tant que le watchdog HA du nœud est armé",
 )
 NOBODY_ELSE = Text(
     code="reset.cluster-unreachable",

@@ -17,9 +17,12 @@ PROVED = "may log in again, and one did"
 # etc-pve   before pve-cluster stops; the database only afterwards, when nobody writes it
 # pkill     killall is not on every node (psmisc); as long as one pmxcfs lives, pve-cluster cannot start
 # ha, nodes what is left of the others would be taken over by this node's own HA, and forbids it to join again
-# signal    local mode counts as quorum, for which HA and the start of onboot guests are waiting (pve-manager 9.2.11,
+# signal    local mode counts as quorum, for which HA, replication and onboot guests are waiting (pve-manager 9.2.11,
 #           API2/Nodes.pm, startall). They are paused until the outdated files are gone; pve-guests refuses a manual stop
-# guests    before corosync.conf, so that a failure never leaves a standalone node with another node's guests
+# KILL      a pmxcfs in local mode must be gone before they resume, and starting pve-cluster may hang
+# authkey   first: after a failure pve-cluster pulls in corosync, and the copy of /etc/pve with the most writes would
+#           replace the cluster's (pve-cluster 9.1.6: pve-cluster.service; dcdb.c, dcdb_select_leader)
+# guests    and HA's files before corosync.conf, so that a failure never leaves a standalone node that starts them
 # umount    late, so that pvestatd has seen the storage disabled and does not mount it again
 # $@        a join that broke before there was quorum has left a list without anybody, the bot too
 # ssh       the node's own key lies beside the bot's: if it is let in, so is the bot
@@ -32,7 +35,8 @@ if [ "${1:-}" = --stale-guests ]; then guests=$2; shift 2; fi
 if [ "${1:-}" = --detach-storages ]; then storages=$2; shift 2; fi
 backup=@BACKUPS@$(date -u +%Y%m%dT%H%M%SZ)
 keys=/root/.ssh/authorized_keys
-at="before the first step" touched="" todo="nothing was changed"
+ha="/etc/pve/ha/manager_status /etc/pve/ha/resources.cfg /etc/pve/ha/crm_commands"
+at="before the first step" touched="" qdevice="" todo="nothing was changed"
 say() { echo "pve-cluster-bot: $*"; }
 wait_for() {
   deadline=$(($(date +%s) + 15))
@@ -41,7 +45,9 @@ wait_for() {
 no_pmxcfs() { ! pgrep -x pmxcfs >/dev/null; }
 gone() { wait_for no_pmxcfs; }
 signal() {
-  for unit in pve-guests pve-ha-lrm pve-ha-crm; do systemctl kill --signal="$1" "$unit" 2>/dev/null || true; done
+  for unit in pve-guests pve-ha-lrm pve-ha-crm pvescheduler; do
+    systemctl kill --signal="$1" "$unit" 2>/dev/null || true
+  done
 }
 alone() { [ -s /etc/pve/.members ] && ! grep -q '"cluster"' /etc/pve/.members; }
 ended() {
@@ -53,12 +59,12 @@ ended() {
   say "STOPPED with exit code $code while $at; backup in $backup" >&2
   if [ -n "$touched" ]; then
     pkill -x pmxcfs
-    gone
+    gone || { pkill -KILL -x pmxcfs; gone; }
+    signal CONT
     systemctl reset-failed pve-cluster
     systemctl start pve-cluster
-    signal CONT
   fi
-  say "what to do: $todo" >&2
+  say "what to do: $todo$qdevice" >&2
   exit "$code"
 }
 trap ended EXIT
@@ -76,6 +82,7 @@ say "backup in $backup"
 
 at="stopping pve-cluster and corosync" touched=yes
 todo="nothing was removed: systemctl start corosync, and look at journalctl -u pve-cluster -u corosync"
+[ ! -d /etc/corosync/qdevice/net/nssdb ] || qdevice=". If it stays a member: systemctl enable --now corosync-qdevice"
 systemctl disable --now corosync-qdevice >/dev/null 2>&1 || true
 systemctl stop pve-cluster
 systemctl stop corosync
@@ -86,9 +93,12 @@ sync -f "$backup"
 
 at="removing what makes it a member"
 todo="put the backup back, or finish by hand on its console: systemctl stop pve-cluster; pmxcfs -l; \
+rm -f $ha; \
 rm -f /etc/pve/corosync.conf /etc/corosync/corosync.conf /etc/corosync/authkey; pkill -x pmxcfs; \
 systemctl start pve-cluster; rm -rf /var/lib/corosync/*"
 [ -z "$guests$storages" ] || todo="put the backup back and run reset again"
+rm -f /etc/corosync/authkey
+sync /etc/corosync
 signal STOP
 pmxcfs -l
 alone
@@ -96,12 +106,12 @@ for id in $guests; do
   rm -f "/etc/pve/nodes/$node/qemu-server/$id.conf" "/etc/pve/nodes/$node/lxc/$id.conf"
 done
 for id in $storages; do pvesm set "$id" --disable 1; done
+rm -f $ha
 rm -f /etc/pve/corosync.conf
-rm -f /etc/pve/ha/manager_status /etc/pve/ha/resources.cfg /etc/pve/ha/crm_commands
 for other in /etc/pve/nodes/*; do
   [ "$other" = "/etc/pve/nodes/$node" ] || rm -rf "$other"
 done
-rm -rf /etc/corosync/corosync.conf /etc/corosync/authkey /etc/corosync/qdevice
+rm -rf /etc/corosync/corosync.conf /etc/corosync/qdevice
 
 at="starting pve-cluster on its own"
 pkill -x pmxcfs
@@ -109,6 +119,7 @@ gone
 systemctl reset-failed pve-cluster
 systemctl start pve-cluster
 wait_for alone
+qdevice=""
 signal CONT
 rm -rf /var/lib/corosync/*
 
