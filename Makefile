@@ -48,8 +48,8 @@ test-all: ci .venv/.peers ## every test this machine can run
 image: setup .venv/.test-packages ## the image alone, built on a plain Debian and run read-only
 	$(BIN)/pytest tests/lab/test_image.py
 
-bench: setup ## the figures, as ratios within one run
-	$(BIN)/python -m benchmarks
+bench: .venv/.bench ## the benchmarks; B="peers scale" selects by name
+	$(BIN)/python -m benchmarks $(B)
 
 chaos: setup ## kill, stop and cut off bots at random, at length: nothing is run twice, lost, late or stuck
 	$(BIN)/python -m tests.chaos
@@ -80,6 +80,10 @@ static: setup ## ruff, mypy and the import contracts
 
 .venv/.docs: .venv/.synced
 	VIRTUAL_ENV=$(CURDIR)/.venv $(BIN)/uv sync --quiet --locked --all-extras --group docs --inexact --compile-bytecode --python $(BIN)/python
+	touch $@
+
+.venv/.bench: .venv/.synced
+	VIRTUAL_ENV=$(CURDIR)/.venv $(BIN)/uv sync --quiet --locked --all-extras --group bench --inexact --compile-bytecode --python $(BIN)/python
 	touch $@
 
 .venv/.test-packages: scripts/install-test-packages .venv/.synced

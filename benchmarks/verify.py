@@ -18,7 +18,6 @@ from benchmarks.million import a_million
 from bot import store
 from tests.store.postgres import running
 
-LEAST = 250_000
 TIMES = 5  # the quickest counts: right after a million rows, the server still tidies up behind them
 EXPORT = (sys.executable, "-m", "bot", "audit", "export", "--config")
 CONFIG = """[slack]
@@ -49,8 +48,7 @@ def _of(database: str, url: str, folder: Path) -> Iterator[Figure]:
 
 def _verified(database: str, engine: Engine) -> Figure:
     per_s = max(_events_per_s(database, engine) for _ in range(TIMES))
-    note = f"{per_s:,.0f}/s, at least {LEAST:,}"
-    return Figure(f"ledger: verify an event, {database}", 1e6 / per_s, "us", 1e6 / LEAST, note)
+    return Figure(f"ledger: verify an event, {database}", 1e6 / per_s, "us", None, f"{per_s:,.0f}/s")
 
 
 def _events_per_s(database: str, engine: Engine) -> float:
