@@ -48,6 +48,7 @@ class Answer:
 
     *proposal*: what people are asked to approve. *blocked*: the report says why a check forbids it. *said*: what
     became of an act on a request. *is_incomplete*: refused for want of words only, which a form can ask for.
+    *is_interim*: the command is still running, and its final answer follows.
     """
 
     line: str
@@ -62,3 +63,4 @@ class Answer:
     blocked: bool = False
     said: Text | None = None
     is_incomplete: bool = False
+    is_interim: bool = False

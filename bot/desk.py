@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from concurrent.futures import Executor, Future
+from contextlib import closing
 from dataclasses import dataclass, field, replace
-from functools import partial
 from threading import Lock
 from typing import Protocol
 
@@ -18,6 +18,7 @@ from bot.demand import REQUESTER, Demand, has_place, missing
 from bot.demand_words import groups
 from bot.event import Event, Kind
 from bot.filing import Filing, filed
+from bot.interim import InterimMessages
 from bot.judge import Judge
 from bot.look import Seen
 from bot.message import Asked, Letter
@@ -25,8 +26,9 @@ from bot.people import Account, Standing, Who
 from bot.redact import redacted
 from bot.request import Request, State
 from bot.text import Language, Refused, Text
+from bot.units import SECOND_US
 from bot.waiting import require_hours, require_room
-from bot.workflow import Workflow
+from bot.workflow import Track, Workflow
 
 log = structlog.get_logger()
 DIRECTLY_MOST = 10
@@ -113,13 +115,13 @@ class Clerk:
     language: Language = "en"
     can_be_shown: Callable[[Request], bool] = lambda _request: True
 
-    def do(self, asked: Asked) -> Done:
-        answer, who, kind, filing = self._done(asked)
+    def do(self, asked: Asked, track: Track | None = None) -> Done:
+        answer, who, kind, filing = self._done(asked, track)
         event = _event(kind, asked, answer, who, took_us=self.now_us() - asked.at_us)
         return Done(answer, who, event, filing)
 
-    def _done(self, asked: Asked) -> tuple[Answer, Who, Kind, Filing | None]:
-        answer, who, kind = self._answered(asked)
+    def _done(self, asked: Asked, track: Track | None) -> tuple[Answer, Who, Kind, Filing | None]:
+        answer, who, kind = self._answered(asked, track)
         if answer.proposal is None:
             return answer, who, kind, None
         try:
@@ -132,14 +134,14 @@ class Clerk:
         said = FILED.fill(id=filing.request.id, words=filing.request.plan.words, needs=groups(filing.request.demand))
         return replace(answer, said=said), who, kind, filing
 
-    def _answered(self, asked: Asked) -> tuple[Answer, Who, Kind]:
+    def _answered(self, asked: Asked, track: Track | None) -> tuple[Answer, Who, Kind]:
         stranger = Who(asked.account, str(asked.account), str(asked.account), Standing.UNMAPPED, self.language)
         try:
             who = self.directory.who(asked.account)
         except Refused as refused:
             return Answer(asked.line, refusal=refused.text), stranger, Kind.COMMAND_REFUSED
         try:
-            answer = self._heard(asked) if asked.act else self.workflow.answer(asked.line, who, asked.channel)
+            answer = self._heard(asked) if asked.act else self.workflow.answer(asked.line, who, asked.channel, track)
         except Exception:
             log.exception("command failed", **asked.names)
             return _failed(asked), who, Kind.COMMAND_FAILED
@@ -217,24 +219,31 @@ class Desk:
             self._under_way = {future for future in self._under_way if not future.done()}
             room = self.limit - len(self._under_way)
             waiting = self.inbox.take(room, now_us=self.clerk.now_us()) if room > 0 else []
-            self._under_way |= {self.pool.submit(self._serve, asked) for asked in waiting}
+            self._under_way |= {self._submit(asked) for asked in waiting}
 
     def close(self) -> None:
         """Take nothing more: what waits is left to whoever takes it next."""
         with self._lock:
             self.limit = 0
 
-    def _notify(self, asked: Asked, notice: Text) -> None:
-        """Send a progress notice without the response_url, whose five uses are kept for the answer."""
-        who = self.clerk.directory.who(asked.account)
-        self.send_progress(self.write(Answer(asked.line, said=notice), replace(asked, reply_url=""), who))
+    def _submit(self, asked: Asked) -> Future[None]:
+        """The timer starts here, so that a command that waits for a free worker also gets a notice."""
+        interim = InterimMessages(asked, self._write_interim, self.send_progress)
+        future = self.pool.submit(self._serve, asked, interim)
+        future.add_done_callback(lambda _future: interim.close())  # also if it is cancelled
+        interim.start((self.clerk.now_us() - asked.at_us) / SECOND_US)
+        return future
 
-    def _serve(self, asked: Asked) -> None:
+    def _write_interim(self, answer: Answer, asked: Asked) -> Sequence[Letter]:
+        return self.write(answer, asked, self.clerk.directory.who(asked.account))
+
+    def _serve(self, asked: Asked, interim: InterimMessages) -> None:
         """Answer and event are stored together, or not at all: then the row stays, to be taken again."""
         try:
-            with progress.reporting_to(progress.throttled(partial(self._notify, asked), self.clerk.now_us)):
-                done = self.clerk.do(asked)
-            self.inbox.finish(asked, done.event, self.write(done.answer, asked, done.who), done.filing)
+            with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.clerk.now_us)):
+                done = self.clerk.do(asked, interim.track)
+            letters = self.write(done.answer, interim.reply_target(done.answer), done.who)
+            self.inbox.finish(asked, done.event, letters, done.filing)
         except Exception:
             self.inbox.leave(asked)
             log.exception("not recorded", **asked.names)

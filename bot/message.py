@@ -4,11 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from hashlib import sha256
 from typing import Literal
 
 from bot.act import Act
 from bot.action import Json
 from bot.people import Account
+
+INTERIM = "interim/"
+SLASH_COMMAND = "command/"  # the start of a slash command's key
 
 
 @dataclass(frozen=True)
@@ -29,6 +33,11 @@ class Asked:
     id: int = 0
     act: Act | None = None
     replaces: bool = False
+
+    @property
+    def interim_id(self) -> str:
+        """The block_id that marks the messages sent while this command is still running."""
+        return INTERIM + sha256(self.key.encode(errors="replace")).hexdigest()[:32]
 
     @property
     def names(self) -> dict[str, str]:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import Executor, ThreadPoolExecutor
 from contextlib import ExitStack
 from dataclasses import dataclass, replace
@@ -21,6 +21,7 @@ from bot.decide import Glass
 from bot.desk import Desk
 from bot.event import Event
 from bot.judge import Today
+from bot.message import Letter
 from bot.observing import Beside
 from bot.pictures.drawings import Drawings
 from bot.slack.app import Reception, listen
@@ -137,7 +138,11 @@ def _parts(
         office.dispatcher.wake()
         loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, desk.wake)
 
-    desk = Desk(office.clerk, inbox, letters, answered, threads.workers, TAKEN_MAX, send_progress=outbox.put)
+    def send_progress(interim: Sequence[Letter]) -> None:
+        outbox.put(interim)
+        loop.call_soon_threadsafe(delivery.news.set)
+
+    desk = Desk(office.clerk, inbox, letters, answered, threads.workers, TAKEN_MAX, send_progress=send_progress)
     app = new_app(settings, client)
     listen_to_homes(app, homes)
     recorder = Recorder(inbox, desk.wake, threads.recorders)

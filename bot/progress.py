@@ -11,6 +11,8 @@ from bot.units import SECOND_US
 
 Listener = Callable[[Text], object]
 INTERVAL_S = 30
+WORKING_AFTER_S = 1.7  # Leaves time to show the notice within 2 s.
+WORKING = Text(en="Still working on this command…", fr="Commande en cours de traitement…")
 _listener: ContextVar[Listener | None] = ContextVar("progress_listener", default=None)
 
 

@@ -56,6 +56,8 @@ Own = Callable[[Command, Who, str | None], Report | Text | Wanted]
 """Answers from what the bot itself keeps, given who asks and in which channel; a sentence is what became of an act."""
 CarryOut = Callable[[Plan], Report]
 """Does what was approved of an own action, and tells it."""
+Track = Callable[[Look, Callable[[Look], Answer]], Look]
+"""Given a read's `Look` and a function that answers from any `Look`, return the `Look` to use."""
 
 
 @dataclass(frozen=True)
@@ -70,7 +72,7 @@ class Workflow:
     own: Mapping[str, Own] = field(default_factory=dict)
     carried_out: Mapping[str, CarryOut] = field(default_factory=dict)
 
-    def answer(self, line: str, who: Who, channel: str | None = None) -> Answer:
+    def answer(self, line: str, who: Who, channel: str | None = None, track: Track | None = None) -> Answer:
         """Do what *who* typed in *channel*. A refusal is an answer; any exception is a bug."""
         try:
             command = command_line.parse(line, self.actions)
@@ -79,12 +81,12 @@ class Workflow:
         where = self._where(command, channel)
         named = Answer(line, action=command.action.name, verb=command.verb.name, cluster=where)
         try:
-            answered = self._answer(named, command, who, channel)
+            answered = self._answer(named, command, who, channel, track)
         except Refused as refused:
             return _refused(named, refused)
         return replace(answered, report=offered(answered.report, self.actions)) if answered.report else answered
 
-    def _answer(self, named: Answer, command: Command, who: Who, channel: str | None) -> Answer:
+    def _answer(self, named: Answer, command: Command, who: Who, channel: str | None, track: Track | None) -> Answer:
         policy.require(who, command, None, self.rules)
         if command.action.name in self.own:
             return self._own(named, command, self.own[command.action.name](command, who, channel))
@@ -94,6 +96,12 @@ class Workflow:
         cluster = self.cluster_for(command.cluster, channel)
         policy.require(who, command, cluster.name, self.rules)
         look = self._look(cluster, command)
+        answer_from = partial(self._answer_from, named, command, cluster)
+        if track and command.verb.change is None:
+            look = track(look, answer_from)
+        return answer_from(look)
+
+    def _answer_from(self, named: Answer, command: Command, cluster: Cluster, look: Look) -> Answer:
         try:
             sight = _Sight(cluster, look, _gathered(look, command))
             answered = self._told(named, command, sight)

@@ -23,6 +23,7 @@ from bot.cli import (
     running,
     verify,
 )
+from bot.cli.progress import notice_if_slow
 from bot.cli.screen import language, print_json, say
 from bot.config import BadConfig
 from bot.logs import log_to_stderr
@@ -37,9 +38,9 @@ app = typer.Typer(
 )
 app.add_typer(database.app, name="db")
 app.add_typer(conf.app, name="conf")
-audit.app.command()(checkpoint.checkpoint)
-audit.app.command()(chart.chart)
-audit.app.command()(export.export)
+audit.app.command()(notice_if_slow()(checkpoint.checkpoint))
+audit.app.command()(notice_if_slow()(chart.chart))
+audit.app.command()(notice_if_slow()(export.export))
 audit.app.command()(verify.verify)
 audit.app.command()(recover.recover)
 for command in (prune.prune, prune.hold, prune.release, outputs.erase):
@@ -47,7 +48,7 @@ for command in (prune.prune, prune.hold, prune.release, outputs.erase):
 app.add_typer(audit.app, name="audit")
 app.command()(running.serve)
 app.command()(running.demo)
-app.command()(checking.check)
+app.command()(notice_if_slow()(checking.check))
 app.command()(doing.do)
 app.command()(running.manifest)
 

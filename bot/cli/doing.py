@@ -18,7 +18,7 @@ from bot.action import Finding, Json, Level
 from bot.answer import Answer
 from bot.cli.following import followed, stage
 from bot.cli.options import AsJson, ConfigFile
-from bot.cli.progress import working
+from bot.cli.progress import notice_if_slow, working
 from bot.cli.screen import language, print_json, print_report, say
 from bot.desk import Done
 from bot.message import Asked
@@ -51,7 +51,7 @@ def do(
     asked = Asked(str(uuid4()), cut(os.fsencode(line).decode(errors="replace")), account(), "cli", now_us())
     with wiring.Books.open(wiring.load(config)) as books:
         store.refuse_moved(books.ledger.engine)
-        with progress.reporting_to(_print_progress):
+        with notice_if_slow(), progress.reporting_to(_print_progress):
             done = approving.do(books.config, books.ledger.engine, asked, language())
         if not as_json:
             _print(done.answer)

@@ -5,13 +5,30 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from threading import Timer
 
 from rich.console import Console
 from rich.markup import escape
 from rich.progress import Progress
 
+from bot.cli.screen import language, say
+from bot.progress import WORKING
+
+NOTICE_AFTER_S = 1.2  # Starting the program takes the rest of 2 s.
 Tell = Callable[[str, str], None]
 """What is being done, which is said once, and how it goes just now."""
+
+
+@contextmanager
+def notice_if_slow() -> Iterator[None]:
+    """On a terminal, say on stderr that a slow command is still working. Also usable as a decorator."""
+    timer = Timer(NOTICE_AFTER_S, say, [WORKING.to(language())])
+    if sys.stderr.isatty():
+        timer.start()
+    try:
+        yield
+    finally:
+        timer.cancel()
 
 
 @contextmanager

@@ -31,7 +31,7 @@ def language() -> Language:
 
 def say(line: str) -> None:
     """To the person, never to the program that reads stdout."""
-    Console(file=sys.stderr, soft_wrap=True, highlight=False).print(escape(line))
+    Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False).print(escape(line))
 
 
 def print_json(value: Mapping[str, Json]) -> None:
@@ -57,7 +57,7 @@ def print_report(report: Report, spoken: Language) -> None:
 def _console() -> Console:
     """What reads a pipe has no width: there a table is as wide as its words."""
     wide = None if sys.stdout.isatty() else UNBOUNDED
-    return Console(soft_wrap=True, highlight=False, width=wide)
+    return Console(soft_wrap=True, highlight=False, emoji=False, width=wide)
 
 
 def found(finding: Finding, spoken: Language) -> str:

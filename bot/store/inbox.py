@@ -105,6 +105,7 @@ class SqlInbox:
             append(connection, event, self.now_us())
             if filing is not None:
                 file(connection, filing.request, filing.places, self.now_us(), self.stamp)
+            _drop_interim(connection, asked)
             if letters:
                 connection.execute(insert(outbox), [letter_row(letter) for letter in letters])
         self.leave(asked)
@@ -146,6 +147,12 @@ def free_claims(engine: Engine) -> None:
         connection.execute(update(outbox).where(outbox.c.done_us.is_(None)).values(lent_us=None))
         free_cards(connection)
         connection.execute(update(sight).values(lent_us=0))
+
+
+def _drop_interim(connection: Connection, asked: Asked) -> None:
+    """Unsent interim messages are out of date, and one that waits for a retry would delay the answer."""
+    unsent = outbox.c.done_us.is_(None) & outbox.c.lent_us.is_(None)
+    connection.execute(delete(outbox).where(unsent, outbox.c.payload.contains(f'"block_id": "{asked.interim_id}"')))
 
 
 def _received(asked: Asked) -> Event:

@@ -8,6 +8,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from bot.demo.slack.acts import is_interim
 from tests.demo.running import Site
 
 T = TypeVar("T")
@@ -104,8 +105,8 @@ def is_public(message: dict[str, Any]) -> bool:
 
 
 def messages(demo: Site) -> list[dict[str, Any]]:
-    found: list[dict[str, Any]] = demo.sim("state")["messages"]
-    return found
+    """Without interim messages, which any command may send on a busy machine."""
+    return [one for one in demo.sim("state")["messages"] if not is_interim(one["blocks"])]
 
 
 def told(demo: Site, user: str) -> str:

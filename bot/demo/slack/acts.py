@@ -12,6 +12,7 @@ from bot.demo.slack.methods.call import App, Failed
 from bot.demo.slack.people import SLACKBOT, Channel, Object, Person
 from bot.demo.slack.response_urls import ResponseUrls, check_message, say
 from bot.demo.slack.workspace import Message, View, Workspace
+from bot.message import INTERIM
 
 WAIT_S = 10.0
 SETTLE_S = 0.1  # an answer may come in several messages
@@ -124,13 +125,17 @@ class Acts:
         return ack
 
     async def _answered(self, person: Person, channel: Channel, before: Object, wait_s: float) -> None:
-        """Wait for the first answer, then until a moment passes without another."""
+        """Wait for the first answer that is not an interim message, then until a moment passes without another."""
         now, patience_s = before, wait_s
         while await self._differs(person, channel, now, patience_s):
             now, patience_s = self._screen(person, channel), SETTLE_S
 
     async def _differs(self, person: Person, channel: Channel, from_: Object, wait_s: float) -> bool:
-        return await self.workspace.changes.until(lambda: self._screen(person, channel) != from_, wait_s)
+        def differs() -> bool:
+            changed = {key for key, _ in self._screen(person, channel).items() ^ from_.items()}
+            return bool(changed - {one.ts for one in self.workspace.messages if is_interim(one.blocks)})
+
+        return await self.workspace.changes.until(differs, wait_s)
 
     def _screen(self, person: Person, channel: Channel) -> Object:
         """What is on the person's screen, threads closed, by what makes each thing new."""
@@ -148,7 +153,8 @@ class Acts:
         messages = [
             shown_message(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
         ]
-        return {"messages": messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
+        final = [one for one in messages if not is_interim(one["blocks"])]
+        return {"messages": final or messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
 
     def _views(self, person: Person) -> list[Object]:
         return [shown_view(one) for one in self.workspace.views.values() if one.user == person.id]
@@ -169,6 +175,11 @@ class Acts:
         if view is None or view.user != person.id:
             raise Impossible("no such view on this person's screen")
         return view
+
+
+def is_interim(blocks: list[Object]) -> bool:
+    """Whether the bot sent this message while its command was still running."""
+    return bool(blocks) and str(blocks[-1].get("block_id")).startswith(INTERIM)
 
 
 def _hash(view: View | None) -> str | None:
