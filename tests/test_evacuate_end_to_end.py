@@ -113,11 +113,12 @@ class Bot:
         self.clerk = Clerk(workflow, people, people, judge, now_us, lambda: ID, "en", is_whole)
         follower = Follower({cluster.name: nodes}, now_us, lambda _s: None, Secret)
         self.runner = Runner(self.docket, workflow, people, notices.tell, follower, lambda _s: None, "test")
+        self.interim = []
 
     def receive(self, line, account=ALICE, act=None):
         self.inbox.put(Asked(str(uuid4()), line, account, "slack", now_us(), "C1", "http://127.0.0.1/reply", act=act))
         with ThreadPoolExecutor(1) as pool:
-            Desk(self.clerk, self.inbox, letters, lambda _event: None, pool, send_progress=self.outbox.put).wake()
+            Desk(self.clerk, self.inbox, letters, lambda _event: None, pool, send_progress=self.interim.extend).wake()
         return self.messages()
 
     def approve_and_run(self, account=BOB):
@@ -185,7 +186,8 @@ def test_ha_guests_need_a_running_master():
 def test_200_guests_are_planned_and_rechecked_with_progress(engine):
     nodes = CrowdedCluster(operation("failing migration: target is off"))
     bot = Bot(engine, nodes)
-    notice, answer = bot.receive(LINE)
+    [answer] = bot.receive(LINE)
+    [notice] = [one for one in bot.interim if progress.WORKING.en not in one.payload["text"]]
     assert (notice.way, answer.way) == ("ephemeral", "response")
     assert "0 of 202" in notice.payload["text"]
     assert ID in answer.payload["text"]

@@ -11,6 +11,7 @@ from bot.action import Json
 from bot.cli.doing import account
 from bot.cli.options import AsJson, ConfigFile
 from bot.cli.owner import require_owner
+from bot.cli.progress import notice_if_slow
 from bot.cli.screen import language, print_json, say
 from bot.config import database_url, located
 from bot.steady import now_us
@@ -23,6 +24,7 @@ app = typer.Typer(
 
 
 @app.command()
+@notice_if_slow()
 def upgrade(config: ConfigFile) -> None:
     """Create the tables, or bring them to this version."""
     wiring.upgrade(wiring.load(config))
@@ -30,6 +32,7 @@ def upgrade(config: ConfigFile) -> None:
 
 
 @app.command()
+@notice_if_slow()
 def check(config: ConfigFile) -> None:
     """Say whether the tables, and the guards of the ledger, are those of this version."""
     wiring.require_head(wiring.load(config))
@@ -37,6 +40,7 @@ def check(config: ConfigFile) -> None:
 
 
 @app.command()
+@notice_if_slow()
 def copy(
     config: ConfigFile,
     to: Annotated[

@@ -44,7 +44,9 @@ def test_a_command_that_slack_delivers_twice_is_answered_once(troubled: Page) ->
     sent = troubled.locator("#sent summary", has_text="/pve-cluster help network")
     troubled.locator("summary", has_text="Wire").click()
     expect(sent).to_have_count(2)
-    expect(troubled.locator("#messages > li", has_text="/pve-cluster help network")).to_have_count(1)
+    expect(
+        troubled.locator("#messages > li", has_text="/pve-cluster help network", has_not_text="Still working")
+    ).to_have_count(1)
 
 
 def test_an_ack_that_gets_lost_is_told_as_slack_does_and_the_answer_comes_all_the_same(troubled: Page) -> None:

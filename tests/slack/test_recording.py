@@ -15,6 +15,7 @@ from sqlalchemy import Engine
 
 from bot import serving
 from bot.config import load
+from bot.demo.slack.acts import is_interim
 from bot.demo.slack.server import LocalSlack
 from bot.event import Event, Kind
 from bot.steady import now_us
@@ -43,7 +44,7 @@ def events(folder: Path, kind: Kind) -> int:
 
 
 def said(slack: LocalSlack) -> list[str]:
-    return [message["text"] for message in sim(slack, "state")["messages"]]
+    return [message["text"] for message in sim(slack, "state")["messages"] if not is_interim(message["blocks"])]
 
 
 async def types(slack: LocalSlack, line: str = "help", **more: Any) -> str:

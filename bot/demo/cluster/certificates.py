@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
-from functools import cache, cached_property
+from functools import cache
 from ipaddress import ip_address
+from threading import Lock
 
 from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
@@ -21,7 +22,12 @@ class Authorities:
     """That of each cluster, and of each host that stands alone, by the host that made it; made when first asked for."""
 
     def __init__(self, layout: Layout, clock: float) -> None:
-        self.of: Callable[[str], Authority] = cache(lambda _root: Authority(layout, clock))
+        self._of: Callable[[str], Authority] = cache(lambda _root: Authority(layout, clock))
+        self._lock = Lock()
+
+    def of(self, root: str) -> Authority:
+        with self._lock:  # Nodes are read in parallel, and must all get the same CA.
+            return self._of(root)
 
 
 class Authority:
@@ -33,10 +39,11 @@ class Authority:
         self._key = ec.generate_private_key(ec.SECP256R1())
         self._name = _name("PVE Cluster Manager CA", "Proxmox Virtual Environment")
         self.of_node, self.custom = cache(self._of_node), cache(self._custom)
+        self._own = self._signed(self._name, self._name, [], days=3650, age_days=90)
 
-    @cached_property
+    @property
     def own(self) -> str:
-        return self._signed(self._name, self._name, [], days=3650, age_days=90)
+        return self._own
 
     def _custom(self, node: str, number: int = 0) -> str:
         """What an administrator put beside it as pveproxy-ssl.pem, signed by somebody else; *number*: ordered for the how

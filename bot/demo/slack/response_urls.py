@@ -85,6 +85,7 @@ class ResponseUrls:
             self.workspace.remove(url.source)
             return
         check_message(body)
+        # A slash command has no source, so Slack adds a message (slackapi/bolt-js#2287, slackapi/bolt-python#1268).
         if body.get("replace_original") and url.source in self.workspace.messages:
             self.workspace.change(url.source, body)
             return
