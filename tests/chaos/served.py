@@ -61,7 +61,7 @@ NEVER_STARTED = {
 # Both letters of the end are on their way at once; one that Slack has and the database does not know of is sent again.
 MAY_REPEAT = frozenset(both("sent", 2))
 CARDS = 3  # in the channel, and with the two who can approve, of whom one reads French
-ENDS_S, SETTLES_S = 60, 180  # on PostgreSQL a bot is dead when nothing was heard of it for a minute
+ENDS_S, SETTLES_S = 60, 180  # on PostgreSQL a bot is dead when nothing was heard of it for 20 s
 
 
 @dataclass(frozen=True)
@@ -106,7 +106,7 @@ def killed_in_serve(point: Point, folder: Path, url: str, ground: Ground, transp
 
     *folder*: holds the keys to *ground*.
     """
-    with _street(folder, url, ground, transport) as one:
+    with street(folder, url, ground, transport) as one:
         shown, form = _clicked_to_death(one, point)
         with started(one.shell) as second:
             one.hears(second)
@@ -114,11 +114,11 @@ def killed_in_serve(point: Point, folder: Path, url: str, ground: Ground, transp
                 assert shown.send(form, "U0BOB", one.ground.cluster)["ack"]["ok"]
             until(lambda: one.request().state not in OPEN and one.is_quiet(), SETTLES_S)
             _require_ended(one, point, shown)
-            _ends(second)
+            shut_down(second)
 
 
 @contextmanager
-def _street(folder: Path, url: str, ground: Ground, transport: str) -> Iterator[Street]:
+def street(folder: Path, url: str, ground: Ground, transport: str) -> Iterator[Street]:
     with LocalSlack() as slack:
         shell = Shell(folder, secrets(slack)).configure(slack_table(slack, transport), DATABASE, tables(ground.ports))
         (folder / "url").write_text(url)
@@ -157,7 +157,7 @@ def _require_ended(one: Street, point: Point, shown: Card) -> None:
     assert len(reports) == 1 or (point in MAY_REPEAT and len(reports) == 2), shown.thread
 
 
-def _ends(bot: Serving) -> None:
+def shut_down(bot: Serving) -> None:
     bot.process.send_signal(signal.SIGTERM)
     assert bot.process.wait(ENDS_S) == 0
 
