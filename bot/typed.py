@@ -7,6 +7,7 @@ import shlex
 import unicodedata
 
 from bot.filter_words import filters
+from bot.formatting_marks import strip_formatting
 from bot.french_words import unaccented
 from bot.names import shortened
 from bot.own_words import said
@@ -15,8 +16,11 @@ from bot.text import Refused, Text
 MOST_CHARACTERS = 2000
 _CUT = re.compile(r"… \[(\d{1,9})\]$")
 # Slack writes links, mentions and channels as <target|label>, and & < > as entities (its message formatting).
-_LINKED = re.compile(r"<([@!#]?)([^<>|]*)(?:\|([^<>]*))?>")
+_LINKED = re.compile(r"<([@!#]|(?=[A-Za-z][\w+.-]*://|mailto:|tel:))([^\s<>|]+)(?:\|([^<>]*))?>")
 _MAILTO = re.compile(r"^(?:mailto:|tel:)")
+_BEFORE_REASON = re.compile(r"[-\u2010-\u2015]reason[\s=]+$", re.IGNORECASE)
+# Unassigned, but never drawn: reserved as Default_Ignorable_Code_Point, or noncharacters.
+_NEVER_VISIBLE = re.compile(r"[\u2065\ufdd0-\ufdef\ufff0-\ufff8\ufffe\uffff\U000e0000-\U0010ffff]")
 _ENTITIES = (("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&"))
 # iOS and macOS make one long dash of two hyphens.
 _LONG_DASHES = re.compile(r"(?<!\S)-*[\u2012-\u2015]+-*(?=\w)")
@@ -46,7 +50,7 @@ def words(line: str) -> list[str]:
     if len(line) > MOST_CHARACTERS:
         marked = _CUT.search(line)
         raise Refused(TOO_LONG.fill(length=marked[1] if marked else len(line), most=MOST_CHARACTERS))
-    text = _unlinked(line)
+    text = _unlinked(strip_formatting(_plain_blanks(line)))
     found, at = [], 0
     for one in sorted((*said(text), *filters(text)), key=lambda one: one.start):
         if one.start < at:  # within another
@@ -75,20 +79,48 @@ def _require_welcome(plain: str) -> None:
 def _require_visible(free: str) -> None:
     """What people say in their own words may hold any letter, but nothing that hides or turns round what is read."""
     for character in free:
-        if unicodedata.category(character)[0] == "C":
+        if _is_invisible(character):
             raise Refused(_why_not(character))
 
 
+def _is_invisible(character: str) -> bool:
+    category = unicodedata.category(character)
+    if category == "Cn":  # includes every emoji newer than this Python's Unicode tables
+        return bool(_NEVER_VISIBLE.match(character))
+    return category[0] == "C"
+
+
+def _plain_blanks(line: str) -> str:
+    return "".join(" " if unicodedata.category(c) == "Zs" else c for c in line.translate(_BLANKS))
+
+
 def _unlinked(line: str) -> str:
-    text = _LINKED.sub(_label, line)
+    reasons = list(said(line))
+
+    def unwrap(link: re.Match[str]) -> str:
+        if any(reason.start < link.start() < reason.end for reason in reasons):
+            return _label_with_address(link)
+        if _BEFORE_REASON.search(line, 0, link.start()):  # the link is the whole reason
+            return shlex.quote(_label_with_address(link))
+        return _label(link)
+
+    text = _LINKED.sub(unwrap, line)
     for entity, character in _ENTITIES:
         text = text.replace(entity, character)
-    return "".join(" " if unicodedata.category(c) == "Zs" else c for c in text.translate(_BLANKS))
+    return text
 
 
 def _label(match: re.Match[str]) -> str:
     mark, target, label = match.groups()
     return mark + (label or _MAILTO.sub("", target))
+
+
+def _label_with_address(link: re.Match[str]) -> str:
+    """Add the address unless the label already shows it, as it does when Slack made the link."""
+    label, address = _label(link), _MAILTO.sub("", link[2])
+    is_number = link[2].startswith("tel:") and re.sub(r"\D", "", label) == re.sub(r"\D", "", address)
+    is_shown = is_number or label.rstrip("/") in {address.rstrip("/"), address.partition("://")[2].rstrip("/")}
+    return label if link[1] or is_shown else f"{label} ({address})"
 
 
 def _why_not(character: str) -> Text:
@@ -107,7 +139,7 @@ def _why_not(character: str) -> Text:
         "PDI",
     }:
         return RIGHT_TO_LEFT.fill(code=code)
-    if unicodedata.category(character)[0] == "C":
+    if _is_invisible(character):
         return INVISIBLE.fill(code=code)
     if character.isascii():
         return SHELL.fill(character=character)

@@ -199,7 +199,7 @@ def test_what_an_action_cannot_do_is_said_in_good_french() -> None:
 
 @pytest.mark.parametrize("name", sorted(ACTIONS))
 @pytest.mark.parametrize(
-    "attack", ["; rm -rf /", "`reboot`", "$(reboot)", "| sh", "> /etc/passwd", "--cluster ;", "'; rm -rf /'"]
+    "attack", ["; rm -rf /", "x`reboot`", "$(reboot)", "| sh", "> /etc/passwd", "--cluster ;", "'; rm -rf /'"]
 )
 def test_shell_syntax_is_refused_in_every_argument(name: str, attack: str) -> None:
     assert "has no place here" in refusal(f"{name} {attack}")

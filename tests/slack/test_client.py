@@ -47,11 +47,12 @@ async def test_a_question_that_came_too_early_is_asked_again(local_slack: LocalS
         ("http://127.0.0.1:3000/api/", None),
     ],
 )
+@pytest.mark.parametrize("setting", ["http://proxy:3128", "proxy:3128"])
 def test_the_proxy_is_the_environments_unless_it_excepts_the_host(
-    monkeypatch: pytest.MonkeyPatch, url: str, proxy: str | None
+    monkeypatch: pytest.MonkeyPatch, url: str, proxy: str | None, setting: str
 ) -> None:
-    monkeypatch.setenv("HTTPS_PROXY", "http://proxy:3128")
-    monkeypatch.setenv("HTTP_PROXY", "http://proxy:3128")
+    monkeypatch.setenv("HTTPS_PROXY", setting)
+    monkeypatch.setenv("HTTP_PROXY", setting)
     monkeypatch.setenv("NO_PROXY", "example.com")
     assert proxy_for(url) == proxy
 

@@ -91,3 +91,7 @@ def called() -> set[str]:
 
 def _words(file: Path) -> list[tuple[str, str]]:
     return CALLED.findall(file.read_text())
+
+
+def test_commands_can_be_typed_in_the_bots_direct_messages() -> None:
+    assert manifest(None)["features"]["app_home"]["messages_tab_read_only_enabled"] is False
