@@ -5,6 +5,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 from typing import Protocol
 
+from bot.message import Letter
+
 
 @dataclass(frozen=True)
 class Card:
@@ -37,6 +39,12 @@ class Cards(Protocol):
 
     def later(self, drawn: Card, *, due_us: int | None) -> None:
         """It could not be drawn; None: it never can be."""
+
+    def postpone(self, waiting: Card, *, due_us: int) -> None:
+        """Return a lent card without counting an attempt."""
+
+    def notify_once(self, letter: Letter) -> None:
+        """Queue a message about a card, unless the same one was queued recently."""
 
     def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
         """Hang it there anew: as a new message, also where one hung before."""

@@ -13,6 +13,8 @@ from bot.units import SECOND_US
 
 WINDOW_US = 60 * SECOND_US
 PROGRESS_MAX = 30  # of the 50 of tier 3 (docs.slack.dev, rate limits)
+COPY_MAX = 40  # decisions on the approvers' own copies of a card; the rest is reserved for the channel
+BACKGROUND_MAX = 15  # progress on those copies, and periodic checks
 
 
 @dataclass
@@ -37,6 +39,10 @@ class Allowance:
 
     @property
     def has_room_for_progress(self) -> bool:
+        return self.is_below(PROGRESS_MAX)
+
+    def is_below(self, limit: int) -> bool:
+        """Whether the last minute had fewer than *limit* calls."""
         while self.drawn_us and self.drawn_us[0] <= self.now_us() - WINDOW_US:
             self.drawn_us.popleft()
-        return len(self.drawn_us) < PROGRESS_MAX
+        return len(self.drawn_us) < limit

@@ -13,12 +13,13 @@ from bot.attached import Turn
 from bot.incident import Incident, Line, rank
 from bot.sight import MARGIN
 from bot.slack import parts
+from bot.slack.notification import shorten
+from bot.slack.outcomes import BAD_BLOCKS
 from bot.slack.parts import Object, Part
 from bot.slack.trouble import trouble
 from bot.text import Language, Refused, Text
 from bot.units import SECOND_US
 
-TEXT_MAX = 3_800  # chat.update: msg_too_long beyond 4,000 characters
 LINES_MAX = 20
 DELETED = "message_not_found"
 
@@ -36,14 +37,23 @@ class Bulletins:
         self.require_ours(channel)
         message = {"channel": channel, **drawn(cluster, incident, self.language)}
         try:
-            if not incident.ts:
-                return str(self.client.api_call("chat.postMessage", json=message)["ts"])
-            self.client.api_call("chat.update", json={**message, "ts": incident.ts})
+            try:
+                return self._send(message, incident.ts)
+            except SlackApiError as error:
+                if trouble(error).reason not in BAD_BLOCKS:
+                    raise
+                return self._send({**message, "blocks": []}, incident.ts)
         except (SlackApiError, SlackClientError, OSError) as error:
             reason = trouble(error).reason
             if reason != DELETED:
                 raise Refused(NOT_TOLD.fill(channel=channel, reason=reason)) from error
         return incident.ts
+
+    def _send(self, message: Object, ts: str) -> str:
+        if not ts:
+            return str(self.client.api_call("chat.postMessage", json=message)["ts"])
+        self.client.api_call("chat.update", json={**message, "ts": ts})
+        return ts
 
 
 def drawn(cluster: str, incident: Incident, language: Language) -> Object:
@@ -54,8 +64,7 @@ def drawn(cluster: str, incident: Incident, language: Language) -> Object:
     more = (Turn(DIAGNOSE, f"diagnose --cluster {cluster}"),) if incident.over_us is None else ()
     drawn = [*_head(cluster, incident, lines[0], language), *shown, *parts.turns(more, language)]
     text = parts.escape("\n".join(part.text for part in drawn))
-    # A screen reader reads the text where there is one, and the blocks where there is none: never a part of it.
-    return {"text": text if len(text) <= TEXT_MAX else "", "blocks": [part.block for part in drawn]}
+    return {"text": shorten(text), "blocks": [part.block for part in drawn]}
 
 
 def _order(line: Line) -> tuple[bool, int, bool]:

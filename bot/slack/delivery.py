@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import asyncio
+import json
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from urllib.parse import urlsplit
 
 import aiohttp
@@ -14,8 +15,10 @@ from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.desk import Outbox
 from bot.message import Letter
-from bot.slack.outcomes import FAILURES, NOT_THERE, SHARED, Later, Never, of_status, sorted_out
+from bot.slack.notification import with_short_text
+from bot.slack.outcomes import BAD_BLOCKS, NOT_THERE, SHARED, Later, Never, of_status, retry_delay_s
 from bot.slack.parcels import Make, Parcels, nothing
+from bot.slack.rate_limits import RateLimits
 from bot.slack.shared import Sharing
 from bot.text import Refused, Text
 from bot.units import SECOND_US
@@ -26,8 +29,8 @@ AT_ONCE = 20
 POST_S = 8
 HELD_S = 8.0  # an outbox lends for 25 s
 RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
-ATTEMPTS_MAX = 12
-BACKOFF_MAX_S = 300
+ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
+RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
@@ -50,6 +53,7 @@ class Delivery:
 
     def __post_init__(self) -> None:
         self._sharing = Sharing(self.client, self.now_us)
+        self._limits = RateLimits(self.now_us)
         self._parcels = Parcels(self.client, self._sharing, self.make)
 
     async def run(self) -> None:
@@ -105,7 +109,7 @@ class Delivery:
 
     async def _settle(self, letter: Letter, web: aiohttp.ClientSession) -> None:
         try:
-            await self._send(letter, web)
+            await self._send_with_fallback(letter, web)
         except Never as never:
             await self._give_up(letter, str(never))
         except Later as later:
@@ -117,10 +121,10 @@ class Delivery:
             await asyncio.to_thread(self.outbox.sent, letter, now_us=self.now_us())
 
     async def _put_off(self, letter: Letter, later: Later) -> None:
-        if letter.attempts >= ATTEMPTS_MAX:
+        if letter.attempts >= ATTEMPTS_MAX or (letter.way == "file" and str(later) == "missing_scope"):
             await self._give_up(letter, str(later))
             return
-        after_s = later.after_s or min(2.0**letter.attempts, BACKOFF_MAX_S)
+        after_s = retry_delay_s(letter.attempts, later.after_s)
         due_us = self.now_us() + round(after_s * SECOND_US)
         await asyncio.to_thread(self.outbox.later, letter, due_us=due_us, why=str(later))
 
@@ -130,6 +134,17 @@ class Delivery:
             with suppress(Later, Never):
                 await self._parcels.say(letter, SLACK_SAYS.fill(why=why))
         await asyncio.to_thread(self.outbox.given_up, letter, why=why, now_us=self.now_us())
+
+    async def _send_with_fallback(self, letter: Letter, web: aiohttp.ClientSession) -> None:
+        """If Slack rejects the blocks, send the text alone: in the outbox it holds the whole message."""
+        try:
+            await self._send(letter, web)
+        except Never as never:
+            if str(never) not in BAD_BLOCKS or not letter.payload.get("blocks"):
+                raise
+            log.warning("blocks rejected, sending plain text", **letter.names, why=str(never))
+            payload = {key: value for key, value in letter.payload.items() if key != "blocks"}
+            await self._send(replace(letter, payload={**payload, "mrkdwn": False}), web)
 
     async def _send(self, letter: Letter, web: aiohttp.ClientSession) -> None:
         """Raise `Later` or `Never` if Slack did not take it."""
@@ -147,6 +162,9 @@ class Delivery:
                 return
         except Gone:
             log.info("response_url gone", **letter.names)
+        except Later:
+            if letter.attempts < RESPONSE_ATTEMPTS:
+                raise
         channel, _, user = place.partition("/")
         await self._whisper(channel, user, letter)
 
@@ -189,11 +207,13 @@ class Delivery:
             raise Gone
         if not self._is_slacks(url):
             raise Never("a response_url that is not Slack's")
-        body = {"response_type": "ephemeral", "replace_original": False, **letter.payload}
+        is_public = letter.payload.get("response_type") == "in_channel"
+        payload = with_short_text(letter.payload) if is_public else letter.payload
+        body = {"response_type": "ephemeral", "replace_original": False, **payload}
         try:
             async with web.post(url, json=body, allow_redirects=False) as response:
-                said = (await response.text())[:200]
-                if response.status != 200 or '"ok":false' in said.replace(" ", ""):
+                said = _result_code(await response.text(errors="replace"))
+                if response.status != 200 or said not in {"ok", ""}:
                     _sort_out(response.status, response.headers.get("Retry-After"), said)
         except (aiohttp.ClientError, TimeoutError) as error:
             raise Later(type(error).__name__) from error
@@ -214,19 +234,27 @@ class Delivery:
             await self._ask("chat.postMessage", channel=user, letter=letter)
 
     async def _ask(self, method: str, *, letter: Letter, **where: str) -> None:
-        try:
-            await self.client.api_call(method, json={**where, **letter.payload})
-        except FAILURES as error:
-            raise sorted_out(error) from error
+        # An ephemeral answer needs no notification, so it keeps its whole text for screen readers.
+        payload = letter.payload if method == "chat.postEphemeral" else with_short_text(letter.payload)
+        with self._limits.calling(method, where["channel"]):
+            await self.client.api_call(method, json={**where, **payload})
 
 
 def _session() -> aiohttp.ClientSession:
     return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=POST_S), trust_env=True)
 
 
+def _result_code(body: str) -> str:
+    """A response_url answers `ok` or an error code, bare or in JSON. Anything else comes from a proxy."""
+    with suppress(ValueError):
+        if isinstance(answer := json.loads(body), dict):
+            return "ok" if answer.get("ok") else str(answer.get("error"))
+    return body.strip()[:200]
+
+
 def _sort_out(status: int, retry_after: str | None, said: str) -> None:
     """What a response_url that did not answer 200 means."""
-    is_over = status in {404, 410} or "expired" in said or "used" in said
+    is_over = status in {404, 410} or said in {"expired_url", "used_url"}
     if is_over and status != 429 and status < 500:
         raise Gone
     raise of_status("response_url", status, retry_after, said)

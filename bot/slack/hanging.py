@@ -8,9 +8,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-import aiohttp
 import structlog
-from slack_sdk.errors import SlackClientError
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.action import Finding, Level
@@ -20,12 +18,12 @@ from bot.cluster.portrait import changed_votes
 from bot.docket import Docket, Illegible
 from bot.request import Request, State
 from bot.requests_action import PERSON
-from bot.slack import parts
-from bot.slack.allowance import Allowance
-from bot.slack.outcomes import LATER
-from bot.slack.request_card import Drawn, draw
+from bot.slack import card_failures, parts
+from bot.slack.allowance import BACKGROUND_MAX, COPY_MAX, Allowance
+from bot.slack.outcomes import BAD_BLOCKS, FAILURES, NOT_THERE, SHARED, Later, Never, retry_delay_s
+from bot.slack.rate_limits import RateLimits
+from bot.slack.request_card import Drawn, draw, fallbacks
 from bot.slack.shared import Sharing
-from bot.slack.trouble import Trouble, trouble
 from bot.text import Language, Refused, Text
 from bot.turn import ahead
 from bot.units import SECOND_US
@@ -33,12 +31,22 @@ from bot.units import SECOND_US
 log = structlog.get_logger()
 LOOK_S = 0.5
 AT_ONCE = 20
-COUNTDOWN_US = 60 * SECOND_US
-# What time changes on them: what is left of it, and who settles an unknown outcome, of which a cluster has one at most.
-COUNTING = frozenset({State.PENDING, State.APPROVED, State.INDETERMINATE})
-TRIES_MAX = 50
-TOO_MANY = 429
-NOT_REACHED = (SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
+RECHECK_US = 60 * SECOND_US
+# These cards can change while their request does not: what it waits for, and who settles an unknown outcome.
+RECHECKED = frozenset({State.APPROVED, State.INDETERMINATE})
+POSTPONE_US, POSTPONE_COPY_US = 2 * SECOND_US, 10 * SECOND_US
+INVITATION_S = 10  # between attempts in a channel that is closed to the bot
+REPORT_AT_ATTEMPT = 4  # a transient error has lasted 15 s by then
+REMEMBERED_MAX = 2_000
+
+
+@dataclass(frozen=True)
+class _Sent:
+    """What this process last sent for a card. *version*: `Card.drawn` at that time."""
+
+    version: int
+    state: State
+    content: int
 
 
 class Shared(Exception):
@@ -68,6 +76,8 @@ class Hanging:
     def __post_init__(self) -> None:
         self._sharing = Sharing(self.client, self.now_us)
         self._allowance = Allowance(self.now_us)
+        self._limits = RateLimits(self.now_us)
+        self._sent: dict[tuple[str, str], _Sent] = {}
 
     async def run(self) -> None:
         """Until closed or cancelled. A database that does not answer is asked again later."""
@@ -88,8 +98,6 @@ class Hanging:
 
     async def hang_due(self) -> bool:
         """Once, what is due now; whether there was any."""
-        if self._allowance.is_silent:
-            return False
         try:
             due = await asyncio.to_thread(self.cards.due, AT_ONCE, now_us=self.now_us())
         except Refused as refused:
@@ -114,7 +122,7 @@ class Hanging:
         except Exception as error:
             log.exception("a card was not drawn", request=card.request_id)
             with suppress(Refused):
-                await self._put_off(card, type(error).__name__, _pause_s(card))
+                await self._put_off(card, type(error).__name__, retry_delay_s(card.attempts))
 
     async def _hung(self, card: Card) -> None:
         try:
@@ -125,57 +133,124 @@ class Hanging:
         if request is None:
             await self._put_off(card, "no such request", None)
             return
-        if request.state is State.RUNNING and card.ts and not self._allowance.has_room_for_progress:
-            await self._record(card, request)  # as it hangs: it shows the past, so it is due soon
-            return
         try:
-            await self._draw(card, request, await asyncio.to_thread(self._drawn, card, request))
-        except Shared:
-            await self._withdraw(card)
-            await self._put_off(card, "shared with another organisation", None)
-        except NOT_REACHED as error:
-            what = trouble(error)
-            if what.status == TOO_MANY:
-                self._allowance.refused(what.retry_after_s or _pause_s(card))
-            await self._put_off(card, what.reason, _after_s(card, what))
+            try:
+                await self._draw(card, request, await asyncio.to_thread(self._drawn, card, request))
+            except Shared:
+                await self._withdraw(card)
+                raise Never(SHARED) from None
+        except (Later, Never) as error:
+            await self._handle_failure(card, request, error)
+
+    async def _handle_failure(self, card: Card, request: Request, error: Later | Never) -> None:
+        """Schedule the next attempt, and tell the requester about a card that could not be posted."""
+        is_main, user = not _is_copy(card, request), request.requester.user
+        after_s, should_tell = None, True
+        if isinstance(error, Later):
+            after_s = retry_delay_s(card.attempts, error.after_s)
+            should_tell = is_main and card.attempts == REPORT_AT_ATTEMPT
+        elif is_main and request.is_open and str(error) in NOT_THERE:
+            # Aligned, so that the cards of one channel share a conversations.info call.
+            after_s = RECHECK_US / SECOND_US if card.ts else INVITATION_S - self.now_us() / SECOND_US % INVITATION_S
+        if should_tell and (card.is_anew or not card.ts) and PERSON.fullmatch(user):
+            language = await asyncio.to_thread(self._language, user)
+            letter = card_failures.not_posted(request, card.place, error, language, self.now_us())
+            await asyncio.to_thread(self.cards.notify_once, letter)
+        await self._put_off(card, str(error), after_s)
 
     def _drawn(self, card: Card, request: Request) -> Drawn:
         waits_for = ahead(self.docket.line(), request.id) if request.state is State.APPROVED else None
         with suppress(Refused):  # until Slack says, it names those of when it was asked for
             request = self.today(request)
-        return draw(request, self.now_us(), self._language(card), has_glass=self.has_glass, ahead=waits_for)
+        return draw(request, self.now_us(), self._language(card.place), has_glass=self.has_glass, ahead=waits_for)
 
-    def _language(self, card: Card) -> Language:
+    def _language(self, place: str) -> Language:
         """Of the one person whom it reaches directly, else the bot's own."""
-        is_persons = PERSON.fullmatch(card.place)
-        return self.language_of(card.place) if is_persons and self.language_of else self.language
+        is_persons = PERSON.fullmatch(place)
+        return self.language_of(place) if is_persons and self.language_of else self.language
 
     async def _draw(self, card: Card, request: Request, drawn: Drawn) -> None:
-        message = {"blocks": drawn.blocks, "text": drawn.text}
-        if card.is_anew:
-            await self._replaced(card, MOVED)
-            card = replace(card, channel="", ts="", drawn=0)
-        if card.ts:
-            await self._require_ours(card.channel, now=False)
-            await self.client.api_call("chat.update", json={"channel": card.channel, "ts": card.ts, **message})
-            self._allowance.drew()
-        else:
-            card = await self._posted(card, message)
+        is_new, content = card.is_anew or not card.ts, hash(repr(drawn))
+        await self._require_ours(card.place, now=is_new)
+        sent = self._sent.get((card.channel, card.ts))
+        if is_new:
+            old, card = card, await self._send(replace(card, channel="", ts="", drawn=0), request, drawn)
+            if old.ts:
+                with suppress(Later):  # its buttons still act on the same request
+                    await self._replaced(old, MOVED)
+        elif sent != _Sent(card.drawn, request.state, content):
+            if not self._has_room(card, request, sent):
+                wait_us = POSTPONE_COPY_US if _is_copy(card, request) else POSTPONE_US
+                await asyncio.to_thread(self.cards.postpone, card, due_us=self.now_us() + wait_us)
+                return
+            self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
+            await self._send(card, request, drawn)
         if drawn.plan_file and card.drawn == 0:
             # Written down before its file follows: one that fails is sent again, and the card is not.
-            await self._record(card, request)
-            await self._attach(card, drawn.plan_file)
-        await self._record(replace(card, drawn=request.version), request)
+            await self._record(card, request, content)
+            if not await self._upload_plan(card, request, drawn.plan_file):
+                return
+        await self._record(replace(card, drawn=request.version), request, content)
         if self.png and card.drawn == 0 and (votes := changed_votes(request.plan)):
             self._begin(self._show(card, votes, self.png))
 
-    async def _posted(self, card: Card, message: dict[str, Any]) -> Card:
-        await self._require_ours(card.place, now=True)
-        answer = await self.client.api_call("chat.postMessage", json={"channel": card.place, **message})
+    def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
+        """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
+        is_running = request.state is State.RUNNING
+        if card.drawn == request.version and request.is_open:
+            return self._allowance.is_below(BACKGROUND_MAX)
+        if _is_copy(card, request):
+            return self._allowance.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
+        is_progress = is_running and sent is not None and sent.state is State.RUNNING
+        return self._allowance.has_room_for_progress or not is_progress
+
+    async def _send(self, card: Card, request: Request, drawn: Drawn) -> Card:
+        """Post or update the card, in a simpler form if Slack rejects its blocks."""
+        try:
+            return await self._call(card, drawn)
+        except Never as never:
+            if str(never) not in BAD_BLOCKS:
+                raise
+            log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(never))
+        language = await asyncio.to_thread(self._language, card.place)
+        compact, text_only = fallbacks(request, language, has_glass=self.has_glass)
+        with suppress(Never):
+            return await self._call(card, compact)
+        return await self._call(card, text_only)
+
+    async def _call(self, card: Card, drawn: Drawn) -> Card:
+        message = {"blocks": drawn.blocks, "text": drawn.text}
+        if card.ts:
+            with self._limits.calling("chat.update"):
+                self._allowance.drew()
+                await self.client.api_call("chat.update", json={"channel": card.channel, "ts": card.ts, **message})
+            return card
+        with self._limits.calling("chat.postMessage", card.place):
+            answer = await self.client.api_call("chat.postMessage", json={"channel": card.place, **message})
         return replace(card, channel=str(answer["channel"]), ts=str(answer["ts"]))
 
-    async def _record(self, card: Card, request: Request) -> None:
-        again_us = self.now_us() + COUNTDOWN_US if request.state in COUNTING else None
+    async def _upload_plan(self, card: Card, request: Request, plan: str) -> bool:
+        """Attach the plan, or say in the thread why not. Return False if another attempt is scheduled."""
+        try:
+            with self._limits.calling("files.getUploadURLExternal"):
+                await self._attach(card, plan)
+        except (Later, Never) as error:
+            is_final = isinstance(error, Never) or (card.attempts >= REPORT_AT_ATTEMPT and not request.is_open)
+            if is_final or card.attempts == REPORT_AT_ATTEMPT:
+                language = await asyncio.to_thread(self._language, card.place)
+                letter = card_failures.not_attached(request.id, card.place, str(error), language, self.now_us())
+                await asyncio.to_thread(self.cards.notify_once, letter)
+            if not is_final:
+                await self._put_off(card, str(error), retry_delay_s(card.attempts))
+            return is_final
+        return True
+
+    async def _record(self, card: Card, request: Request, content: int) -> None:
+        self._sent[card.channel, card.ts] = _Sent(card.drawn, request.state, content)
+        if len(self._sent) > REMEMBERED_MAX:
+            del self._sent[next(iter(self._sent))]
+        may_become_shared = request.state is State.PENDING and not _is_copy(card, request)
+        again_us = self.now_us() + RECHECK_US if may_become_shared or request.state in RECHECKED else None
         await asyncio.to_thread(self.cards.drawn, card, now_us=self.now_us(), again_us=again_us)
 
     async def _require_ours(self, place: str, *, now: bool) -> None:
@@ -189,12 +264,14 @@ class Hanging:
 
     async def _replaced(self, card: Card, text: Text) -> None:
         """What hangs there no longer shows anything; if it was deleted, all the better."""
-        language = await asyncio.to_thread(self._language, card)
+        language = await asyncio.to_thread(self._language, card.place)
         (said,) = parts.finding(
             Finding(Level.NOTE, text.fill(id=card.request_id).with_code("request.card-replaced")), language
         )
+        self._sent.pop((card.channel, card.ts), None)
         message = {"channel": card.channel, "ts": card.ts, "text": parts.escape(said.text), "blocks": [said.block]}
-        with suppress(*NOT_REACHED):
+        with suppress(Never), self._limits.calling("chat.update"):
+            self._allowance.drew()
             await self.client.api_call("chat.update", json=message)
 
     async def _attach(self, hung: Card, plan: str) -> None:
@@ -210,12 +287,12 @@ class Hanging:
     async def _show(self, hung: Card, votes: Enclosed, draw_png: Callable[[str], bytes]) -> None:
         """In its thread, once; nothing where it cannot be drawn or sent, for the card has the same as a table."""
         try:
-            language = await asyncio.to_thread(self._language, hung)
+            language = await asyncio.to_thread(self._language, hung.place)
             async with self._turn:  # each is a process, and holds a thread that the cards need too
                 png = await asyncio.to_thread(draw_png, votes.of.to(language))
             picture = {"filename": "votes.png", "content": png, "alt_txt": votes.alt.to(language) if votes.alt else ""}
             await self.client.files_upload_v2(channel=hung.channel, thread_ts=hung.ts, file_uploads=[picture])
-        except (Refused, *NOT_REACHED) as error:
+        except (Refused, *FAILURES) as error:
             log.info("a card has no picture", request=hung.request_id, why=str(error))
 
     async def _put_off(self, card: Card, why: str, after_s: float | None) -> None:
@@ -224,16 +301,9 @@ class Hanging:
         await asyncio.to_thread(self.cards.later, card, due_us=due_us)
 
 
-def _after_s(card: Card, what: Trouble) -> float | None:
-    """When to try again; None: Slack will never take it there."""
-    is_passing = what.status == 0 or what.status >= 500 or what.status == TOO_MANY or what.reason in LATER
-    if not is_passing or card.attempts >= TRIES_MAX:
-        return None
-    return what.retry_after_s or _pause_s(card)
-
-
-def _pause_s(card: Card) -> float:
-    return 2.0 ** min(card.attempts, 6)
+def _is_copy(card: Card, request: Request) -> bool:
+    """Whether the card is one person's copy, not the one in the request's channel."""
+    return card.place != request.channel and PERSON.fullmatch(card.place) is not None
 
 
 MOVED = Text(

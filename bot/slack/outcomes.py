@@ -2,19 +2,64 @@
 
 from __future__ import annotations
 
+from http import HTTPStatus
+
 import aiohttp
-from slack_sdk.errors import SlackApiError
+from slack_sdk.errors import SlackClientError
 
 from bot.slack.trouble import seconds, trouble
 
+# From the error lists of chat.postMessage, chat.update and files.getUploadURLExternal (docs.slack.dev/reference/methods).
 NOT_THERE = frozenset(
-    {"channel_not_found", "not_in_channel", "user_not_in_channel", "is_archived", "messages_tab_disabled"}
+    {
+        "channel_not_found",
+        "not_in_channel",
+        "user_not_in_channel",
+        "is_archived",
+        "is_inactive",
+        "messages_tab_disabled",
+        "cannot_reply_to_message",
+        "ekm_access_denied",
+        "no_permission",
+        "team_access_not_granted",
+        "posting_to_general_channel_denied",
+        "restricted_action",
+        "restricted_action_non_threadable_channel",
+        "restricted_action_read_only_channel",
+        "restricted_action_thread_locked",
+        "restricted_action_thread_only_channel",
+    }
+)
+BAD_BLOCKS = frozenset(
+    {"invalid_blocks", "invalid_blocks_format", "msg_blocks_too_long", "msg_too_long", "block_mismatch"}
+)
+BAD_MESSAGE = frozenset(
+    {
+        "no_text",
+        "invalid_arguments",
+        "invalid_payload",
+        "message_not_found",
+        "cant_update_message",
+        "edit_window_closed",
+        "expired_url",
+        "user_not_found",
+        "user_not_visible",
+        "user_disabled",
+        "cannot_dm_bot",
+        "storage_limit_reached",
+        "posting_to_channel_denied",
+        "alt_txt_too_large",
+        "snippet_too_large",
+    }
+)
+PERMANENT_PREFIXES = ("restricted_action", "file_upload", "file_type", "slack_connect_")
+TOKEN_ERRORS = frozenset(
+    {"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive", "not_allowed_token_type"}
 )
 SHARED = "shared with another organisation"
-FAILURES = (SlackApiError, aiohttp.ClientError, TimeoutError)
-LATER = frozenset(
-    {"ratelimited", "internal_error", "fatal_error", "service_unavailable", "request_timeout", "team_added_to_org"}
-)
+FAILURES = (SlackClientError, aiohttp.ClientError, OSError)
+BACKOFF_MAX_S = 60
+PROMPT_ATTEMPTS = 10
 
 
 class Later(Exception):
@@ -30,17 +75,26 @@ class Never(Exception):
 
 
 def sorted_out(error: Exception) -> Later | Never:
-    """What a call that failed means."""
-    if not isinstance(error, SlackApiError):
-        return Later(type(error).__name__)
+    """Only an error about the message or its channel is final. Proxy, token and unknown errors are retried."""
     said = trouble(error)
-    if said.reason in LATER or said.status == 429 or said.status >= 500:
-        return Later(said.reason, said.retry_after_s)
-    return Never(said.reason)
+    return Never(said.reason) if _is_permanent(said.reason) else Later(said.reason, said.retry_after_s)
 
 
 def of_status(what: str, status: int, retry_after: str | None, said: str = "") -> Later | Never:
-    """The same where a page answered, not the Web API."""
-    if status == 429 or status >= 500:
-        return Later(f"{what}: {status}", seconds(retry_after))
-    return Never(f"{what}: {status} {said}".strip())
+    """The same for a response_url or an upload. *said*: Slack's error code, if the response has one."""
+    if _is_permanent(said):
+        return Never(said)
+    if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
+        return Never(f"{what}: {status}")
+    return Later(f"{what}: {status}", seconds(retry_after))
+
+
+def retry_delay_s(attempts: int, retry_after_s: float | None = None) -> float:
+    """Follow Retry-After, or back off exponentially. A lasting failure is retried once a minute at most."""
+    if attempts >= PROMPT_ATTEMPTS:
+        return max(retry_after_s or 0, BACKOFF_MAX_S)
+    return retry_after_s or min(2.0**attempts, BACKOFF_MAX_S)
+
+
+def _is_permanent(code: str) -> bool:
+    return code in NOT_THERE | BAD_BLOCKS | BAD_MESSAGE or code.startswith(PERMANENT_PREFIXES)

@@ -23,6 +23,7 @@ from bot.message import Letter
 from bot.slack.outcomes import FAILURES, NOT_THERE, SHARED, Later, Never, of_status, sorted_out
 from bot.slack.parts import escape
 from bot.slack.people import Silent
+from bot.slack.rate_limits import RateLimits
 from bot.slack.shared import Sharing
 from bot.text import Language, Refused, Text
 
@@ -66,6 +67,9 @@ class Parcels:
     sharing: Sharing
     make: Make = nothing
     _turn: asyncio.Lock = field(default_factory=asyncio.Lock)
+
+    def __post_init__(self) -> None:
+        self._limits = RateLimits(self.sharing.now_us)
 
     async def send(self, letter: Letter) -> None:
         """Raise `Later` or `Never` if Slack did not take it. Why there is nothing to send is said in its place."""
@@ -121,10 +125,8 @@ class Parcels:
 
     async def _ask(self, method: str, **given: str) -> AsyncSlackResponse:
         """As a form: the one that every method takes."""
-        try:
+        with self._limits.calling(method, given.get("channel", "")):
             return await self.client.api_call(method, data=given)
-        except FAILURES as error:
-            raise sorted_out(error) from error
 
 
 async def _upload(file: Path, url: str) -> None:

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from dataclasses import dataclass
+from html import unescape
 
 from bot.act import Deed
 from bot.action import Finding, Json, Level
@@ -15,16 +16,15 @@ from bot.slack import parts
 from bot.slack.forms import is_whole
 from bot.slack.parts import Object, Part, plain
 from bot.slack.plan_parts import around_parts, outline_parts, plan_parts, plan_text
-from bot.slack.request_rows import foot, head
+from bot.slack.request_rows import foot, head, summary
 from bot.text import Language, Text
 
-TEXT_MAX = 3_800  # chat.update: msg_too_long beyond 4,000 characters
 PLAN_BLOCKS_MAX, PLAN_MAX = 30, 5_500  # what is around it needs its place too: 50 blocks, some 13,000 characters
 
 
 @dataclass(frozen=True)
 class Drawn:
-    """*text* is "" where it would be too long. *plan_file*: the whole plan, when the message cannot hold it; else ""."""
+    """*text*: for notifications. *plan_file*: the whole plan, when the message cannot hold it; else ""."""
 
     text: str
     blocks: list[Object]
@@ -45,10 +45,18 @@ def draw(
     top += [] if is_whole(request) else parts.finding(Finding(Level.BAD, TOO_LONG), language)
     buttons = buttons_of(request, language, is_short=is_short, has_glass=has_glass)
     if is_short:
-        return _drawn([*top, *plan, *bottom], buttons)
+        return _drawn(summary(request, language), [*top, *plan, *bottom], buttons)
     in_file = parts.finding(Finding(Level.WARNING, IN_FILE), language)
     shown = [*top, *in_file, *_what_fits(request.plan, language), *bottom]
-    return _drawn(shown, buttons, plan_text(request.plan, language))
+    return _drawn(summary(request, language), shown, buttons, plan_text(request.plan, language))
+
+
+def fallbacks(request: Request, language: Language, *, has_glass: bool = False) -> list[Drawn]:
+    """Simpler cards to try if Slack rejects the blocks. They omit the plan, so approval needs the form."""
+    text = summary(request, language)
+    shown = parts.context(f"{unescape(text)}\n{REJECTED.to(language)}")
+    buttons = buttons_of(request, language, is_short=False, has_glass=has_glass)
+    return [_drawn(text, [shown], buttons), Drawn(f"{text}\n{REJECTED.to(language)}. {IN_HOME.to(language)}", [])]
 
 
 def _fits(plan: list[Part]) -> bool:
@@ -61,11 +69,9 @@ def _what_fits(plan: Plan, language: Language) -> list[Part]:
     return next((one for one in shorter if _fits(one)), [])
 
 
-def _drawn(shown: list[Part], buttons: list[Object], plan_file: str = "") -> Drawn:
-    text = parts.escape("\n".join(part.text for part in shown))
+def _drawn(text: str, shown: list[Part], buttons: list[Object], plan_file: str = "") -> Drawn:
     blocks = [part.block for part in shown] + ([{"type": "actions", "elements": [*buttons]}] if buttons else [])
-    # A screen reader reads the text where there is one, and the blocks where there is none: never a part of it.
-    return Drawn(text if len(text) <= TEXT_MAX else "", blocks, plan_file)
+    return Drawn(text, blocks, plan_file)
 
 
 def buttons_of(request: Request, language: Language, *, is_short: bool, has_glass: bool) -> list[Object]:
@@ -90,11 +96,11 @@ def _button(action_id: str, label: str, style: str, value: str) -> Object:
 
 IN_FILE = Text(
     code="request.plan-attached",
-    en="The plan is longer than a message, so its commands are not here: it is whole in the file in this thread, "
-    "and in its form",
-    fr="Le plan est plus long qu'un message, donc ses commandes n'y sont pas : il est entier dans le fichier de ce fil, "
-    "et dans son formulaire",
+    en="The plan is longer than a message, so its commands are not here. The approval form shows all of it",
+    fr="Le plan est plus long qu'un message, donc ses commandes n'y sont pas. Le formulaire d'approbation le montre en entier",
 )
+REJECTED = Text(en="Slack rejected the full card", fr="Slack a refusé la carte complète")
+IN_HOME = Text(en="Open the request in the bot's Home tab", fr="Ouvrez la demande dans l'onglet Accueil du bot")
 APPROVE = Text(en="Approve", fr="Approuver")
 REVIEW = Text(en="Review and approve…", fr="Relire et approuver…")
 WHOLE = Text(en="Whole plan…", fr="Plan entier…")

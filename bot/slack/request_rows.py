@@ -14,9 +14,9 @@ from bot.people import Standing, Who
 from bot.request import NOBODY, Progress, Request, State, StepRun, Verdict
 from bot.run import KEPT, ticket_id, unit_of
 from bot.slack import parts
+from bot.slack.notification import shorten
 from bot.slack.parts import Part
 from bot.text import Language, Text
-from bot.units import SECOND_US
 from bot.words import MARKS, NAMES
 
 SAID_MAX = 2_000  # of what all steps printed: the end of it
@@ -35,6 +35,16 @@ def head(request: Request, now_us: int, language: Language, ahead: InLine | None
     rows += [(OUTCOME, request.why)] if request.why else []
     rows += [*_under_way(request), *_waits(ahead), *_deadlines(request, now_us), *_glass(request), *_look_at(request)]
     return [*parts.title(title, language), *parts.pairs(tuple(rows), language)]
+
+
+def summary(request: Request, language: Language) -> str:
+    """The notification text, escaped: what, its state, where, who, and until when."""
+    words = shorten(parts.escape(request.plan.words.to(language)), 110)
+    title = TITLE.fill(mark=MARKS[request.state], state=NAMES[request.state], words=words).to(language)
+    facts = [request.cluster, shorten(parts.escape(request.name), 30), request.id]
+    if request.state is State.PENDING:
+        facts.append(REVIEW_BY.fill(moment=moment(request.approve_by_us)).to(language))
+    return shorten(parts.clean(" · ".join([title, *filter(None, facts)])))
 
 
 def foot(request: Request, language: Language) -> list[Part]:
@@ -57,11 +67,11 @@ def still_needed(request: Request) -> Text | None:
 def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
     if request.state is State.PENDING:
         within = _within(request.demand.execute_within_s)
-        return [(APPROVE_BY, _left(request.approve_by_us, now_us)), (EXECUTE, within), *_hours(request)]
+        return [(APPROVE_BY, moment(request.approve_by_us)), (EXECUTE, within), *_hours(request)]
     if request.state is State.APPROVED and request.execute_by_us:
         waits = (request.not_before_us or 0) > now_us
         begins = [(NOT_BEFORE, moment(request.not_before_us or 0))] if waits else []
-        return [*begins, (EXECUTE_BY, _left(request.execute_by_us, now_us)), *_hours(request)]
+        return [*begins, (EXECUTE_BY, moment(request.execute_by_us)), *_hours(request)]
     return []
 
 
@@ -104,11 +114,6 @@ def _hours(request: Request) -> list[tuple[Text, Cell]]:
 
 def _within(seconds: int) -> Text:
     return SECONDS.fill(seconds=seconds) if seconds % 60 else WITHIN.fill(minutes=seconds // 60)
-
-
-def _left(until_us: int, now_us: int) -> Text:
-    minutes = (until_us - now_us) // (60 * SECOND_US)
-    return (LEFT if minutes > 0 else NONE_LEFT).fill(moment=moment(until_us), minutes=minutes)
 
 
 def _glass(request: Request) -> list[tuple[Text, Cell]]:
@@ -165,8 +170,7 @@ UNREVIEWED = Text(en="waits for its review", fr="attend son examen")
 NO_REVIEW = Text(en="nothing ran, so it needs no review", fr="rien n'a été exécuté, donc rien à examiner")
 STEPS = Text(en="Steps", fr="Étapes")
 BEFORE_IT = Text(en="… {count} characters before this:", fr="… {count} caractères avant ceci :")
-LEFT = Text(en="{moment}, {minutes} min left", fr="{moment}, encore {minutes} min")
-NONE_LEFT = Text(en="{moment}, less than 1 min left", fr="{moment}, encore moins d'1 min")
+REVIEW_BY = Text(en="review the plan in the card by {moment}", fr="plan à relire dans la carte avant {moment}")
 NOW = Text(en="Now", fr="Maintenant")
 SINCE = Text(
     en="step {number} of {of} on {node}, since {moment}", fr="étape {number} sur {of} sur {node}, depuis {moment}"

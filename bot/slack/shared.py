@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
 from slack_sdk.web.async_client import AsyncWebClient
 
-from bot.slack.outcomes import FAILURES, SHARED, Never, sorted_out
+from bot.slack.outcomes import SHARED, Never
+from bot.slack.rate_limits import RateLimits
 
 KEPT_US = 60 * 1_000_000
 FLAGS = ("is_ext_shared", "is_pending_ext_shared")
@@ -21,24 +23,31 @@ class Sharing:
     client: AsyncWebClient
     now_us: Callable[[], int]
     _ours_us: dict[str, int] = field(default_factory=dict)
+    _lookups: dict[str, asyncio.Task[bool]] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._limits = RateLimits(self.now_us)
 
     async def is_shared(self, channel: str, *, now: bool) -> bool:
-        """Raise what the client raises if Slack does not say. *now*: as it is at this moment."""
+        """Raise `Later` or `Never` if Slack does not say. *now*: as it is at this moment."""
         if channel.startswith(DIRECT):
             return False
         if not now and self.now_us() - self._ours_us.get(channel, -KEPT_US) < KEPT_US:
             return False
-        found = await self.client.api_call("conversations.info", data={"channel": channel})
+        if channel not in self._lookups or self._lookups[channel].done():  # concurrent callers share one call
+            self._lookups[channel] = asyncio.create_task(self._look_up(channel))
+        return await self._lookups[channel]
+
+    async def _look_up(self, channel: str) -> bool:
+        with self._limits.calling("conversations.info"):
+            found = await self.client.api_call("conversations.info", data={"channel": channel})
         if any(found["channel"].get(flag) for flag in FLAGS):
+            self._ours_us.pop(channel, None)
             return True
         self._ours_us[channel] = self.now_us()
         return False
 
     async def require_ours(self, channel: str) -> None:
         """For a letter. Raise `Never` if it is shared, `Later` if Slack does not say."""
-        try:
-            is_shared = await self.is_shared(channel, now=True)
-        except FAILURES as error:
-            raise sorted_out(error) from error
-        if is_shared:
+        if await self.is_shared(channel, now=True):
             raise Never(SHARED)

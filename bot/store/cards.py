@@ -8,8 +8,10 @@ from dataclasses import dataclass
 from sqlalchemy import Connection, Engine, func, insert, select, update
 
 from bot.card import Card
+from bot.message import Letter
 from bot.store.engine import reading, writing
-from bot.store.tables import card, request
+from bot.store.outbox import letter_row
+from bot.store.tables import card, outbox, request
 
 EVERY_US = 2_000_000  # at most, for one card
 LENT_US = 20 * 1_000_000
@@ -22,8 +24,9 @@ class SqlCards:
     engine: Engine
 
     def due(self, limit: int, *, now_us: int) -> list[Card]:
-        """Lend them for 20 s: until then nobody else draws the same."""
-        query = select(card).where(card.c.due_us <= now_us).order_by(card.c.due_us).limit(limit)
+        """Lend them for 20 s: until then nobody else draws the same. Channels come first, then new cards."""
+        order = (func.substr(card.c.place, 1, 1).in_(("U", "W")), card.c.ts != "", card.c.due_us)
+        query = select(card).where(card.c.due_us <= now_us).order_by(*order).limit(limit)
         with reading(self.engine) as connection:
             if connection.execute(query).first() is None:
                 return []
@@ -54,6 +57,19 @@ class SqlCards:
         """It could not be drawn; None: it never can be."""
         with writing(self.engine) as connection:
             _change(connection, drawn.request_id, drawn.place, due_us=due_us, attempts=drawn.attempts + 1)
+
+    def postpone(self, waiting: Card, *, due_us: int) -> None:
+        """Return a lent card without counting an attempt."""
+        with writing(self.engine) as connection:
+            _change(connection, waiting.request_id, waiting.place, due_us=due_us)
+
+    def notify_once(self, letter: Letter) -> None:
+        """Queue a message about a card, unless the outbox already has it. Sent messages stay there for a day."""
+        row = letter_row(letter)
+        same = select(outbox.c.id).where(outbox.c.to == letter.to, outbox.c.payload == row["payload"])
+        with writing(self.engine) as connection:
+            if connection.execute(same).first() is None:
+                connection.execute(insert(outbox), row)
 
     def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
         """Hang it there anew: as a new message, also where one hung before."""

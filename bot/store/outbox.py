@@ -14,6 +14,7 @@ from bot.store.engine import reading, writing
 from bot.store.tables import outbox
 
 LENT_US = 25 * 1_000_000  # three ways tried in turn, eight seconds each
+FAILING_ATTEMPTS = 3
 KEPT_US = 24 * 3600 * 1_000_000
 
 
@@ -59,9 +60,10 @@ class SqlOutbox:
         self._change(letter, done_us=now_us, attempts=letter.attempts + 1, why=why)
 
     def unheard(self, channel: str) -> str | None:
-        """Why the newest message to *channel*, or into a thread there, was given up; None if it was not."""
+        """Why the newest message to *channel*, or into a thread there, was given up or keeps failing; else None."""
         there = (outbox.c.to == channel) | outbox.c.to.startswith(f"{channel}#", autoescape=True)
-        ended = select(outbox.c.why).where(there, outbox.c.done_us.is_not(None)).order_by(outbox.c.id.desc())
+        tried = outbox.c.done_us.is_not(None) | (outbox.c.attempts >= FAILING_ATTEMPTS)
+        ended = select(outbox.c.why).where(there, tried).order_by(outbox.c.id.desc())
         with reading(self.engine) as connection:
             return connection.execute(ended.limit(1)).scalar_one_or_none()
 
@@ -74,7 +76,9 @@ class SqlOutbox:
 def _has_elder() -> ColumnElement[bool]:
     elder = outbox.alias()
     same_reader = (elder.c.to == outbox.c.to) & elder.c.done_us.is_(None)
-    return exists().where(same_reader, elder.c.id < outbox.c.id)
+    # Uploads go to another host, which a proxy may block while messages get through.
+    stuck_upload = (elder.c.way == "file") & (elder.c.attempts >= FAILING_ATTEMPTS)
+    return exists().where(same_reader, ~stuck_upload, elder.c.id < outbox.c.id)
 
 
 def letter_row(letter: Letter) -> dict[str, object]:
