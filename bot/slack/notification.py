@@ -1,4 +1,7 @@
-"""The top-level text of a message with blocks, which is all that a phone's notification shows."""
+"""The top-level text of a message with blocks, which is all that a phone's notification shows.
+
+Source: docs.slack.dev/changelog/2026/07/13/notification-changes.
+"""
 
 from __future__ import annotations
 

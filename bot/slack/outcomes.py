@@ -9,7 +9,7 @@ from slack_sdk.errors import SlackClientError
 
 from bot.slack.trouble import seconds, trouble
 
-# From the error lists of chat.postMessage, chat.update and files.getUploadURLExternal (docs.slack.dev/reference/methods).
+# Error codes of the chat.*, conversations.* and files.* methods.
 NOT_THERE = frozenset(
     {
         "channel_not_found",
@@ -19,9 +19,6 @@ NOT_THERE = frozenset(
         "is_inactive",
         "messages_tab_disabled",
         "cannot_reply_to_message",
-        "ekm_access_denied",
-        "no_permission",
-        "team_access_not_granted",
         "posting_to_general_channel_denied",
         "restricted_action",
         "restricted_action_non_threadable_channel",

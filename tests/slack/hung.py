@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from tests.demo.asking import words_of
 from tests.slack.office import OPS, Office, Seen
 
 MINUTE_US = 60_000_000
@@ -9,6 +10,10 @@ MINUTE_US = 60_000_000
 
 def shown(office: Office, channel: str = OPS) -> str:
     return str(office.card(channel)["blocks"])
+
+
+def card_text(card: Seen) -> str:
+    return words_of(card["blocks"])
 
 
 class Nothing:

@@ -11,8 +11,9 @@ from bot.demo.slack.kit.lint import mistakes
 from bot.demo.slack.server import LocalSlack
 from bot.incident import Incident, Line
 from bot.sight import Trouble
-from bot.slack.bulletin import TEXT_MAX, Bulletins, drawn
+from bot.slack.bulletin import Bulletins, drawn
 from bot.slack.client import sync_client
+from bot.slack.notification import NOTIFICATION_MAX
 from bot.text import Language, Refused, Text, same
 from tests.slack.running import settings_of
 
@@ -38,7 +39,7 @@ def shared(channel: str) -> None:
 def test_it_fits_and_says_how_much_is_left_out(lines: int, over_us: int | None, language: Language) -> None:
     message = drawn("pve-prod", incident(lines, over_us=over_us), language)
     assert mistakes(message["blocks"], "message") == []
-    assert len(str(message["text"])) <= TEXT_MAX
+    assert 0 < len(str(message["text"])) <= NOTIFICATION_MAX
     assert (f" {29 if over_us is None else 30} " in str(message["blocks"])) is (lines == 50)
     assert "<!here>" not in str(message["text"])
 

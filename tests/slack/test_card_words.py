@@ -18,6 +18,7 @@ from bot.slack.request_card import draw
 from bot.text import Language
 from bot.words import MARKS, NAMES
 from tests.asking import NOON_US, PVE01, plan, request
+from tests.demo.asking import words_of
 from tests.slack.any_request import LANGUAGES, said
 
 
@@ -43,8 +44,8 @@ BUTTONS = {
 @pytest.mark.parametrize("state", State)
 def test_each_state_has_its_own_word_mark_and_buttons(state: State, language: Language) -> None:
     drawn = draw(request(state=state), NOON_US, language)
-    assert f"{MARKS[state]} " in drawn.text
-    assert NAMES[state].to(language) in drawn.text
+    assert f"{MARKS[state]} " in words_of(drawn.blocks)
+    assert NAMES[state].to(language) in words_of(drawn.blocks)
     assert buttons(request(state=state), language) == BUTTONS.get(state, [])
 
 
@@ -61,7 +62,7 @@ def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
     assert buttons(replace(broken, reviewed_by="bob")) == []
     unused = replace(broken, state=State.EXPIRED, reviewed_by=NOBODY)
     assert buttons(unused) == ["again"]
-    assert "Break-glass: nothing ran, so it needs no review" in draw(unused, NOON_US, "en").text
+    assert "Break-glass: nothing ran, so it needs no review" in words_of(draw(unused, NOON_US, "en").blocks)
     assert buttons(request(state=State.RUNNING, by_glass=True)) == ["stop"]
 
 
@@ -80,17 +81,17 @@ def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
         Verdict.APPROVE, Account("T1", "UBOB"), "bob", "bob", "0" * 64, NOON_US, "button", groups=frozenset({"ops"})
     )
     drawn = draw(request(demand=Demand((Slot("ops", 2), Slot("net"))), votes=(vote,)), NOON_US, "en")
-    assert "Needs: 2 of: ops and net" in drawn.text
-    assert f"Approved by: bob · {moment(NOON_US)}" in drawn.text
-    assert "Still needed: ops and net" in drawn.text
+    assert "Needs: 2 of: ops and net" in words_of(drawn.blocks)
+    assert f"Approved by: bob · {moment(NOON_US)}" in words_of(drawn.blocks)
+    assert "Still needed: ops and net" in words_of(drawn.blocks)
 
 
 @pytest.mark.parametrize(("language", "now"), [("en", "Now: step 2 of 2"), ("fr", "Maintenant\u00a0: étape 2 sur 2")])
 def test_what_runs_now_is_named_with_its_node_and_for_how_long(language: Language, now: str) -> None:
     steps = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED, started_us=NOON_US))
     drawn = draw(request(state=State.RUNNING, steps=steps, made=plan(steps=2)), NOON_US, language)
-    assert f"{now} {'on' if language == 'en' else 'sur'} pve01" in drawn.text
-    assert moment(NOON_US) in drawn.text
+    assert f"{now} {'on' if language == 'en' else 'sur'} pve01" in words_of(drawn.blocks)
+    assert moment(NOON_US) in words_of(drawn.blocks)
     assert "({ago})" in str(drawn.blocks)
 
 
@@ -112,8 +113,8 @@ def test_of_unknown_outcome_the_place_to_look_is_named_and_that_the_cluster_is_l
     lost = request(
         state=State.INDETERMINATE, steps=(StepRun(0, Progress.DONE), StepRun(1, progress)), made=plan(steps=2)
     )
-    text = draw(lost, NOON_US, "en").text
-    assert "Look at: on pve01: `systemctl status pve-cluster-bot-abc-1-1`" in text
+    text = words_of(draw(lost, NOON_US, "en").blocks)
+    assert "Look at: on pve01: systemctl status pve-cluster-bot-abc-1-1" in text
     assert "/var/lib/pve-cluster-bot the files abc-1-1.result" in text
     assert "docs/run-once.md" in text
     assert "takes no other change until people have said here" in text
@@ -125,9 +126,11 @@ def test_what_waits_names_what_it_waits_for() -> None:
     running, lost = (
         InLine("r7", "pve-prod", state, NOON_US, NOON_US) for state in (State.RUNNING, State.INDETERMINATE)
     )
-    assert "Waits for: request r7, running" in draw(asked, NOON_US, "en", ahead=running).text
-    assert "people must settle it first (/pve-cluster requests r7)" in draw(asked, NOON_US, "en", ahead=lost).text
-    assert "Waits for" not in draw(asked, NOON_US, "en").text
+    assert "Waits for: request r7, running" in words_of(draw(asked, NOON_US, "en", ahead=running).blocks)
+    assert "people must settle it first (/pve-cluster requests r7)" in words_of(
+        draw(asked, NOON_US, "en", ahead=lost).blocks
+    )
+    assert "Waits for" not in words_of(draw(asked, NOON_US, "en").blocks)
 
 
 @pytest.mark.parametrize("language", LANGUAGES)
@@ -144,21 +147,22 @@ def test_of_a_long_plan_findings_quorum_and_undo_stay_on_the_card_and_only_comma
 
 
 def test_findings_and_quorum_stand_before_commands_and_guards() -> None:
-    text = draw(request(), NOON_US, "en").text
+    text = words_of(draw(request(), NOON_US, "en").blocks)
     assert (
         text.index("four are away") < text.index("Votes present") < text.index("To undo") < text.index("pvecm expected")
     )
 
 
 def test_what_is_needed_is_said_once_while_nobody_has_voted() -> None:
-    text = draw(request(demand=Demand((Slot("ops", 2),))), NOON_US, "en").text
+    text = words_of(draw(request(demand=Demand((Slot("ops", 2),))), NOON_US, "en").blocks)
     assert text.count("2 of: ops") == 1
 
 
-def test_the_last_minute_is_no_minute_of_nothing() -> None:
-    late = NOON_US + 59 * 60_000_000 + 1_000_000
-    assert "less than 1 min left" in draw(request(), late, "en").text
-    assert "1 min left" in draw(request(), NOON_US + 59 * 60_000_000, "en").text
+def test_notification_says_who_what_where_and_until_when() -> None:
+    asked = request()
+    text = draw(asked, NOON_US, "en").text
+    for fact in (asked.name, asked.plan.words.to("en"), asked.cluster, moment(asked.approve_by_us)):
+        assert fact in text
 
 
 def test_breaking_glass_is_not_breaking_the_ice_in_french() -> None:

@@ -14,6 +14,7 @@ from structlog.testing import capture_logs
 
 from bot.message import Letter
 from bot.slack.delivery import ATTEMPTS_MAX
+from bot.slack.outcomes import retry_delay_s
 from bot.store import NotRecorded, SqlOutbox
 from bot.store.not_recorded import BUSY
 from bot.store.outbox import LENT_US
@@ -92,20 +93,74 @@ async def test_the_letters_of_one_reader_come_in_order_whatever_stops_one(post: 
     assert post.seen == ["part 0", "part 1", "part 2", "part 3"]
 
 
-@pytest.mark.parametrize("way", ["response", "message"])
-async def test_slack_down_for_ten_minutes_loses_nothing(post: Post, way: Any) -> None:
-    post.put(post.letter("hello") if way == "response" else Letter("message", "C0OPS", {"text": "hello"}, NOON_US))
+@pytest.mark.integration
+async def test_slack_down_for_a_day_loses_nothing(post: Post) -> None:
+    post.put(post.letter("answer"), Letter("message", "C0OPS", {"text": "alarm"}, NOON_US))
     post.switch("web_api_down")
-    tried = 0
-    for _ in range(600):
+    for _ in range(20):
         await post.delivery().send_due()
-        post.passes(1)
-        tried = post.left[0].attempts
+        post.passes(72 * 60)
+    assert post.outbox.unheard("C0OPS") == "HTTP 503"
     post.switch("web_api_down", on=False)
-    post.passes(300)
     await post.delivery().send_due()
-    assert (post.seen, post.left) == (["hello"], [])
-    assert 8 <= tried <= ATTEMPTS_MAX
+    assert (sorted(post.seen), post.left, post.outbox.unheard("C0OPS")) == (["alarm", "answer"], [], None)
+
+
+@pytest.mark.parametrize("retry_after_s", [None, 1])
+def test_attempts_last_almost_a_week_at_the_fastest_pace(retry_after_s) -> None:
+    assert sum(retry_delay_s(attempt, retry_after_s) for attempt in range(ATTEMPTS_MAX)) > 6.9 * 86_400
+
+
+@pytest.mark.parametrize("error", ["token_revoked", "external_channel_migrating", "a_future_error"])
+async def test_error_that_is_not_about_the_message_is_retried(post: Post, error: str) -> None:
+    post.put(Letter("message", "C0OPS", {"text": "alarm"}, NOON_US))
+    post.slack.web_api.errors["chat.postMessage"] = error
+    await post.delivery().send_due()
+    post.slack.web_api.errors.clear()
+    post.passes(1)
+    await post.delivery().send_due()
+    assert post.seen == ["alarm"]
+
+
+async def test_rejected_blocks_fall_back_to_the_whole_text(post: Post) -> None:
+    payload = {"text": "line\n" * 200, "blocks": [{"type": "unknown"}]}
+    post.put(replace(post.letter(""), payload=payload), Letter("message", "C0OPS", payload, NOON_US))
+    await post.delivery().send_due()
+    assert post.seen == [payload["text"]] * 2
+
+
+async def test_posted_message_has_short_notification_text(post: Post) -> None:
+    for text in ("Headline\n" + "x" * 500, "&amp;" * 100):
+        post.put(Letter("message", "C0OPS", {"text": text, "blocks": [{"type": "divider"}]}, NOON_US))
+    await post.delivery().send_due()
+    assert post.seen == ["Headline …", "&amp;" * 59 + " …"]
+
+
+async def test_report_for_a_restricted_channel_goes_to_the_requester(post: Post) -> None:
+    answers = iter([{"ok": True, "channel": {}}, {"ok": False, "error": "restricted_action"}, {"ok": True}])
+    async with serving(lambda: web.json_response(next(answers))) as (url, paths):
+        post.put(Letter("message", "C0OPS#req1/U0ALICE", {"text": "report"}, NOON_US))
+        await talking_to(post, url).send_due()
+    assert (paths[1:], post.why) == (["/api/chat.postMessage"] * 2, [None])
+
+
+async def test_retry_after_pauses_only_its_method(post: Post) -> None:
+    delivery = post.delivery()
+    post.switch("rate_limited", times=1)
+    for way, to in (("ephemeral", "C0OPS/U0ALICE"), ("ephemeral", "C0OPS/U0BOB"), ("message", "C0OPS")):
+        post.put(Letter(way, to, {"text": way}, NOON_US))
+        await delivery.send_due()
+    assert post.seen == ["message"]
+    post.passes(1)
+    await delivery.send_due()
+    assert post.left == []
+
+
+async def test_failing_upload_does_not_hold_back_messages(post: Post) -> None:
+    upload = Letter("file", "U0ALICE", {}, NOON_US + SECOND_US, attempts=3)
+    post.put(upload, Letter("message", "U0ALICE", {"text": "result"}, NOON_US))
+    await post.delivery().send_due()
+    assert post.seen == ["result"]
 
 
 async def test_a_lost_answer_brings_the_letter_twice_rather_than_never(post: Post) -> None:
@@ -177,10 +232,13 @@ async def test_what_slack_will_never_take_is_given_up_at_once_and_the_log_has_it
 
 
 async def test_a_letter_is_given_up_after_its_last_attempt_and_the_next_one_then_goes(post: Post) -> None:
-    post.put(Letter("message", "C0OPS", {"text": "one"}, NOON_US), Letter("message", "C0OPS", {"text": "two"}, NOON_US))
-    post.switch("web_api_down", times=ATTEMPTS_MAX + 1)
+    post.put(
+        Letter("message", "C0OPS", {"text": "one"}, NOON_US, attempts=ATTEMPTS_MAX - 1),
+        Letter("message", "C0OPS", {"text": "two"}, NOON_US),
+    )
+    post.switch("web_api_down", times=2)
     with capture_logs() as logs:
-        for _ in range(ATTEMPTS_MAX + 1):
+        for _ in range(2):
             await post.delivery().send_due()
             post.passes(300)
     assert [one["why"] for one in logs if one["event"] == "letter given up"] == ["HTTP 503"]
@@ -239,12 +297,13 @@ async def test_a_refusal_under_status_200_is_a_refusal(post: Post) -> None:
 
 
 @pytest.mark.parametrize("way", ["response", "ephemeral", "message"])
-async def test_a_proxy_s_page_instead_of_slack_s_answer_is_no_answer(post: Post, way: Any) -> None:
-    async with serving(lambda: web.Response(status=502, text="<html>", content_type="text/html")) as (url, _):
+@pytest.mark.parametrize("status", [200, 403, 408, 502])
+async def test_a_proxy_s_page_instead_of_slack_s_answer_is_no_answer(post: Post, way: Any, status: int) -> None:
+    async with serving(lambda: web.Response(status=status, text="<html>", content_type="text/html")) as (url, _):
         to = {"response": f"{url}/response/1 C0OPS/U0ALICE", "ephemeral": "C0OPS/U0ALICE", "message": "C0OPS"}[way]
         post.put(Letter(way, to, {"text": "hello"}, NOON_US))
         await talking_to(post, url).send_due()
-    assert [(one.attempts, one.why.endswith("502")) for one in post.left] == [(1, True)]
+    assert [(one.attempts, one.why.endswith(str(status))) for one in post.left] == [(1, True)]
 
 
 @pytest.mark.parametrize("way", ["response", "ephemeral", "message"])

@@ -23,6 +23,7 @@ from bot.request import Move, State
 from bot.scope import Scope
 from bot.store.cards import EVERY_US
 from tests.demo.slack.running import sim
+from tests.slack.hung import card_text
 from tests.slack.office import OPS, Office, Seen
 
 pytestmark = pytest.mark.integration
@@ -138,7 +139,7 @@ async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked
     async with office.open():
         assert "no key" in await office.types("audit export who:bob")
         card = await confirmed(office, "audit export who:bob --format csv --public")
-    assert "Everybody in the channel where it was asked for" in card["text"]
+    assert "Everybody in the channel where it was asked for" in card_text(card)
     (table,) = files(office, OPS)
     assert content(office, table).count(b"command.answered") == 2
     assert files(office, ALICE) == []

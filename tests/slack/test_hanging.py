@@ -10,11 +10,11 @@ import pytest
 
 from bot.docket import Edit
 from bot.request import Move, Moved, Request
-from bot.slack.hanging import COUNTDOWN_US
+from bot.slack.hanging import RECHECK_US
 from bot.store.cards import EVERY_US, LENT_US
 from bot.store.docket import SqlDocket
 from bot.text import same
-from tests.slack.hung import MINUTE_US, Nothing, shown
+from tests.slack.hung import MINUTE_US, Nothing, card_text, shown
 from tests.slack.office import OPS, Office
 from tests.store.filed import spoilt
 
@@ -62,18 +62,13 @@ def _because(why: str) -> Callable[[Request, int], Edit]:
     return lambda _now, _at: Edit(fields={"why": same(why)})
 
 
-async def test_the_countdown_is_redrawn_each_minute_and_an_ended_request_no_more(office: Office) -> None:
+async def test_time_alone_redraws_no_card(office: Office) -> None:
     async with office.open():
         await office.asks()
-        assert "239 min left" in shown(office)
-        office.later_us += COUNTDOWN_US
-        await office.hanging.hang_due()
-        assert "238 min left" in shown(office)
-        await office.told("U0ALICE", "cancel")
-        before = updates(office)
-        office.later_us += 10 * COUNTDOWN_US
-        await office.hanging.hang_due()
-    assert updates(office) == before
+        for _ in range(3):
+            office.later_us += RECHECK_US
+            await office.hanging.hang_due()
+    assert updates(office) == 0
 
 
 @pytest.mark.parametrize("fault", ["rate_limited", "web_api_down"])
@@ -108,7 +103,7 @@ async def test_another_process_takes_over_the_cards(office: Office) -> None:
 async def test_what_changes_while_a_card_is_drawn_is_drawn_next(office: Office) -> None:
     async with office.open():
         await office.asks()
-    office.later_us += COUNTDOWN_US
+    office.later_us += RECHECK_US
     (card, *_) = [one for one in office.cards.due(20, now_us=office.now_us()) if one.place == OPS]
     before = office.request()
     office.docket.change("req1", lambda _now, _at: Edit(moved=Moved(Move.CANCEL, same("gone"))))
@@ -146,7 +141,7 @@ async def test_the_card_of_what_cannot_be_read_stays_as_it_is_and_a_press_on_it_
         spoilt(office.engine, "req1", demand="[]")
         assert "Request req1 cannot be read" in await office.told("U0CAROL", "approve")
         assert "Request req1 cannot be read" in await office.types("requests req1")
-        office.later_us += COUNTDOWN_US
+        office.later_us += RECHECK_US
         await office.settle()
         assert office.cards.due(9, now_us=1 << 60) == []
     assert "Turn the gear" in shown(office)
@@ -190,4 +185,4 @@ async def test_a_card_that_is_in_line_names_what_it_waits_for(office: Office) ->
         await office.asks("gear typed", "U0CAROL")
         office.moves(Move.APPROVE, "req2", execute_by_us=1 << 52)
         await office.settle()
-    assert "request req1, of unknown outcome: people must settle it first" in office.card()["text"]
+    assert "request req1, of unknown outcome: people must settle it first" in card_text(office.card())

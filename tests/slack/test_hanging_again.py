@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from bot.slack.hanging import COUNTDOWN_US
+from bot.slack.hanging import RECHECK_US
 from tests.slack.hung import delete, shown
 from tests.slack.office import OPS, Office
 
@@ -35,7 +35,7 @@ async def test_a_card_put_up_again_leaves_no_second_one_that_could_be_pressed(of
 async def test_a_card_asked_for_while_the_old_one_is_drawn_still_comes(office: Office) -> None:
     async with office.open():
         await office.asks()
-    old, office.later_us = office.card(), office.later_us + COUNTDOWN_US
+    old, office.later_us = office.card(), office.later_us + RECHECK_US
     (card,) = [one for one in office.cards.due(20, now_us=office.now_us()) if one.place == OPS]
     office.cards.put_up("req1", OPS, now_us=office.now_us())
     office.cards.drawn(replace(card, drawn=1), now_us=office.now_us(), again_us=None)

@@ -9,7 +9,7 @@ import pytest
 from bot.action import Level, Report
 from bot.docket import Edit
 from bot.observing import unheard
-from bot.slack.hanging import COUNTDOWN_US
+from bot.slack.hanging import RECHECK_US
 from bot.store import SqlOutbox
 from bot.sweep import Reminder
 from bot.text import same
@@ -110,7 +110,7 @@ async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(office: Offic
     async with office.open():
         await office.asks()
         office.channel(OPS, is_ext_shared=True)
-        office.later_us += COUNTDOWN_US
+        office.later_us += RECHECK_US
         await office.settle()
         assert "Turn the gear" not in shown(office)
         assert "no longer shown here" in office.card()["text"]

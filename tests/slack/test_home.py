@@ -23,13 +23,14 @@ from bot.policy import Rule
 from bot.request import State
 from bot.scope import Scope
 from bot.sight import LINKS, STATUS, Sight, Verdict
-from bot.slack.hanging import COUNTDOWN_US
+from bot.slack.hanging import RECHECK_US
 from bot.slack.home import MORE, home
 from bot.slack.household import Health, Household
 from bot.text import Text, same
 from tests.asking import request
 from tests.conftest import NOON_US
 from tests.demo.slack.running import until
+from tests.slack.hung import card_text
 from tests.slack.office import Office
 from tests.slack.running import delivered
 from tests.slack.visits import Visits
@@ -79,14 +80,14 @@ async def test_an_unknown_outcome_waits_for_those_who_settle_it_today(
         await before.asks(user="U0CAROL")
         before.lose()
         await before.settle()
-    assert f"Needs: {then}" in before.card()["text"]
-    after.later_us = before.later_us + COUNTDOWN_US
+    assert f"Needs: {then}" in card_text(before.card())
+    after.later_us = before.later_us + RECHECK_US
     visits = Visits.of(after)
     async with visits.open():
         await visits.comes("U0BOB")
         await after.settle()
     assert ("did" in visits.buttons("U0BOB")) is (now == "ops")
-    assert f"Needs: {now}" in after.card()["text"]
+    assert f"Needs: {now}" in card_text(after.card())
 
 
 async def test_a_refusal_reaches_who_pressed_directly(visits: Visits) -> None:

@@ -17,6 +17,7 @@ from bot.event import Kind
 from bot.policy import Rule
 from bot.request import State
 from bot.slack.settings import Group
+from tests.slack.hung import card_text
 from tests.slack.office import OPS, Office
 from tests.slack.running import delivered
 from tests.slack.test_twice import press
@@ -155,7 +156,7 @@ async def test_who_is_missing_is_named_by_group(
     async with crowded.open():
         assert "Missing: ops" in await crowded.types("gear turn", "U0ALICE")
         assert "waits for approval" in await crowded.types("gear turn", "U0CAROL")
-    assert "2 of: ops" in crowded.card()["text"]
+    assert "2 of: ops" in card_text(crowded.card())
 
 
 async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(office: Office) -> None:

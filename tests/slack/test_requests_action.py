@@ -15,6 +15,7 @@ from bot.policy import RISKS, Rule
 from bot.request import State
 from bot.requests_action import ACTION, DEEDS, SHOWN_MAX, listed
 from tests.asking import request
+from tests.slack.hung import card_text
 from tests.slack.office import Office
 from tests.store.filed import filed
 from tests.test_help import shown
@@ -53,7 +54,7 @@ async def test_a_request_is_denied_by_word_with_its_reason(office: Office, trans
         assert "Denied" in await office.types('requests deny req1 --reason "the gear is hot!"', "U0CAROL")
     request = office.request()
     assert (request.state, request.ended_by) == (State.DENIED, "T0LOCAL/U0CAROL")
-    assert "the gear is hot!" in office.card()["text"]
+    assert "the gear is hot!" in card_text(office.card())
 
 
 @pytest.mark.parametrize("quoted", ["“l’engrenage est brûlé”", "‘l’engrenage est brûlé’", "« l’engrenage est brûlé »"])
@@ -61,7 +62,7 @@ async def test_a_reason_is_quoted_as_keyboards_quote_it(office: Office, quoted: 
     async with office.open(transport):
         await office.asks()
         assert "Denied" in await office.types(f"requests deny req1 —reason {quoted}", "U0CAROL")
-    assert "l’engrenage est brûlé" in office.card()["text"]
+    assert "l’engrenage est brûlé" in card_text(office.card())
 
 
 async def test_words_are_judged_as_presses_are_and_recorded_as_words(office: Office) -> None:

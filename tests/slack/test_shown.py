@@ -8,6 +8,7 @@ import pytest
 from slack_sdk.models.blocks import Block
 
 from bot.demo.slack.kit.lint import mistakes
+from bot.slack.notification import NOTIFICATION_MAX
 from bot.slack.parts import MARKS, escape
 from bot.text import Language
 from bot.words import LEVELS, NAMES
@@ -17,7 +18,6 @@ from tests.slack.shown import NODES, Object, long_plan, messages, views
 from tests.slack.test_blocks import strings
 
 pytestmark = pytest.mark.parametrize("language", LANGUAGES)
-UPDATED_MAX = 4_000  # chat.update: msg_too_long
 
 
 def every(language: Language) -> dict[str, Object]:
@@ -38,14 +38,15 @@ def test_the_models_of_slack_s_own_library_take_each_block(language: Language) -
             assert parsed.to_dict() == block
 
 
-def test_a_screen_reader_gets_the_whole_message_or_its_blocks_and_never_a_part(language: Language) -> None:
+def test_cards_have_short_text_and_answers_have_all_their_words(language: Language) -> None:
     for name, one in messages(language).items():
         text = one["text"].replace("`", " ")
-        is_updated = "card" in name or "incident" in name
-        assert len(text) <= UPDATED_MAX if is_updated else text
+        if "card" in name or "incident" in name:
+            assert 0 < len(text) <= NOTIFICATION_MAX
+            continue
         buttons = [block for block in one["blocks"] if block["type"] == "actions"]
         shown = [words for block in one["blocks"] if block not in buttons for words in strings(block)]
-        assert not text or all(escape(word) in text for words in shown for word in words.replace("`", " ").split())
+        assert all(escape(word) in text for words in shown for word in words.replace("`", " ").split())
 
 
 def test_no_mark_stands_without_its_word(language: Language) -> None:

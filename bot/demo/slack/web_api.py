@@ -69,7 +69,7 @@ class WebApi:
             method = self._allowed(name, authorization.removeprefix("Bearer").strip() or str(args.pop("token", "")))
             self.calls.append((name, args))
             if name in self.errors:
-                raise Failed(self.errors[name])
+                return {"ok": False, "error": self.errors[name]}
             missing = [one for one in method.required if args.get(one) in (None, "")]
             if missing:
                 raise invalid_arguments(*(f"missing required field: {one}" for one in missing))
