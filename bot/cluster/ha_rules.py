@@ -108,7 +108,7 @@ def _rule(entry: Entry) -> HaRule:
     nodes = dict(_node(word, entry.line) for word in entry.words("nodes"))
     strict = entry.has("strict") or entry.has("restricted")
     is_on, failback = not entry.has("disable"), not entry.has("nofailback")
-    # Inferred from the API parameter (pve-manager 9.2.6, www/manager6/ha/rules/NodeAffinityRuleEdit.js).
+    # pve-ha-manager after 5.2.0, HA/Rules/NodeAffinity.pm: `properties` and `invert_negative_node_affinity_rules`.
     affinity = entry.keys.get("affinity", "positive")
     if affinity not in {"positive", "negative"}:
         raise Unreadable(f"line {entry.line}: {entry.id!r} is neither positive nor negative")

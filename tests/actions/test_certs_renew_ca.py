@@ -113,7 +113,7 @@ def test_a_new_certificate_that_is_not_shown_says_how_to_have_it_shown() -> None
     hidden = renewed(*NODES)
     served = {**hidden.served.by_node, FIRST: ServedCertificate("0F:0F")}
     report = renewed_ca.report(ARGS, NOW, replace(hidden, served=EachNode(served, {})))
-    assert [(f.text.en, f.fix and f.fix.en) for f in report.findings] == [(renewed_ca.OLD_SHOWN.en, words.RESTART.en)]
+    assert [(f.code, f.fix and f.fix.en) for f in report.findings] == [(renewed_ca.OLD_SHOWN.code, words.RESTART.en)]
 
 
 @pytest.mark.parametrize("files", [(), (CERTIFICATE,)])

@@ -108,23 +108,23 @@ def test_each_refusal_has_a_case() -> None:
 @pytest.mark.parametrize("name", CASES)
 def test_what_forbids_it_and_nothing_else(name: str) -> None:
     for found in CASES[name]:
-        assert {one.text.en for one in found if one.blocks} == {REFUSALS[name].en}
+        assert {one.code for one in found if one.blocks} == {REFUSALS[name].code}
 
 
 def notes(found: list[Finding]) -> set[str]:
     assert not any(one.blocks for one in found), found
-    return {one.text.en for one in found}
+    return {one.code for one in found}
 
 
 def test_the_first_service_arms_a_watchdog_and_the_card_says_after_how_many_failures() -> None:
-    [first] = [one for one in add(**UNUSED) if one.text.en == consequences.FIRST.en]
+    [first] = [one for one in add(**UNUSED) if one.code == consequences.FIRST.code]
     assert first.level is Level.WARNING
     assert (first.text.values["node"], first.text.values["seconds"]) == ("pve01", 60)
     assert "survives 1 more failure before that" in first.text.to("en")
 
 
 def test_a_further_node_is_armed_too_and_one_that_is_already_is_not_told() -> None:
-    assert consequences.ARMS.en in notes(adding_("102"))
+    assert consequences.ARMS.code in notes(adding_("102"))
     assert notes(adding_("101")) == set()
 
 
@@ -137,9 +137,9 @@ def test_a_node_whose_watchdog_is_still_held_is_armed_although_its_last_service_
 @pytest.mark.parametrize(
     ("args", "expected"),
     [
-        (Adding(Sid("102")), {consequences.ARMS.en, consequences.STARTS.en}),
-        (Adding(Sid("101"), state=State("stopped")), {consequences.STOPS.en}),
-        (Adding(Sid("102"), state=State("stopped")), {consequences.ARMS.en}),
+        (Adding(Sid("102")), {consequences.ARMS.code, consequences.STARTS.code}),
+        (Adding(Sid("101"), state=State("stopped")), {consequences.STOPS.code}),
+        (Adding(Sid("102"), state=State("stopped")), {consequences.ARMS.code}),
         (Adding(Sid("101"), state=State("ignored")), set()),
     ],
 )
@@ -156,12 +156,12 @@ def test_what_ha_does_at_once(args: Adding, expected: set[str]) -> None:
     ],
 )
 def test_what_binds_a_guest_to_its_node_is_said(file: GuestFile, text: Text) -> None:
-    assert notes(add(file=file)) == {text.en}
+    assert notes(add(file=file)) == {text.code}
 
 
 def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() -> None:
     found = add(**disarmed())
-    assert [one.ask for one in found if one.text.en == standing.DISARMED.en] == ["ha arm"]
+    assert [one.ask for one in found if one.code == standing.DISARMED.code] == ["ha arm"]
 
 
 def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:
@@ -190,18 +190,18 @@ def test_disarm_waits_for_recovery() -> None:
 def test_set_says_that_a_guest_is_shut_down() -> None:
     assert [one.code for one in check.set_(STOP, facts())] == ["ha.stops-guest", "ha.forced-stop"]
     ignore = Setting(Sid("100"), state=State("ignored"))
-    assert notes(check.set_(ignore, facts())) == {consequences.UNPROTECTED.en, consequences.RELEASES.en}
+    assert notes(check.set_(ignore, facts())) == {consequences.UNPROTECTED.code, consequences.RELEASES.code}
     assert notes(check.set_(START, facts(**seen("stopped", "stopped"), lrm=Lrms()))) == {
-        consequences.STARTS.en,
-        consequences.FIRST.en,
+        consequences.STARTS.code,
+        consequences.FIRST.code,
     }
 
 
 def test_a_watchdog_is_let_go_only_when_no_service_is_left_on_its_node_not_even_a_stopped_one() -> None:
     """By what HA's part on a node does (LRM.pm)."""
     beside = replace(HA, services={**HA.services, "ct:101": ("pve01", "stopped")})
-    assert consequences.RELEASES.en in notes(check.remove(REMOVE, facts()))
-    assert consequences.RELEASES.en not in notes(check.remove(REMOVE, facts(ha=beside)))
+    assert consequences.RELEASES.code in notes(check.remove(REMOVE, facts()))
+    assert consequences.RELEASES.code not in notes(check.remove(REMOVE, facts(ha=beside)))
 
 
 def test_a_service_in_error_cannot_be_ignored() -> None:
@@ -210,14 +210,14 @@ def test_a_service_in_error_cannot_be_ignored() -> None:
 
 
 def test_disarm_names_what_is_not_recovered_meanwhile() -> None:
-    [found] = [one for one in check.disarm(Disarming(), facts()) if one.text.en == consequences.NOTHING_RECOVERED.en]
+    [found] = [one for one in check.disarm(Disarming(), facts()) if one.code == consequences.NOTHING_RECOVERED.code]
     assert found.text.values["services"] == "vm:100"
 
 
 def test_ignore_does_not_disarm_a_node_in_maintenance_that_still_has_services() -> None:
     known = facts(**maintained())
-    assert consequences.KEEPS.en in notes(check.disarm(Disarming(mode=Mode("ignore")), known))
-    assert consequences.KEEPS.en not in notes(check.disarm(Disarming(), known))
+    assert consequences.KEEPS.code in notes(check.disarm(Disarming(mode=Mode("ignore")), known))
+    assert consequences.KEEPS.code not in notes(check.disarm(Disarming(), known))
 
 
 def argv(*steps: Any) -> list[tuple[str, ...]]:

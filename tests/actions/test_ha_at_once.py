@@ -25,5 +25,5 @@ TEMPLATE = GuestFile(exists=True, is_template=True)
     ],
 )
 def test_all_that_forbids_it_is_said_at_once(found: list[Finding], texts: tuple[Text, ...]) -> None:
-    assert {one.text.en for one in found} == {text.en for text in texts}
+    assert {one.code for one in found} == {text.code for text in texts}
     assert not any(one.ask.startswith("ha add") for one in found), "which would be refused again"

@@ -88,7 +88,7 @@ def test_whether_it_is_armed(other: dict[str, Any], disarms: tuple[Level, Text],
 
 def test_what_is_left_is_never_good_and_says_that_ha_goes_on() -> None:
     report = told.left(told.added(Adding(SID), facts(), facts()))
-    assert (report.level, report.findings[0].text.en) == (Level.WARNING, told.MAYBE.en)
+    assert (report.level, report.findings[0].code) == (Level.WARNING, told.MAYBE.code)
     assert told.left(told.removed(OfService(SID), facts(), facts())).level is Level.BAD
 
 
@@ -154,11 +154,11 @@ def test_status_where_nobody_says() -> None:
 def test_status_names_what_is_wrong_and_what_mends_it(other: dict[str, Any], text: Text | None, ask: str) -> None:
     [found] = shown(facts(**other)).findings
     assert found.ask == ask
-    assert text is None or found.text.en == text.en
+    assert text is None or found.code == text.code
 
 
 def test_status_without_quorum_says_who_resets_itself() -> None:
-    found = [one for one in shown(facts(off("pve02", "pve03"))).findings if one.text.en == status.NO_QUORUM.en]
+    found = [one for one in shown(facts(off("pve02", "pve03"))).findings if one.code == status.NO_QUORUM.code]
     assert [(one.level, one.ask) for one in found] == [(Level.BAD, "diagnose quorum")]
 
 

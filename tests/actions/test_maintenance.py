@@ -61,11 +61,11 @@ def constants(module: ModuleType) -> dict[str, Text]:
 
 
 def blocking(found: list[Finding]) -> set[str]:
-    return {finding.text.en for finding in found if finding.blocks}
+    return {finding.code for finding in found if finding.blocks}
 
 
 def said(found: list[Finding], text: Text) -> Finding | None:
-    return next((one for one in found if one.text.en == text.en), None)
+    return next((one for one in found if one.code == text.code), None)
 
 
 BOTH: dict[str, dict[str, Any]] = {
@@ -97,12 +97,12 @@ ALSO = {"NO_QUORUM": {"NOBODY_ELSE"}}
 def test_what_forbids_to_enter(name: str) -> None:
     texts = constants(refusals_enter)
     found = blocking(check_enter.check(ARGS, ENTERS[name]))
-    assert found == {texts[one].en for one in {name, *ALSO.get(name, ())}}
+    assert found == {texts[one].code for one in {name, *ALSO.get(name, ())}}
 
 
 @pytest.mark.parametrize("name", LEAVES)
 def test_what_forbids_to_leave(name: str) -> None:
-    assert blocking(check_leave.check(ARGS, LEAVES[name])) == {constants(refusals_leave)[name].en}
+    assert blocking(check_leave.check(ARGS, LEAVES[name])) == {constants(refusals_leave)[name].code}
 
 
 @pytest.mark.parametrize(
@@ -112,7 +112,7 @@ def test_what_forbids_to_leave(name: str) -> None:
 def test_no_refusal_is_without_a_case(module: ModuleType, check: object, seen: dict[str, Facts]) -> None:
     stranger = Args(NodeName("pve09"))
     assert callable(check)
-    assert blocking(check(stranger, facts())) == {constants(module)["NO_SUCH_NODE"].en}
+    assert blocking(check(stranger, facts())) == {constants(module)["NO_SUCH_NODE"].code}
     assert {*constants(module)} == {*seen, "NO_SUCH_NODE"}
 
 
@@ -120,13 +120,13 @@ def test_all_that_forbids_it_is_said_at_once() -> None:
     seen = in_maintenance(ha_package=OLD, services=NOBODY, writable=NO_TELLER)
     texts = constants(refusals_enter)
     assert blocking(check_enter.check(ARGS, seen)) == {
-        texts[name].en for name in ("NO_TELLER", "NOT_KNOWN", "TOO_OLD", "ALREADY")
+        texts[name].code for name in ("NO_TELLER", "NOT_KNOWN", "TOO_OLD", "ALREADY")
     }
 
 
 @pytest.mark.parametrize("seen", [facts(ha=replace(HA, asked=frozenset({"pve03"}))), facts(lrm=lrms("pve03"))])
 def test_a_node_that_is_on_its_way_in_or_out_is_not_told_again(seen: Facts) -> None:
-    assert blocking(check_enter.check(ARGS, seen)) == {refusals_enter.ALREADY.en}
+    assert blocking(check_enter.check(ARGS, seen)) == {refusals_enter.ALREADY.code}
 
 
 def test_a_node_that_is_no_member_to_ha_yet_may_enter() -> None:

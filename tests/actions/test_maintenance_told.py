@@ -123,7 +123,7 @@ def headed(report: Report) -> tuple[Level, str]:
 
 
 def finding(report: Report, text: Text) -> Finding:
-    return next(one for one in report.findings if one.text.en == text.en)
+    return next(one for one in report.findings if one.code == text.code)
 
 
 def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() -> None:
@@ -217,9 +217,9 @@ def test_where_no_log_says_since_when_it_says_so() -> None:
 
 def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
     assert headed(reading(facts())) == (Level.GOOD, "No node is in maintenance")
-    assert reading(facts(lrm=lrms("pve03"))).findings[0].text.en == status.BY_ITSELF.en
+    assert reading(facts(lrm=lrms("pve03"))).findings[0].code == status.BY_ITSELF.code
     assert reading(facts(without_corosync("pve01", "pve02", "pve03"))).level is Level.UNKNOWN
-    assert reading(facts(ha=replace(HA, disarm="disarmed"))).findings[0].text.en == status.DISARMED.en
+    assert reading(facts(ha=replace(HA, disarm="disarmed"))).findings[0].code == status.DISARMED.code
 
 
 # The reminder

@@ -204,7 +204,7 @@ def test_what_the_node_of_the_step_cannot_see_is_told_afterwards(booted: Lab, bo
         report = bot.reports[-1]
     require(ended, State.FAILED)
     assert report.level is Level.BAD
-    assert NOT_CONNECTED.en in {found.text.en for found in report.findings}
+    assert NOT_CONNECTED.code in {found.code for found in report.findings}
     assert "pve02 ↔ pve03" in "\n".join(found.text.to("en") for found in report.findings)
     until(lambda: connected(booted, 2) == [2, 2, 2], within_s=120)
     require(bot.change("links remove 2"), State.SUCCEEDED)

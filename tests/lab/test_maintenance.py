@@ -90,7 +90,7 @@ def said_before(bot: Changing) -> set[str]:
     """The findings of a request, by their templates."""
     answer = bot.ask(f"{ENTER} --dry-run")
     assert answer.report is not None, answer.refusal
-    return {finding.text.en for finding in answer.report.findings}
+    return {finding.code for finding in answer.report.findings}
 
 
 # What forbids it
@@ -112,7 +112,7 @@ def test_what_forbids_it(lab: Lab, bot: Changing, verb: str, name: str) -> None:
 
 def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: Changing) -> None:
     assert {
-        one.en for one in (consequences.MOVES, consequences.DOWNTIME, consequences.STAY, consequences.KEEPS)
+        one.code for one in (consequences.MOVES, consequences.DOWNTIME, consequences.STAY, consequences.KEEPS)
     } <= said_before(bot)
     request = bot.file(ENTER)
     assert [step.on for step in request.plan.steps] == [FIRST, FIRST]
@@ -165,7 +165,7 @@ def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bo
 
 def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, bot: Changing) -> None:
     with ha_rule(lab, FIRST, "here", (THIRD,), VM, strict=True):
-        assert consequences.STUCK.en in said_before(bot)
+        assert consequences.STUCK.code in said_before(bot)
         request = bot.file(ENTER)
         bot.approve(request)
         require(bot.run(request), State.SUCCEEDED)
