@@ -40,7 +40,7 @@ from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.pinned_host_keys import PinnedHostKeys, stale_keys
 from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.quorum import Quorum
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.services import Daemons
 from bot.cluster.views import Views
 from bot.text import Text, literal
@@ -63,6 +63,7 @@ class Facts:
     daemons: EachNode[Daemons] = NO_ANSWERS
     metrics: EachNode[NodeMetrics] = NO_ANSWERS
     disks: EachNode[RootDisk] = NO_ANSWERS
+    inodes: EachNode[RootInodes] = NO_ANSWERS
     pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
     clocks: EachNode[Clock] = NO_ANSWERS
     addresses: EachNode[Addresses] = NO_ANSWERS
@@ -143,6 +144,7 @@ def seen(facts: Facts, at_us: int) -> Sight:
         daemons=facts.daemons,
         metrics=facts.metrics,
         disks=facts.disks,
+        inodes=facts.inodes,
         pmxcfs=facts.pmxcfs,
         clocks=facts.clocks,
         resources=facts.resources,
@@ -150,7 +152,7 @@ def seen(facts: Facts, at_us: int) -> Sight:
     links_of = link_ends.Facts(facts.conf, facts.stats, NOT_ASKED, facts.addresses)
     certs_of = certs.Facts(facts.certificates, members=facts.members)
     reports = {
-        STATUS: status.report(status.Shown(), views_of, views_of),
+        STATUS: status.ungrouped_report(status.Shown(), views_of),
         LINKS: links.report(NoArgs(), links_of, links_of),
         CERTS: certs.report(NoArgs(), certs_of, certs_of),
     }
@@ -198,7 +200,7 @@ def _explanations(about: str) -> Iterator[str]:
     if kind == "daemons" and names[1] == "pve-ha-crm":
         yield "ha-master"
     if kind in {"metrics", "ha-lrm"}:
-        yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full"))
+        yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full", "inodes-full"))
     if kind == "ha-lrm":
         yield f"daemons {names[0]} pve-ha-lrm"
 
@@ -241,9 +243,14 @@ WORSE = {
     "link": "cut",
     ENDS: "expired",
     "disk": "disk-full",
+    "inodes": "inodes-full",
     "ha-fence": "ha-recovery",
 }
-CHECK_OF = {"disk-full": "disk", **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha")}
+CHECK_OF = {
+    "disk-full": "disk",
+    "inodes-full": "inodes",
+    **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
+}
 _NODE, _FILE = ("node",), ("node", "file")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
 _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
@@ -259,6 +266,8 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     ("metrics", _NODE, (node_health.METRICS_STALE, node_health.METRICS_MISSING)),
     ("disk", _NODE, (node_health.DISK_LOW,)),
     ("disk-full", _NODE, (node_health.DISK_FULL,)),
+    ("inodes", _NODE, (node_health.INODES_LOW,)),
+    ("inodes-full", _NODE, (node_health.INODES_FULL,)),
     ("host-keys", _NODE, (pinned_host_keys.STALE,)),
     ("ha-master", (), (ha_findings.MASTER_STALE, ha_findings.MASTER_MISSING, ha_findings.MASTER_OFFLINE)),
     ("ha-fence", _NODE, (ha_findings.NODE_OFFLINE, ha_findings.IN_FENCE)),

@@ -14,7 +14,7 @@ from bot.cluster.node_health import NodeHealth
 from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.quorum import Quorum
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.services import Daemons
 from bot.cluster.versions import Booted, CorosyncVersion, PveVersion
 from bot.cluster.views import Views, pmxcfs_outages, side_by_side, silences
@@ -44,6 +44,7 @@ class Facts:
     daemons: EachNode[Daemons] = NO_ANSWERS
     metrics: EachNode[NodeMetrics] = NO_ANSWERS
     disks: EachNode[RootDisk] = NO_ANSWERS
+    inodes: EachNode[RootInodes] = NO_ANSWERS
     pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
 
 
@@ -55,7 +56,9 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
     nodes = _nodes(args, facts)
     answered = [node for node in nodes if node in facts.booted.by_node or node in facts.members.by_node]
     differences = _differences(facts)
-    health = NodeHealth(facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock)
+    health = NodeHealth(
+        facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock, facts.inodes
+    )
     outages = pmxcfs_outages(Views(facts.quorum, facts.members, NOT_ASKED))
     silent = [one for one in _silent(facts) if one.text.values["node"] not in outages]
     found = (

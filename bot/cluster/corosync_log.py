@@ -28,7 +28,7 @@ class LinkTurn:
 
 @dataclass(frozen=True)
 class CorosyncLog:
-    """Oldest first. *asked_at_us*: when the bot asked, by its own clock."""
+    """Oldest first. *asked_at_us*: when the bot asked, by its own clock. *tested*: the lines that a link test caused."""
 
     ARGV: ClassVar[tuple[str, ...]] = (
         "journalctl",
@@ -42,6 +42,7 @@ class CorosyncLog:
 
     lines: tuple[LogLine, ...]
     asked_at_us: int = 0
+    tested: frozenset[LogLine] = frozenset()
 
     @classmethod
     def parse(cls, output: Output) -> Self:
@@ -57,8 +58,8 @@ class CorosyncLog:
 
     @cached_property
     def routine(self) -> frozenset[LogLine]:
-        """The lines that a start, a join or an orderly shutdown explains."""
-        return routine_lines(self.lines)
+        """The lines that a start, a join, an orderly shutdown or a link test explains."""
+        return routine_lines(self.lines) | self.tested
 
     @cached_property
     def current_run(self) -> tuple[LogLine, ...]:

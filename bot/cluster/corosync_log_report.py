@@ -10,6 +10,7 @@ from bot.action import Code, EachNode, Finding, Json, Level, Report, Table
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.corosync_messages import KNOWN, known
 from bot.cluster.journal import LogLine
+from bot.cluster.link_test_log import mark_link_tests
 from bot.cluster.silence import silent
 from bot.cluster.worst import worst_of
 from bot.moments import moment
@@ -42,7 +43,7 @@ class Facts:
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
-    by_node = facts.log.by_node
+    by_node = mark_link_tests(facts.log.by_node)
     found = (*findings(by_node), *(silent(node, why) for node, why in facts.log.silent.items()))
     return Report(
         level=worst_of((finding.level for finding in found), answered=bool(by_node)),

@@ -49,6 +49,7 @@ CHECKS = {
     "daemons": Text(en="Proxmox VE daemons", fr="démons de Proxmox VE"),
     "metrics": Text(en="node status updates", fr="mises à jour de l'état des nœuds"),
     "disk": Text(en="root disk space", fr="espace du disque racine"),
+    "inodes": Text(en="root disk inodes", fr="inodes du disque racine"),
     "ha": same("HA"),
     "certificates": Text(en="certificates", fr="certificats"),
     "web": Text(en="certificate on port 8006", fr="certificat du port 8006"),

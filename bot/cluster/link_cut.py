@@ -17,6 +17,7 @@ from bot.run import KEPT
 TABLE = UNIT = "pve-cluster-bot-link-test"
 RECORD = f"{KEPT}/link-test"
 HELD = "the quorum held"
+MARKER = "pve-cluster-bot: link test cuts link {link} for {seconds} s to node IDs {peers}"
 DELETE = f"nft delete table inet {TABLE}"
 GRACE_S = 5  # the script takes its table away itself; the timer comes this much later
 CALM_S = 15  # for so long all links stood, and the ring, before one is cut
@@ -35,6 +36,7 @@ GONE = f"add table inet {TABLE}; delete table inet {TABLE}"
 # is-active    before the rule, and after it: whoever was stopped in between for long must not cut without a timer
 # '' TERM   systemd tells every process of the unit to end, those that take the table away too (seen)
 # whole     once more right before the rule: the looks above take seconds
+# logger    `journalctl --unit` also shows root's entries with OBJECT_SYSTEMD_UNIT (systemd 252). `link_test_log` reads the marker
 # placed    before it is: a program that is told to end in the midst may have done its work
 _SCRIPT = f"""set -eu
 umask 077
@@ -117,6 +119,8 @@ see
 whole
 at="cutting"
 was=$beside down="" switched=""
+printf '%s\\n' OBJECT_SYSTEMD_UNIT=corosync.service \\
+  "MESSAGE={MARKER.format(link="$link", seconds="$seconds", peers="$*")}" | logger --journald || :
 keep "cut_us=$(date +%s%6N)"
 placed=yes
 cut=$(now)

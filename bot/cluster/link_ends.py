@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.action import NOT_ASKED, EachNode
 from bot.cluster.addresses import Addresses
 from bot.cluster.corosync_conf import CorosyncConf, is_ip
 from bot.cluster.corosync_log import CorosyncLog
 from bot.cluster.link_stats import LinkStat, LinkStats
+from bot.cluster.link_test_log import mark_link_tests
 from bot.names import NodeName
 
 SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
@@ -30,7 +31,7 @@ class Facts:
 class Pair:
     """One link between two nodes; an end that could not be asked is None. *turned_us*: when it last came up or went down.
 
-    *orderly_downs*: how many of `downs` a shutdown or restart of either node explains.
+    *orderly_downs*: how many of `downs` a link test, or a shutdown or restart of either node, explains.
     *interface_mtu*: the larger MTU of the two interfaces, or `knet_mtu` if that is set; None if unknown.
     """
 
@@ -87,6 +88,7 @@ class Pair:
 
 def pairs(facts: Facts, conf: CorosyncConf) -> tuple[Pair, ...]:
     """Every link of every two nodes of *conf*, whether or not anybody could be asked about it."""
+    facts = replace(facts, log=replace(facts.log, by_node=mark_link_tests(facts.log.by_node)))
     names, turned = sorted(conf.nodes), _turned(facts)
     ips = {(name, link): link_ip(facts, conf, name, link) for name in names for link in conf.links}
     mtus = {(name, link): _interface_mtu(facts, conf, name, ip) for (name, link), ip in ips.items()}
@@ -177,11 +179,13 @@ def _orderly_downs(facts: Facts, conf: CorosyncConf, a: NodeName, b: NodeName, l
     failures = 0
     for (node, peer), count in counts.items():
         log = facts.log.by_node.get(node)
-        routine = [line in log.routine for line in log.downs.get((conf.nodes[peer].id, link), ())] if log else []
+        downs = log.downs.get((conf.nodes[peer].id, link), []) if log else []
+        routine = [line in log.routine for line in downs] if log else []
         if log and not log.is_partial:
             failures = max(failures, count - sum(routine))
         else:  # both ends count a failure, whereas a restart resets the counter of one end
-            failures = max(failures, min(counts.values()), min(count, routine.count(False)))
+            tested = len(log.tested.intersection(downs)) if log else 0
+            failures = max(failures, min(counts.values()) - tested, min(count, routine.count(False)))
     return max(counts.values()) - failures
 
 

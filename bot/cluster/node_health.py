@@ -13,7 +13,7 @@ from bot.cluster.ha_resources import HaResources
 from bot.cluster.members import Members
 from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.pmxcfs_log import PmxcfsLog
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.services import HA_UNITS, Daemons
 from bot.names import NodeName
 from bot.text import Text
@@ -23,6 +23,7 @@ T = TypeVar("T")
 STALE_S = 60  # pvestatd publishes every 10 s
 STARTUP_S = 120
 LOW_PERCENT, LOW_KIB, FULL_KIB = 90, 10 * 1024**2, 100 * 1024
+FULL_INODES = 100
 
 
 @dataclass(frozen=True)
@@ -35,6 +36,7 @@ class NodeHealth:
     disks: EachNode[RootDisk]
     logs: EachNode[PmxcfsLog]
     clocks: EachNode[Clock]
+    inodes: EachNode[RootInodes]
 
     @property
     def reads(self) -> Reads:
@@ -42,6 +44,7 @@ class NodeHealth:
             "daemons": (self.daemons,),
             "metrics": (self.metrics, self.clocks),
             "disk": (self.disks,),
+            "inodes": (self.inodes,),
             "pmxcfs": (self.logs,),
         }
 
@@ -82,6 +85,17 @@ class NodeHealth:
             yield Finding(Level.BAD, WRITE_FAILED.fill(node=node, line=failure.text[:200]), CHECK_DISK.fill(node=node))
         if disk and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB:
             yield Finding(Level.WARNING, DISK_LOW.fill(**usage), FREE.fill(node=node))
+        yield from self._check_inodes(node)
+
+    def _check_inodes(self, node: NodeName) -> Iterator[Finding]:
+        inodes = self.inodes.by_node.get(node)
+        if inodes is None or not inodes.total:
+            return
+        usage, fix = {"node": node, "free": inodes.available, "total": inodes.total}, FREE_INODES.fill(node=node)
+        if inodes.available < FULL_INODES:
+            yield Finding(Level.BAD, INODES_FULL.fill(**usage), fix)
+        elif 100 * (inodes.total - inodes.available) >= LOW_PERCENT * inodes.total:
+            yield Finding(Level.WARNING, INODES_LOW.fill(**usage), fix)
 
     def _check_daemons(self, node: NodeName, *, uses_ha: bool) -> Iterator[tuple[str, Finding]]:
         daemons = self.daemons.by_node.get(node)
@@ -130,6 +144,22 @@ DISK_LOW = Text(
     code="disk.root-low",
     en="The root disk of {node} is low on space ({percent}% used, {mib} MiB free)",
     fr="Le disque racine de {node} manque d'espace ({percent} % utilisés, {mib} Mio libres)",
+)
+INODES_FULL = Text(
+    code="disk.inodes-full",
+    en="The root disk of {node} has run out of inodes for new files ({free} of {total} free)",
+    fr="Le disque racine de {node} n'a plus d'inodes pour de nouveaux fichiers (libres : {free} sur {total})",
+)
+INODES_LOW = Text(
+    code="disk.inodes-low",
+    en="The root disk of {node} is low on inodes ({free} of {total} free)",
+    fr="Le disque racine de {node} manque d'inodes (libres : {free} sur {total})",
+)
+FREE_INODES = Text(
+    en="Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
+    "If /etc/pve is not writable afterwards: systemctl restart pve-cluster",
+    fr="Supprimez des fichiers inutiles sur {node} ; du -x --inodes --max-depth=3 / | sort -n montre où ils s'accumulent. "
+    "Si /etc/pve refuse ensuite les écritures : systemctl restart pve-cluster",
 )
 WITH_LOG = Text(en="{finding}. pmxcfs cannot write: “{line}”", fr="{finding}. pmxcfs ne peut plus écrire : « {line} »")
 FREE = Text(

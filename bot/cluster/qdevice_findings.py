@@ -45,7 +45,21 @@ def daemon_findings(views: Views, daemons: EachNode[QdeviceDaemon]) -> list[Find
                 found.append(finding)
             elif not summary:
                 found.append(replace(finding, ask=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
-    return found
+    return _group_nodes(found)
+
+
+def _group_nodes(found: list[Finding]) -> list[Finding]:
+    """Merge the findings about a stopped or missing daemon that differ only in their node."""
+    groups: dict[object, list[Finding]] = {}
+    for index, finding in enumerate(found):
+        key = (finding.code, finding.ask) if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code} else index
+        groups.setdefault(key, []).append(finding)
+    return [_merge(group) if len(group) > 1 else group[0] for group in groups.values()]
+
+
+def _merge(group: list[Finding]) -> Finding:
+    first, nodes = group[0], ", ".join(str(finding.text.values["node"]) for finding in group)
+    return replace(first, text=first.text.fill(node=nodes), fix=first.fix and first.fix.fill(node=nodes))
 
 
 def _of_node(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]:
@@ -84,14 +98,14 @@ INSIDE = Text(
 MOVE_OUT = Text(en="Move qnetd to a machine outside the cluster", fr="Déplacez qnetd sur une machine hors du cluster")
 NO_PACKAGE = Text(
     code="qdevice.package-missing",
-    en="{node} lacks the package corosync-qdevice",
+    en="The package corosync-qdevice is not installed on {node}",
     fr="Il manque à {node} le paquet corosync-qdevice",
 )
 INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
 DAEMON_OFF = Text(
     code="qdevice.daemon-stopped",
-    en="corosync-qdevice does not run on {node}: that node does not count the vote",
-    fr="corosync-qdevice ne tourne pas sur {node} : ce nœud ne compte pas cette voix",
+    en="corosync-qdevice does not run on {node}: the QDevice's vote is not counted there",
+    fr="corosync-qdevice ne tourne pas sur {node} : la voix du QDevice n'y est pas comptée",
 )
 START = Text(
     en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"

@@ -9,6 +9,7 @@ from typing import ClassVar, Self
 from bot.action import Output, Unreadable
 
 _ROW = re.compile(r" (-?\d{1,18}) +(\d{1,3})% +/$", re.MULTILINE)
+_INODES = re.compile(r"^ *(\d{1,20}) +(\d{1,20})$", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -26,3 +27,20 @@ class RootDisk:
         if output.exit != 0 or row is None:
             raise Unreadable(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         return cls(max(0, int(row[1])), int(row[2]))
+
+
+@dataclass(frozen=True)
+class RootInodes:
+    """The inode counts of df(1), coreutils 9.1. *total* is 0 on a file system without an inode limit."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("df", "--output=itotal,iavail", "/")
+
+    total: int
+    available: int
+
+    @classmethod
+    def parse(cls, output: Output) -> Self:
+        row = _INODES.search(output.stdout)
+        if output.exit != 0 or row is None:
+            raise Unreadable(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(int(row[1]), int(row[2]))

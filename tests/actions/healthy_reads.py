@@ -4,7 +4,7 @@ from bot.cluster.clock import Clock
 from bot.cluster.lrm import Lrms
 from bot.cluster.node_metrics import NodeMetrics
 from bot.cluster.pmxcfs_log import PmxcfsLog
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.services import Daemons
 
 NODES = [f"pve0{number}" for number in range(1, 6)]
@@ -15,6 +15,7 @@ ANSWERS = {
     NodeMetrics: f"==> /etc/pve/.rrd <==\n{METRICS}",
     PmxcfsLog: "",
     RootDisk: "/dev/mapper/pve-root 12340592 74504 12266088 1% /\n",
+    RootInodes: "6291456 6203114\n",
     Daemons: "Id=pvestatd.service\nLoadState=loaded\nActiveState=active\nResult=success\nExecMainStatus=0\n",
 }
 

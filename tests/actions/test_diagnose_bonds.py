@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import plainly
+from bot.cluster.evidence import plainly
 from bot.demo.cluster.blemishes import NONE
 from tests.actions.diagnosed_cluster import diagnosed, en
 from tests.actions.live_cluster import THREE

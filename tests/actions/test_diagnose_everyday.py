@@ -8,8 +8,8 @@ from typing import Any
 import pytest
 
 from bot.action import Finding, Level, Report
-from bot.actions.diagnose.evidence import symptom_codes
 from bot.cluster import ha_findings
+from bot.cluster.evidence import symptom_codes
 from bot.cluster.quorum_findings import NO_MARGIN
 from bot.demo.cluster.blemishes import NONE
 from bot.demo.cluster.simulated import SimulatedCluster

@@ -8,8 +8,8 @@ import pytest
 from bot import sight
 from bot.action import Level, Output
 from bot.actions.diagnose import corosync
-from bot.actions.diagnose.evidence import symptom_codes
 from bot.cli.capable import incapable
+from bot.cluster.evidence import symptom_codes
 from bot.cluster.services import Daemons
 from bot.demo.cluster.blemishes import NONE
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -58,6 +58,11 @@ class ReleasedSudoers(FieldNodes):
         ({"root_used_percent": 89}, []),
         ({"root_used_percent": 95}, ["disk.root-low"]),
         ({"root_used_percent": 100}, ["disk.root-full"]),
+        ({"root_inodes": (0, 0)}, []),
+        ({"root_inodes": (100_000, 10_001)}, []),
+        ({"root_inodes": (100_000, 10_000)}, ["disk.inodes-low"]),
+        ({"root_inodes": (100_000, 0)}, ["disk.inodes-full"]),
+        ({"root_inodes": (100_000, 0), "root_used_percent": 100}, ["disk.root-full"]),
         ({"units": {"pvedaemon": FAILED}}, ["service.not-running"]),
         ({"units": {"pvescheduler": {"ActiveState": "inactive"}}}, ["service.not-running"]),
         ({"units": {"pvescheduler": {"ActiveState": "inactive", "Job": "93"}}}, []),
@@ -227,7 +232,7 @@ def test_all_clear_lists_the_checks():
 def test_released_sudoers_list_leaves_new_reads_not_checked():
     result = run(ReleasedSudoers("0-control"), "diagnose")
     assert result.report.level is result.finding("node.not-checked").level is Level.NOTE
-    assert result.report.data["not_checked"] == ["daemons", "disk", "web", "host-keys"]
+    assert result.report.data["not_checked"] == ["daemons", "disk", "inodes", "web", "host-keys"]
     assert "root disk space" not in result.report.pairs[0][1].to("en")
     assert run(ReleasedSudoers("0-control"), "status").report.level is Level.GOOD
     assert run(ReleasedSudoers("a-root-full"), "diagnose").alarms == ["pmxcfs.write-failed"]

@@ -5,6 +5,7 @@ import re
 import pytest
 
 from bot.action import Level
+from bot.cluster.link_cut import MARKER
 from tests.field.player import load, play
 from tests.real_pve.replay import replay
 
@@ -111,6 +112,40 @@ def test_beyond_the_log_only_downs_counted_by_both_ends_warn(counters, codes):
     for change in changes.values():
         change["journal"] = {"corosync": [[1, "pmtud: Global data MTU changed to: 1397"]] * 1000}
     assert play("b-address-changed", "links", changes).alarms == codes
+
+
+def after_link_test(*extra):
+    """Each node's link 0 was tested in turn, so each pair went down twice. *extra*: more log lines of pve01."""
+    changes = with_stats("0-control", down_count=3)
+    for own, change in enumerate(changes.values(), start=1):
+        lines = [*extra] if own == 1 else []
+        for tested in (1, 2, 3):
+            peers = [str(peer) for peer in (1, 2, 3) if peer != tested]
+            if own == tested:
+                lines.append([100 * tested, MARKER.format(link=0, seconds=10, peers=" ".join(peers))])
+            hosts = peers if own == tested else [tested]
+            lines += [[100 * tested - 1, f"[KNET  ] link: host: {host} link: 0 is down"] for host in hosts]
+        change["journal"] = {"corosync": sorted(lines, reverse=True)}
+    return changes
+
+
+@pytest.mark.parametrize("line", ["diagnose", "links", "corosync log"])
+def test_link_tests_leave_no_warning(line):
+    assert play("0-control", line, after_link_test()).alarms == []
+
+
+@pytest.mark.parametrize(
+    ("age_s", "text", "code"),
+    [
+        (199, "link: host: 3 link: 0 is down", "corosync.log-link-down"),
+        (199, "link: host: 2 link: 1 is down", "corosync.log-link-down"),
+        (150, "link: host: 2 link: 0 is down", "corosync.log-link-down"),
+        (198, "host: host: 2 has no active links", "corosync.log-no-active-links"),
+        (198, "A processor failed, forming new configuration", "corosync.log-token-timeout"),
+    ],
+)
+def test_a_link_test_does_not_hide_other_losses(age_s, text, code):
+    assert play("0-control", "corosync log", after_link_test([age_s, text])).alarms == [code]
 
 
 def test_udpu_still_reports_a_stopped_corosync():

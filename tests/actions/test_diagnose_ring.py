@@ -6,7 +6,6 @@ import pytest
 
 from bot.action import Level, Report
 from bot.actions import load_actions
-from bot.actions.diagnose.evidence import plainly
 from bot.cluster.views import SPLIT_BRAIN, STOP_GUESTS
 from bot.demo.cluster.expected import force
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -79,12 +78,12 @@ def test_of_two_sides_that_live_without_quorum_one_is_kept_and_none_is_forced(li
     assert "No quorum on pve01, pve02: 1 of 2 votes, 2 needed" in en(first(report).text)
     assert "pve02 can be reached: bring their corosync back" in en(first(report).fix)
     assert "keep one and power the other off" in en(first(report).fix)
-    assert SPLIT_BRAIN.en not in all_of(report)
+    assert SPLIT_BRAIN.code not in [one.code for one in report.findings]
 
 
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum"])
 def test_of_two_sides_with_quorum_one_is_stopped_and_powered_off(line: str) -> None:
-    split = next(one for one in of_two_sides(line, ONE_VOTE_EACH).findings if plainly(one.text).en == SPLIT_BRAIN.en)
+    split = next(one for one in of_two_sides(line, ONE_VOTE_EACH).findings if one.code == SPLIT_BRAIN.code)
     assert (split.level, split.fix, split.ask) == (Level.BAD, STOP_GUESTS, "")
     assert "stop the guests on the other, then power it off" in en(split.fix)
 

@@ -6,6 +6,7 @@ import pytest
 
 from bot.action import Level, Output, Report
 from bot.actions.status import HA, Facts, Shown, report
+from bot.cluster.evidence import symptom_codes
 from bot.cluster.lrm import Lrms
 from bot.look import Look
 from bot.names import NodeName
@@ -89,7 +90,8 @@ def test_nothing_is_said_to_come_from_other_nodes_where_none_could_say_it() -> N
     fixes = [finding.fix.to("en") for finding in asked(one_side_heard()).findings if finding.fix]
     assert not [fix for fix in fixes if "the other nodes say" in fix]
     down = RecordedNodes("one-node-down", {("pve05", "*"): SILENT}, ("pve05",))
-    assert [f for f in asked(down).findings if f.fix and "the other nodes say" in f.fix.to("en")]
+    [offline] = [finding for finding in asked(down).findings if finding.code == "node.offline"]
+    assert "node.unreachable" in symptom_codes(offline)
 
 
 def test_a_side_with_quorum_speaks_for_the_cluster_whoever_is_silent() -> None:

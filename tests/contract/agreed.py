@@ -42,7 +42,7 @@ from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum
 from bot.cluster.resources import Resources
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.services import Daemons, Services
 from bot.cluster.storages import Storages
 from bot.cluster.udp_sockets import UdpSockets
@@ -281,5 +281,6 @@ PARTS: Mapping[Any, Callable[[Any], Plain]] = {
     Daemons: lambda fact: {unit: fact.by_name[unit].active for unit in ("pvedaemon", "pveproxy", "pvestatd")},
     NodeMetrics: lambda fact: bool(fact.updated_s),
     RootDisk: _answered,
+    RootInodes: _answered,
     PinnedHostKeys: lambda fact: len(fact.blobs),
 }

@@ -150,6 +150,9 @@ class Node:
         return _ok(json.dumps(rows))
 
     def do_df(self, args):
+        if args == ["--output=itotal,iavail", "/"]:
+            total, free = self.state.get("root_inodes", (4_100_000, 4_000_000))
+            return _ok(f" Inodes   IFree\n{total:7} {free:7}\n")
         if args != ["-P", "/"]:
             return None
         size, percent = 64 << 20, self.state.get("root_used_percent", 20)

@@ -34,10 +34,7 @@ DIAGNOSES = {
     "d-stray-files": (BAD, ["pmxcfs.not-mounted"]),
     "e-just-started": (Level.NOTE, []),
     "f-lms": (WARNING, ["qdevice.odd-node-count"]),
-    "f-lms-no-quorum": (
-        BAD,
-        ["quorum.lost", *["qdevice.daemon-stopped"] * 2, "qdevice.odd-node-count"],
-    ),
+    "f-lms-no-quorum": (BAD, ["quorum.lost", "qdevice.daemon-stopped", "qdevice.odd-node-count"]),
     "f-names": (WARNING, ["conf.link-hostname"]),
     "f-two-rings": (BAD, ["corosync.not-running"]),
     "f-udpu": (WARNING, ["conf.secauth-off", "conf.legacy-transport"]),
@@ -115,6 +112,16 @@ def test_other_reports_agree_with_diagnose(case, line, level, code):
 def test_the_remedy_is_offered_and_can_be_planned(case, line):
     assert play(case).findings[0].ask == line
     assert play(case, line).plan.steps
+
+
+@pytest.mark.parametrize("case", [case for case in CASES if case[0] in "bcd" or "quorum.lost" in DIAGNOSES[case][1]])
+def test_status_gives_one_finding_for_one_cause(case):
+    assert len(play(case, "status").alarms) == 1
+
+
+def test_stopped_qdevice_daemons_share_one_finding():
+    finding = play("f-lms-no-quorum", "qdevice").finding("qdevice.daemon-stopped")
+    assert finding.text.values["node"] == finding.fix.values["node"] == "pve01, pve02"
 
 
 def test_an_lms_device_has_one_vote_less_than_there_are_nodes():

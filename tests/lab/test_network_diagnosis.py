@@ -1,4 +1,4 @@
-"""On real corosync, joins and restarts cause no network warning, and a wrong key is not blamed on a firewall."""
+"""On real corosync, joins, restarts and link tests cause no network warning, and a wrong key is not blamed on a firewall."""
 
 from bot.action import Level
 from bot.config import load
@@ -32,6 +32,9 @@ def test_restarts_do_not_warn_but_faults_do(booted, tmp_path):
         lab.wait_for("pve01", command="""[ "$(corosync-cfgtool -n | grep -c ' connected ')" -eq 2 ]""")
         require(bot.change("corosync start --node pve03"), State.SUCCEEDED)
         assert any(pair["orderly_downs"] for pair in bot.ask("links").report.data["pairs"])
+        assert alarms(bot) == set()
+
+        require(bot.change("links test 1 --node pve02 --seconds 15"), State.SUCCEEDED)
         assert alarms(bot) == set()
 
         lab.exec("pve03", "systemctl", "kill", "--signal=KILL", "corosync", check=True)

@@ -141,6 +141,7 @@ EVIDENCE = {
     "Resources": HEALTHY,
     "RevertTimer": DEBIAN,
     "RootDisk": HEALTHY,
+    "RootInodes": DEBIAN,
     "RunningConfig": HEALTHY,
     "ServedCertificate": PveRecording("healthy", ServedCertificate.argv("10.77.0.11")),
     "Services": HEALTHY,

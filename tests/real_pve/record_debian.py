@@ -16,6 +16,7 @@ from bot.cluster.paths import Paths, Ping, Port
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.revert_timer import RevertTimer
+from bot.cluster.root_disk import RootInodes
 from bot.cluster.ssh_trust import SshTrust
 from bot.cluster.udp_sockets import UdpSockets
 from tests.contract import worlds
@@ -29,7 +30,7 @@ def record(lab):
     lab.exec("pve01", "nft", "add", "table", "inet", link_cut.TABLE, check=True)
     lab.exec("pve01", "systemd-run", f"--unit={link_cut.UNIT}", "--on-active=1h", "true", check=True)
     peer = lab.address("pve02")
-    fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, UdpSockets)
+    fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, RootInodes, UdpSockets)
     reads = {fact: fact.ARGV for fact in fixed} | {
         AptTrial: AptTrial.argv("remove", "corosync-qdevice"),
         Candidate: Candidate.argv(lab.exec("pve01", "cat", "/etc/corosync/corosync.conf", check=True).stdout),

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts, carriers
+from bot.cluster.evidence import seen
 from bot.names import NodeName
 from bot.text import Text
 

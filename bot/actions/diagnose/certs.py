@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
 from bot.cluster.certificate_findings import findings
 from bot.cluster.certificates import NODE, Certificates
+from bot.cluster.evidence import seen
 from bot.names import NodeName
 from bot.text import Text
 

@@ -7,12 +7,12 @@ from collections.abc import Iterator
 
 from bot.action import Finding, Level
 from bot.actions.diagnose import network
-from bot.actions.diagnose.evidence import log_evidence, seen, unit_evidence
 from bot.actions.diagnose.facts import Facts
 from bot.actions.diagnose.pmxcfs import explain_outage
 from bot.cluster import conf_copies
 from bot.cluster.corosync_lint import lint
 from bot.cluster.corosync_messages import known
+from bot.cluster.evidence import log_evidence, seen, unit_evidence
 from bot.cluster.journal import LogLine, lines_after
 from bot.cluster.services import COROSYNC, Service
 from bot.names import NodeName

@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from ipaddress import ip_address
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
 from bot.actions.diagnose.pmxcfs import hosts_fix
 from bot.cluster import ha_findings, ha_standing
 from bot.cluster.addresses import Addresses
+from bot.cluster.evidence import seen
 from bot.cluster.ha import Ha
 from bot.cluster.joining import refusals
 from bot.cluster.lrm import Lrms

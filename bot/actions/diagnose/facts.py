@@ -39,7 +39,7 @@ from bot.cluster.pmxcfs_log import PmxcfsLog
 from bot.cluster.qdevice import QdeviceDaemon
 from bot.cluster.quorum import Quorum
 from bot.cluster.replication import Replication
-from bot.cluster.root_disk import RootDisk
+from bot.cluster.root_disk import RootDisk, RootInodes
 from bot.cluster.served_certificate import ServedCertificate
 from bot.cluster.services import Daemons, Services
 from bot.cluster.views import Views
@@ -89,6 +89,7 @@ class Facts:
     daemons: EachNode[Daemons] = NO_ANSWERS
     metrics: EachNode[NodeMetrics] = NO_ANSWERS
     disks: EachNode[RootDisk] = NO_ANSWERS
+    inodes: EachNode[RootInodes] = NO_ANSWERS
     resources: EachNode[HaResources] = NO_ANSWERS
     rules: EachNode[HaRules] = NO_ANSWERS
     host_keys: EachNode[HostKeys] = NO_ANSWERS
@@ -96,7 +97,7 @@ class Facts:
 
     @property
     def health(self) -> NodeHealth:
-        return NodeHealth(self.members, self.daemons, self.metrics, self.disks, self.pmxcfs, self.clocks)
+        return NodeHealth(self.members, self.daemons, self.metrics, self.disks, self.pmxcfs, self.clocks, self.inodes)
 
     @property
     def reads(self) -> Reads:

@@ -6,9 +6,9 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.action import Asked, Finding, Level, Report
-from bot.actions.diagnose.evidence import ranked
 from bot.actions.diagnose.facts import Node
 from bot.actions.diagnose.report import told
+from bot.cluster.evidence import ranked
 from bot.cluster.joining import further as joining_further
 from bot.cluster.joining import words
 from bot.cluster.joining.facts import Args, Facts

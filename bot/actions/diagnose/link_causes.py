@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts, down
 from bot.cluster.corosync_conf import CorosyncConf, is_ip, written
+from bot.cluster.evidence import seen
 from bot.cluster.journal import LogLine
 from bot.cluster.link_ends import Pair
 from bot.cluster.link_ports import port_of

@@ -7,11 +7,12 @@ from dataclasses import replace
 
 from bot.action import Finding, Level
 from bot.actions.diagnose import bonds, link_causes
-from bot.actions.diagnose.evidence import ORDER, seen
 from bot.actions.diagnose.facts import Facts, down
 from bot.cluster import corosync_log_report, corosync_show, link_findings, link_quality, silence
+from bot.cluster.evidence import ORDER, seen
 from bot.cluster.link_ends import Pair
 from bot.cluster.link_ports import port_of
+from bot.cluster.link_test_log import mark_link_tests
 from bot.cluster.paths import Echo, Ping
 from bot.names import NodeName
 from bot.text import Text, joined
@@ -68,7 +69,7 @@ def logged(facts: Facts) -> Iterator[Finding]:
     causes = link_causes.find(facts, conf) if conf else []
     quoted = {code for cause in causes for code in _QUOTED.get(cause.finding.code, ())}
     kinds: dict[str, list[Finding]] = {}
-    for node, log in facts.log.by_node.items():
+    for node, log in mark_link_tests(facts.log.by_node).items():
         for found in corosync_log_report.findings({node: log}):
             level = Level.WARNING if facts.runs(node) and found.level is Level.BAD else found.level
             kinds.setdefault(found.code, []).append(replace(found, level=level))

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import log_evidence, seen, unit_evidence
 from bot.actions.diagnose.facts import Facts
 from bot.cluster import pmxcfs_log
+from bot.cluster.evidence import log_evidence, seen, unit_evidence
 from bot.cluster.joining.words import ETC_HOSTS
 from bot.cluster.services import PMXCFS
 from bot.cluster.views import NO_PMXCFS, START_PMXCFS

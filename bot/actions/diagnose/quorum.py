@@ -7,9 +7,9 @@ from dataclasses import replace
 
 from bot.action import Finding, Level
 from bot.actions.diagnose.corosync import STARTING
-from bot.actions.diagnose.evidence import seen
 from bot.actions.diagnose.facts import Facts
 from bot.cluster import ha_standing, qdevice_findings, qdevice_votes, views
+from bot.cluster.evidence import seen
 from bot.cluster.ha import Ha
 from bot.cluster.quorum import View
 from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, waiting_for_all

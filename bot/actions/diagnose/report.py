@@ -7,11 +7,11 @@ from dataclasses import replace
 
 from bot.action import EachNode, Finding, Json, Level, NoArgs, Report
 from bot.actions.diagnose import certs, corosync, everyday, network, quorum
-from bot.actions.diagnose.causes import fold
-from bot.actions.diagnose.evidence import ORDER, is_about, plainly, ranked, symptom_codes
 from bot.actions.diagnose.facts import Facts, Node
 from bot.cluster import views
+from bot.cluster.causes import by_cause
 from bot.cluster.coverage import Reads, check_names, not_checked
+from bot.cluster.evidence import ORDER, is_about, plainly, symptom_codes
 from bot.cluster.joining.refusals import NOT_LISTED
 from bot.cluster.joining.words import LIST_IT
 from bot.cluster.silence import silent
@@ -65,7 +65,7 @@ def told(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
 def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: Node | None = None) -> Report:
     reads = {check: each for check, each in facts.reads.items() if check in SCOPE.get(chapter, facts.reads)}
     unsaid = [one for one in _unsaid(facts, reads) if only is None or is_about(one, only.node)]
-    findings = ranked(fold(ranked([*found, *unsaid])))
+    findings = by_cause([*found, *unsaid])
     if not facts.services.by_node and not facts.quorum.by_node:
         return (
             told(chapter, findings, GOOD)
@@ -137,6 +137,8 @@ def _headline(wrong: list[Finding]) -> Text:
     if not more:
         return first
     others = counted(more, en=("more finding", "more findings"), fr=("autre constat", "autres constats"))
+    if wrong[0].level is not Level.BAD and (problems := sum(one.level is Level.BAD for one in wrong)):
+        others = WITH_PROBLEMS.fill(more=others, problems=problems)
     return AND_MORE.fill(first=first, more=others)
 
 
@@ -154,7 +156,19 @@ def _data(found: Finding) -> Json:
 
 SCOPE = {
     "quorum": ("quorum", "corosync", "links", "network", "qdevice"),
-    "corosync": ("corosync", "links", "network", "pmxcfs", "daemons", "metrics", "disk", "ha", "names", "clocks"),
+    "corosync": (
+        "corosync",
+        "links",
+        "network",
+        "pmxcfs",
+        "daemons",
+        "metrics",
+        "disk",
+        "inodes",
+        "ha",
+        "names",
+        "clocks",
+    ),
     "certs": ("certificates", "web"),
 }
 NEXT = {
@@ -169,4 +183,8 @@ NOBODY = Text(
     fr="Aucun nœud n'a répondu : rien ne peut être dit de ce cluster",
 )
 AND_MORE = Text(en="{first} ({more})", fr="{first} ({more})")
+WITH_PROBLEMS = Text(
+    en="{more}, including {problems} {problems:problem|problems}",
+    fr="{more}, dont {problems} {problems:problème|problèmes}",
+)
 CHECKED = Text(en="Checked", fr="Vérifié")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Iterator, Mapping, Sequence
 
+from bot.cluster.link_cut import MARKER
 from bot.demo.cluster.cmap import COEFFICIENT_MS
 from bot.demo.cluster.conf import Conf
 from bot.demo.cluster.link_trial import DOWN_MS
@@ -147,6 +148,8 @@ def _trials(now: Situation, node: str) -> Iterator[tuple[int, str]]:
     for trial in now.trials if now.has_corosync(node) else ():
         conf = now.member_conf(node)
         peers = [one.id for one in conf.members if (one.name == trial.node) != (node == trial.node)]
+        if node == trial.node:
+            yield trial.cut_us, MARKER.format(link=trial.link, seconds=trial.seconds, peers=" ".join(map(str, peers)))
         for peer in peers:
             yield trial.cut_us + DOWN_MS * 1000, f"[KNET  ] link: host: {peer} link: {trial.link} is down"
             if trial.up_us:

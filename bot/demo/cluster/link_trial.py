@@ -21,3 +21,4 @@ class Trial:
     record: str
     cut_us: int
     up_us: int = 0
+    seconds: int = 0

@@ -24,6 +24,8 @@ def _answer(host: Host, argv: Argv) -> Said | None:
             said = Said(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
         case ("df", "-P", "/"):
             said = Said(ROOT_DISK)
+        case ("df", "--output=itotal,iavail", "/"):
+            said = Said(" Inodes   IFree\n6291456 6203114\n")
         case ("corosync", "-v"):
             said = Said(COROSYNC_VERSION)
     return said

@@ -61,7 +61,7 @@ def _cut(link: int, seconds: int) -> Effect:
         carried = "yes" if link == min(conf.member(node).links) else "no"
         shared = "no" if "link_mode: passive" in files.corosync_conf(conf) else "yes"
         record = f"link={link}\nring={ring_id(now, node)}\ncarried={carried}\nshared={shared}\ncut_us={cut_us}\n"
-        trial = Trial(node, link, end[1] if end else link, True, record, cut_us)
+        trial = Trial(node, link, end[1] if end else link, True, record, cut_us, seconds=seconds)
         return Said(ARMED.format(seconds=seconds + GRACE_S)), _with(now, trial)
 
     return effect

@@ -7,7 +7,7 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field, replace
 
 from bot.action import Finding, Level
-from bot.actions.diagnose.evidence import ORDER, evidence_of, plainly, seen
+from bot.cluster.evidence import ORDER, evidence_of, plainly, ranked, seen
 from bot.text import Text, joined
 
 
@@ -22,6 +22,7 @@ class Rule:
 
 
 _PMXCFS_DOWN = {"pmxcfs.not-mounted", "pmxcfs.offline", "pmxcfs.unresponsive"}
+_DISK_FULL = {"disk.root-full", "disk.inodes-full"}
 _NAME = {"join.hostname-unresolved", "join.hostname-loopback"}
 _STALE_LRM = {"ha.lrm-stale", "ha.standby-lrm-stale"}
 _STALE = {*_STALE_LRM, "service.pvestatd-stale", "service.pvestatd-no-status", "pmxcfs.critical-error"}
@@ -57,7 +58,7 @@ RULES = (
     Rule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Level.BAD),
     Rule(_LINK_CUT, {"quorum.other-partition"}),
     Rule(
-        {"quorum.lost"},
+        {"quorum.lost", "quorum.blocked", "quorum.blocked-on-reachable-nodes"},
         {"quorum.waiting-for-all", "qdevice.blocks-quorum", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},
         on_any_node=True,
     ),
@@ -74,8 +75,8 @@ RULES = (
     Rule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
     Rule({"pmxcfs.not-mounted"}, _NAME),
     Rule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
-    Rule({"disk.root-full", "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
-    Rule({"disk.root-full"}, {"pmxcfs.not-mounted"}),
+    Rule({*_DISK_FULL, "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
+    Rule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed"}),
     Rule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
     Rule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
     Rule({"service.not-running:pveproxy"}, {"cert.not-served"}),
@@ -83,18 +84,23 @@ RULES = (
 _RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
 # Too important for the evidence: these extend the first line of the finding, and its fix.
 CONSEQUENCES = {
-    "qdevice.blocks-quorum",
     "quorum.no-margin",
     "quorum.waiting-for-all",
     "ha.armed-without-quorum",
     *_HA_WAITING,
 }
+_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"}
 
 
 @dataclass(eq=False)
 class _Group:
     cause: Finding
     symptoms: list[Finding] = field(default_factory=list)
+
+
+def by_cause(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Return one finding per cause, ranked by impact."""
+    return ranked(fold(ranked(findings)))
 
 
 def fold(findings: Iterable[Finding]) -> list[Finding]:
@@ -106,6 +112,8 @@ def fold(findings: Iterable[Finding]) -> list[Finding]:
         ]
         for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
             nodes = set() if rule.on_any_node else _subjects(symptom.cause)
+            if symptom.cause.code in _QDEVICE and nodes.difference(*(_subjects(group.cause) for group in causes)):
+                continue  # it also names a node that none of the causes explains
             owner = next((group for group in causes if not nodes or nodes & _subjects(group.cause)), symptom)
             if owner is not symptom:
                 owner.symptoms += [symptom.cause, *symptom.symptoms]
@@ -131,7 +139,8 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     summary = joined((plainly(one.text) for one in (consequences if is_restated else [cause, *consequences])), ". ")
     summary = summary.fill(**{**plainly(cause.text).values, **summary.values}, symptoms=codes).with_code(cause.code)
     # "Stop no node" would contradict the network fixes that restart corosync.
-    advice = [one for one in consequences if one.code != "quorum.no-margin" or cause.code not in _NETWORK]
+    advising = _EXTENDS_FIX - {"quorum.no-margin"} if cause.code in _NETWORK else _EXTENDS_FIX
+    advice = [one for one in symptoms if one.code in advising]
     fixes = _unique(one.fix for one in (cause, *advice) if one.fix)
     evidence = [*evidence_of(cause.text)]
     for symptom in symptoms:
