@@ -17,8 +17,7 @@ from slack_sdk.errors import SlackApiError, SlackClientError
 from bot.demand import ANYONE, REQUESTER, Demand, Slot, fills, sees
 from bot.people import GROUP_REMEDIES, Account, Standing, Who
 from bot.slack.check import NO_SCOPES_FIX, NO_TOKEN_FIX
-from bot.slack.lookups import KEPT_US as KEPT_US  # noqa: PLC0414 - released name
-from bot.slack.lookups import Key, LookupCache
+from bot.slack.lookups import KEPT_US, Key, LookupCache
 from bot.slack.settings import Group, SlackSettings
 from bot.slack.shared import DIRECT, FLAGS
 from bot.slack.trouble import trouble
@@ -31,7 +30,7 @@ BOTS = ("is_bot", "is_app_user", "is_workflow_bot", "is_connector_bot")
 UNKNOWN = {"user_not_found", "user_not_visible"}
 TOKEN_ERRORS = {"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive"}
 ENOUGH = 12  # the requester, and one more approver than get direct cards (desk.DIRECTLY_MOST)
-SINGLE_LOOKUPS = 2 * ENOUGH  # users.info allows 100 a minute; beyond this, users.list rules out guests in bulk
+SINGLE_LOOKUPS = 2 * ENOUGH  # users.info allows 100 a minute; beyond this, users.list is read instead
 USER_PAGES = 10  # users.list allows 20 a minute
 PAGE_SIZE = 200
 GUESTS = ("is_restricted", "is_ultra_restricted")
@@ -65,7 +64,7 @@ class SlackDirectory:
     settings: SlackSettings
     now_us: Callable[[], int]
     cache: LookupCache = field(init=False)
-    locales: dict[str, str] = field(default_factory=dict, init=False)
+    locales: dict[str, tuple[int, str]] = field(default_factory=dict, init=False)  # user: when seen, locale
 
     def __post_init__(self) -> None:
         self.cache = LookupCache(self.now_us)
@@ -100,6 +99,8 @@ class SlackDirectory:
                 names += snapshot.members(usergroup)
             except Silent:
                 is_all = False
+        if len(names) > SINGLE_LOOKUPS:
+            snapshot.list_users()
         found: list[Who] = []
         for name in dict.fromkeys(names):
             try:
@@ -115,14 +116,16 @@ class SlackDirectory:
 
     def language_of(self, user: str) -> Language:
         """What they read, as far as Slack says."""
-        with suppress(Refused):
-            Snapshot(self).user(user)
+        if user not in self.locales or self.now_us() - self.locales[user][0] >= KEPT_US:
+            with suppress(Refused):
+                Snapshot(self).user(user)
         return self.remembered_language_of(user)
 
     def remembered_language_of(self, user: str) -> Language:
         """What they read, as far as Slack has ever said: it is not asked."""
         by_locale: dict[str, Language] = {"fr": "fr", "en": "en"}
-        return by_locale.get(self.locales.get(user, "")[:2], self.settings.language)
+        _, locale = self.locales.get(user, (0, ""))
+        return by_locale.get(locale[:2], self.settings.language)
 
     def _used_groups(self) -> frozenset[str]:
         return frozenset(self.settings.groups) - self.settings.unused_groups
@@ -139,11 +142,13 @@ class Snapshot:
     groups: frozenset[str] = frozenset()
     fresh: bool = False
     _calls: dict[Key, Future[Any]] = field(default_factory=dict)
+    _listed: dict[str, Object] = field(default_factory=dict)
 
     def prefetch(self, accounts: Iterable[Account]) -> None:
         """Start, in parallel, every call that `who` needs for *accounts*."""
         for account in accounts:
-            self._start("users.info", user=account.user, include_locale=1)
+            if account.user not in self._listed:
+                self._start("users.info", user=account.user, include_locale=1)
         self._start("auth.test")
         for name in self.groups:
             for usergroup in self._group(name).usergroups:
@@ -169,13 +174,19 @@ class Snapshot:
 
     def user(self, id_: str) -> Object:
         try:
-            user = dict(self._read("users.info", user=id_, include_locale=1)["user"])
+            user = self._listed.get(id_) or dict(self._read("users.info", user=id_, include_locale=1)["user"])
         except Silent as silent:
             if silent.reason not in UNKNOWN:
                 raise
             return {"deleted": True}  # who voted, or asked, and is gone for good must not keep a request from its end
-        self.directory.locales[id_] = str(user.get("locale") or "")
+        self.directory.locales[id_] = (self.directory.now_us(), str(user.get("locale") or ""))
         return user
+
+    def list_users(self) -> None:
+        """Read users in bulk. Anyone missing from the list is still looked up individually."""
+        with suppress(Silent):
+            for page in islice(self._pages("users.list", include_locale="1"), USER_PAGES):
+                self._listed |= {user["id"]: user for user in page}
 
     def own_team(self) -> str:
         return str(self._read("auth.test")["team_id"])
@@ -207,15 +218,19 @@ class Snapshot:
         """
         seats = sum(slot.count for slot in demand.slots)
         found: list[Who] = []
+        checked: set[Account] = set()
 
         def has_enough(slot: Slot) -> bool:
             able = {who.person for who in found if fills(who, slot, "")}
             return len(able) > seats and len({who.person for who in found}) >= ENOUGH
 
         for slot in demand.slots:
-            candidates = self._without_guests(self._candidates(slot, demand, channel))
+            candidates = iter(self._candidates(slot, demand, channel))
             size = None if slot.group == REQUESTER else ENOUGH  # any configured person may be the requester
             while not has_enough(slot) and (batch := list(islice(candidates, size))):
+                checked.update(batch)
+                if len(checked) > SINGLE_LOOKUPS and size and not self._listed:
+                    self.list_users()
                 self.prefetch(batch)
                 people = [who for who in map(self.who, batch) if who.is_member and sees(who, demand)]
                 found += [who for who in people if slot.group == REQUESTER or fills(who, slot, "")]
@@ -241,17 +256,6 @@ class Snapshot:
         listed = {account for group in groups for account in group.accounts}
         listed |= {user for group in groups for id_ in group.usergroups for user in self.members(id_)}
         return sorted({_account(name, self.own_team()) for name in listed}, key=str)
-
-    def _without_guests(self, accounts: Iterable[Account]) -> Iterator[Account]:
-        """Yield *accounts*. Once the search gets long, skip guests, bots and deactivated users."""
-        skipped: set[str] = set()
-        for number, account in enumerate(accounts):
-            if number == SINGLE_LOOKUPS:
-                with suppress(Silent):
-                    for page in islice(self._pages("users.list"), USER_PAGES):
-                        skipped |= {user["id"] for user in page if any(map(user.get, ("deleted", *BOTS, *GUESTS)))}
-            if account.user not in skipped:
-                yield account
 
     def _groups_of(self, known_as: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
         """Those that the account is in, and those of which Slack does not say so: they must not hide the others."""

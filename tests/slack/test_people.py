@@ -327,7 +327,7 @@ def test_an_approver_listed_after_250_guests_is_found_within_the_rate_limit(door
     door.slack.workspace.people.update(guests)
     door.slack.workspace.channels["C0BIG"] = Channel("C0BIG", "big", frozenset({*guests, BOT_USER, CAROL.user}))
     assert [who.name for who in door.directory.of(Demand((Slot(ANYONE),)), "C0BIG")] == ["carol"]
-    assert (door.calls("conversations.members"), door.calls("users.info")) == (2, 25)
+    assert (door.calls("conversations.members"), door.calls("users.info")) == (2, 24)
 
 
 def test_simultaneous_commands_share_their_lookups_and_skip_unused_groups(door: Door) -> None:

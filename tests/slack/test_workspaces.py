@@ -81,7 +81,15 @@ async def test_filing_and_voting_stay_within_the_rate_tiers(
 def test_the_search_for_approvers_continues_until_every_seat_can_be_filled(office: Office) -> None:
     office = large(office, Slot("g0", 9), Slot("g1", 15))
     assert file(office, STAFF[0]) == (OPS,)
-    assert take_calls(office)["users.info"] == 36
+    assert take_calls(office)["users.info"] == 24
+
+
+def test_escalation_to_a_large_group_reads_its_members_in_bulk(office: Office) -> None:
+    office = large(office)
+    office.knows(STAFF[0], locale="fr-FR")
+    assert len(office.directory.called("g1").people) == 120
+    assert office.directory.language_of(STAFF[0]) == "fr"
+    assert take_calls(office) == {"auth.test": 1, "usergroups.users.list": 8, "users.list": 1}
 
 
 @pytest.mark.parametrize("change", ["voter leaves", "voter is deactivated", "requester leaves"])
