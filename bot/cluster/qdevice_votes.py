@@ -152,9 +152,9 @@ def _own_flags(view: View) -> str:
 BLOCKS_QUORUM = Text(
     code="qdevice.blocks-quorum",
     en="No number of expected votes restores quorum by itself: corosync also expects the votes of the QDevice, which is "
-    "not voting. {needed} needed, {votes} present",
+    "not voting. Even at the lowest setting, {needed} votes are needed; present: {votes}",
     fr="Aucun nombre de voix attendues ne suffit à rétablir le quorum : corosync attend aussi les voix du QDevice, qui ne "
-    "vote pas. Il en faut {needed}, présentes : {votes}",
+    "vote pas. Même au réglage le plus bas, il en faut {needed}, présentes : {votes}",
 )
 BRING_BACK = Text(en="Bring back the missing nodes or the QDevice", fr="Rétablissez les nœuds absents ou le QDevice")
 FORCE_QUORUM = Text(

@@ -143,7 +143,7 @@ def test_another_apt_is_waited_for_and_said() -> None:
     answers = {**bare(), ("pve02", f"={NAME}"): (100, COMES, HELD)}
     assert forbids(PREPARE, answers) == []
     told = [
-        found for found in findings(PREPARE, pair(instead=answers), beside=True) if "apt or dpkg runs" in found.text.en
+        found for found in findings(PREPARE, pair(instead=answers), beside=True) if found.code == "qdevice.apt-busy"
     ]
     assert [found.level for found in told] == [Level.WARNING]
 
@@ -160,7 +160,7 @@ def test_only_a_port_that_the_plan_opens_may_be_closed(door: str) -> None:
 @pytest.mark.parametrize(("beside", "wanted"), [(True, PREPARE), (False, "")])
 def test_what_prepare_would_see_to_has_a_button_where_the_bot_can(beside: bool, wanted: str) -> None:  # noqa: FBT001 - parametrized
     found = [one for one in findings(SETUP, pair(instead=bare()), beside=beside) if one.blocks]
-    mended = [one for one in found if "lacks" in one.text.en or "let in" in one.text.en]
+    mended = [one for one in found if one.code in {"qdevice.setup-package-missing", "qdevice.root-key-rejected"}]
     assert [one.ask for one in mended] == [wanted, wanted]
     assert all(one.fix and "--prepare" in one.fix.to("en") for one in mended)
 

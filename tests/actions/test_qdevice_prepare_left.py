@@ -40,8 +40,8 @@ def left(line: str, before: Any, after: Any, number: int) -> Any:
     return command.verb.change.left(command.args, before, after, number)
 
 
-def texts(found: tuple[Finding, ...]) -> set[str]:
-    return {one.text.en for one in found}
+def codes(found: tuple[Finding, ...]) -> set[str]:
+    return {one.code for one in found}
 
 
 @pytest.mark.parametrize(
@@ -57,7 +57,7 @@ def test_why_a_package_did_not_come_is_told_as_apt_says_it_then(said: Says, want
     after = {**bare(), ("pve02", f"={NAME}"): said}
     report = left(PREPARE, seen(PREPARE, bare()), seen(PREPARE, after), 0)
     assert report.headline.en == told_setup.LEFT[told_setup.State.NOTHING].en
-    assert {told_prepare.LACKS.en, wanted.en, told_prepare.NOT_LET_IN.en} <= texts(report.findings)
+    assert {told_prepare.LACKS.code, wanted.code, told_prepare.NOT_LET_IN.code} <= codes(report.findings)
     assert report.next[0].to("en") == f"/pve-cluster {PREPARE}"
 
 
@@ -65,17 +65,17 @@ def test_a_package_that_is_half_there_is_told() -> None:
     answers = {k: v for k, v in bare().items() if k != ("pve02", "=corosync-qdevice-tool")}
     after = {**answers, ("pve02", f"={NAME}"): (0, HALF + HEAD, "")}
     report = left(PREPARE, seen(PREPARE, bare()), seen(PREPARE, after), 0)
-    assert {told_prepare.HAS.en, told_prepare.HALF.en} <= texts(report.findings)
+    assert {told_prepare.HAS.code, told_prepare.HALF.code} <= codes(report.findings)
 
 
 def test_a_qnetd_that_does_not_start_and_a_login_that_is_still_there_are_told() -> None:
     stopped = seen(PREPARE, bare(tool=OFF))
-    assert told_prepare.OFF.en in texts(left(PREPARE, seen(PREPARE, bare()), stopped, 2).findings)
+    assert told_prepare.OFF.code in codes(left(PREPARE, seen(PREPARE, bare()), stopped, 2).findings)
     open_ = seen(PREPARE, {**bare(tool=listed(), brief=BRIEF), ("pve01", "=trust"): LET_IN})
     found = [
         one
         for one in left(PREPARE, seen(PREPARE, bare()), open_, 5).findings
-        if one.text.en == told_prepare.STILL_LET_IN.en
+        if one.code == told_prepare.STILL_LET_IN.code
     ]
     assert [one.fix.to("en") for one in found if one.fix] == [
         "To end it now, on qnetd: sed -i '/pve-cluster-bot qdevice pve01$/d' /root/.ssh/authorized_keys"
@@ -90,7 +90,7 @@ def test_a_setup_that_was_prepared_says_nothing_of_a_login_that_is_gone() -> Non
     for brief, wanted in ((BRIEF, told_prepare.STILL_LET_IN), ((1, "", ""), told_prepare.KEEPS)):
         answers = {**host(tool=listed("pve-lab"), brief=brief), ("pve01", "=trust"): LET_IN}
         found = command.verb.report(command.args, seen(PREPARE, bare()), seen(PREPARE, answers, WITH)).findings
-        assert texts(found) == {wanted.en}, "what is not ours to end is no warning"
+        assert codes(found) == {wanted.code}, "what is not ours to end is no warning"
 
 
 @pytest.mark.parametrize(
@@ -108,7 +108,7 @@ def test_a_setup_that_was_prepared_says_nothing_of_a_login_that_is_gone() -> Non
 def test_what_is_left_of_qnetd_is_told(says: dict[str, Says], wanted: Any, next_: str) -> None:
     report = left(SERVER, seen(SERVER, served(), WITH), seen(SERVER, served(**says)), 2)
     assert report.headline.en == told_remove.GONE.en
-    assert wanted.en in texts(report.findings)
+    assert wanted.code in codes(report.findings)
     assert f"/pve-cluster {next_}" in [one.to("en") for one in report.next]
 
 

@@ -64,7 +64,7 @@ def test_nothing_forbids_it_where_all_is_well_and_the_votes_are_told() -> None:
     command, facts = parse(SETUP, load_actions()), look(SETUP)
     change = command.verb.change
     assert change is not None
-    assert check_setup.ELSEWHERE.en in [found.text.en for found in change.check(command.args, facts)]
+    assert check_setup.ELSEWHERE.code in [found.code for found in change.check(command.args, facts)]
     (step,) = change.plan(command.args, facts)
     assert (step.on, step.argv) == ("pve01", ("pvecm", "qdevice", "setup", ADDRESS))
     before, after = change.votes(command.args, facts)
@@ -237,7 +237,7 @@ def test_it_is_good_when_every_node_is_connected_and_counts_the_vote() -> None:
     report = told_setup.report(parse(SETUP, load_actions()).args, look(SETUP), look(SETUP, pair(WITH)))
     assert report.level is Level.GOOD
     assert report.data["state"] == "works on every node"
-    assert [found.text.en for found in report.findings] == [told_prepare.KEEPS.en]
+    assert [found.code for found in report.findings] == [told_prepare.KEEPS.code]
 
 
 def test_it_is_not_good_while_one_node_counts_no_vote() -> None:

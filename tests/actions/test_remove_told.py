@@ -25,7 +25,7 @@ def test_the_last_failure_that_is_survived_is_a_warning() -> None:
 
 def test_a_qdevice_with_a_dead_node_goes_after_it() -> None:
     facts = look(node="pve02", situation="two-node-qdevice-node-down", more={("pve02", "*"): same("off")})
-    found = [each for each in findings(facts, "pve02") if each.text.en.startswith("There is a QDevice")]
+    found = [each for each in findings(facts, "pve02") if each.code == "remove.qdevice-configured"]
     assert [each.level for each in found] == [Level.NOTE]
     assert found[0].fix is not None
     assert "`qdevice remove` afterwards" in found[0].fix.to("en")
@@ -41,7 +41,7 @@ def test_rules_and_storages_that_only_name_it_are_notes_with_the_command() -> No
     found = {
         f.text.to("en"): f.fix.to("en")
         for f in findings(look(more))
-        if f.fix and "names" in f.text.en + f.text.to("en")
+        if f.fix and f.code.startswith("remove.referenced-by-")
     }
     assert refused(look(more)) == []
     assert found == {
