@@ -13,7 +13,7 @@ from bot import feeding, notarizing, store, watching
 from bot.approving import Approving
 from bot.lookout import Lookout
 from bot.notary import Notary
-from bot.readiness import Readiness
+from bot.readiness import Readiness, Why
 from bot.request import OPEN
 from bot.sending import Feeder
 from bot.slack.socket import Socket
@@ -34,10 +34,12 @@ class Beside:
     channels: tuple[str, ...] = ()
 
 
-def health(inbox: store.SqlInbox, slack: Socket | None, office: Approving, beside: Beside) -> Readiness:
-    """*slack* is None where Slack calls us: then nothing can be said of it."""
+def health(
+    inbox: store.SqlInbox, slack: Socket | None, office: Approving, beside: Beside, token: Why = lambda: None
+) -> Readiness:
+    """*slack* is None where Slack calls us: then only the bot *token* is checked."""
     others = {
-        "slack": lambda: slack.amiss() if slack else None,
+        "slack": lambda: token() or (slack.amiss() if slack else None),
         "changes": office.gate.reason,
         "dispatcher": office.dispatcher.amiss,
         "anchors": lambda: notarizing.remark(beside.notary),

@@ -37,6 +37,7 @@ from bot.slack.household import Steward
 from bot.slack.people import SlackDirectory
 from bot.slack.recorder import Recorder
 from bot.slack.socket import Socket
+from bot.slack.token_probe import TokenProbe
 from bot.slack.wizard.listening import listen_to_wizard
 from bot.slack.wizard.wizard import Wizard
 from bot.steady import machine_us, now_us
@@ -151,7 +152,7 @@ def _parts(
     )
     slack = Socket(app, settings.app_token) if settings.app_token else None
     door = Door(app, Guard(settings.signing_secret, machine_us)) if settings.signing_secret else None
-    health = observing.health(ground.inbox, slack, office, beside)
+    health = observing.health(ground.inbox, slack, office, beside, TokenProbe(sync_client(settings), now_us).problem)
     observing.observe(metrics, ground.engine, health, beside)
     web, rounds = web_app(metrics, health, door), tuple(_rounds(office, beside))
     return Parts(office, desk, delivery, hanging, homes, slack, web, metrics, threads.workers, rounds)

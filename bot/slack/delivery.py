@@ -15,6 +15,7 @@ from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.desk import Outbox
 from bot.message import Letter
+from bot.slack.client import proxy_for
 from bot.slack.notification import with_short_text
 from bot.slack.outcomes import BAD_BLOCKS, NOT_THERE, SHARED, Later, Never, of_status, retry_delay_s
 from bot.slack.parcels import Make, Parcels, nothing
@@ -211,7 +212,7 @@ class Delivery:
         payload = with_short_text(letter.payload) if is_public else letter.payload
         body = {"response_type": "ephemeral", "replace_original": False, **payload}
         try:
-            async with web.post(url, json=body, allow_redirects=False) as response:
+            async with web.post(url, json=body, allow_redirects=False, proxy=proxy_for(url)) as response:
                 said = _result_code(await response.text(errors="replace"))
                 if response.status != 200 or said not in {"ok", ""}:
                     _sort_out(response.status, response.headers.get("Retry-After"), said)

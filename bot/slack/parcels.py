@@ -20,6 +20,7 @@ from slack_sdk.web.async_slack_response import AsyncSlackResponse
 from bot.action import Json
 from bot.attached import Enclosed
 from bot.message import Letter
+from bot.slack.client import proxy_for
 from bot.slack.outcomes import FAILURES, NOT_THERE, SHARED, Later, Never, of_status, sorted_out
 from bot.slack.parts import escape
 from bot.slack.people import Silent
@@ -134,7 +135,7 @@ async def _upload(file: Path, url: str) -> None:
     with file.open("rb") as content:
         async with (
             aiohttp.ClientSession(timeout=UPLOAD, trust_env=True) as web,
-            web.post(url, data=content, allow_redirects=False) as response,
+            web.post(url, data=content, allow_redirects=False, proxy=proxy_for(url)) as response,
         ):
             if response.status != 200:
                 raise of_status("upload", response.status, response.headers.get("Retry-After"))

@@ -8,7 +8,7 @@ from urllib.request import urlopen
 
 import pytest
 
-from tests.demo.asking import OPS, messages
+from tests.demo.asking import OPS, messages, words_of
 from tests.demo.running import Demo, running_demo
 
 pytestmark = pytest.mark.integration
@@ -25,7 +25,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def told(demo: Demo) -> list[str]:
-    return [one["text"] for one in messages(demo) if one["channel"] == OPS]
+    return [words_of(one["blocks"]) for one in messages(demo) if one["channel"] == OPS]
 
 
 def becomes(demo: Demo, number: int, words: str) -> str:
