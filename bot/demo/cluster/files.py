@@ -107,7 +107,8 @@ def guests(now: Situation, seen_from: str) -> Iterator[tuple[int, str, str, bool
     for number, begun in enumerate(now.layout.nodes, start=1):
         if begun in now.layout.empty:
             continue
-        for offset, (kind, runs) in enumerate((("qemu", True), ("qemu", False), ("lxc", True))):
+        for offset in range(now.layout.guests_per_node):
+            kind, runs = (("qemu", True), ("qemu", False), ("lxc", True))[offset % 3]
             id_ = 100 * number + offset
             if (node := homes.get(id_, begun)) in pve.nodes:
                 yield id_, node, kind, runs

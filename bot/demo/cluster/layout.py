@@ -35,6 +35,7 @@ class Layout:
     mtu: int = 1500
     latencies_ms: tuple[tuple[int, float], ...] = ()
     files: tuple[tuple[str, str], ...] = (("storage.cfg", STORAGE),)
+    guests_per_node: int = 3  # at most 100
 
     def number(self, node: str) -> int:
         return self.nodes.index(node) + 1
