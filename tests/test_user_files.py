@@ -8,7 +8,7 @@ import pytest
 from bot import config
 from bot.action import Unreachable
 from bot.cli import conf
-from bot.ssh import connection, host_keys
+from bot.ssh import host_keys, identities
 from bot.ssh.login import Login
 from bot.text import Refused
 from bot.user_files import BOM_NOT_ALLOWED
@@ -71,5 +71,5 @@ def test_a_private_key_is_refused_for_its_byte_order_mark(tmp_path: Path, encodi
     path = tmp_path / "key"
     paramiko.ECDSAKey.generate().write_private_key_file(str(path))
     with pytest.raises(Unreachable) as error:
-        connection._private_key(Login("pve01", 22, "root", save_with_bom(path, path.read_text(), encoding)))
+        identities.load_identities(Login("pve01", 22, "root", save_with_bom(path, path.read_text(), encoding)))
     assert error.value.text.values["error"] == BOM_NOT_ALLOWED

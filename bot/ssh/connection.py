@@ -7,22 +7,33 @@ import logging
 import socket
 import threading
 import time
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
 
 import paramiko
 
 from bot.action import Unreachable
 from bot.ssh import words
-from bot.ssh.host_keys import HostKey, expected, refusal
+from bot.ssh.host_keys import Expected, HostKey, expected, refusal
+from bot.ssh.identities import certificate_problem, load_identities
 from bot.ssh.login import Login
+from bot.ssh.transport import CERTIFICATE_SUFFIX, ERRORS, HOST_KEY_ALGORITHMS, Transport
 from bot.ssh.words import not_connected, unreachable
-from bot.user_files import BOM_NOT_ALLOWED, has_bom
 
 Connect = Callable[[str, int, float], socket.socket]
 
+MAX_IDENTITIES = 5  # below sshd's default MaxAuthTries of 6
+OBSOLETE_ALGORITHMS = ("cbc", "md5", "sha1")  # never recommended in a message
+
+# A fingerprint does not reveal its key's type. sshd penalises each wrong guess, so keys are remembered once seen.
+_pinned_keys: dict[str, HostKey] = {}
+
 # What paramiko says of a garbled peer is a traceback; the reason is in our own words, so it needs no handler of last resort.
 logging.getLogger("paramiko").addHandler(logging.NullHandler())
+
+
+class LoginAbortedError(Unreachable):
+    """A connection that ended without a login, which sshd counts against our address."""
 
 
 def connect_tcp(host: str, port: int, timeout_s: float) -> socket.socket:
@@ -44,20 +55,41 @@ class Handshake:
         """Raise `Unreachable` if the host key is not trusted or the node refuses the login."""
         if self.refusal is not None:
             raise self.refusal
-        key = _private_key(self.login)
+        identities = load_identities(self.login)
+        tried, further_methods = 0, list[str]()
+        for key in identities[:MAX_IDENTITIES]:
+            tried += 1
+            further_methods = self._offer(key) or further_methods
+            if self.transport.is_authenticated():
+                self.transport.set_keepalive(self.login.keepalive_s)
+                return
+            if not self.transport.is_active() or (further_methods and "publickey" not in further_methods):
+                break
+        if further_methods:
+            raise unreachable(words.SECOND_FACTOR, self.login, methods=", ".join(further_methods))
+        raise self._refused(identities, tried)
+
+    def _offer(self, key: paramiko.PKey) -> list[str]:
+        """Try one identity. Return the methods that are still required after a partial success."""
         self.transport.auth_timeout = max(0.1, self.deadline - time.monotonic())
         try:
-            self.transport.auth_publickey(self.login.user, key)
-        except (paramiko.SSHException, EOFError, OSError) as error:
-            raise self._not_logged_in(error) from error
-        self.transport.set_keepalive(self.login.keepalive_s)
+            return self.transport.auth_publickey(self.login.user, key)
+        except paramiko.BadAuthenticationType as error:
+            raise unreachable(words.KEYS_DISABLED, self.login, methods=", ".join(error.allowed_types)) from error
+        except ERRORS as error:
+            if time.monotonic() >= self.deadline:
+                raise unreachable(words.LOGIN_TOO_SLOW, self.login, limit=self.login.auth_timeout_s) from error
+            if not isinstance(error, paramiko.AuthenticationException):
+                raise unreachable(words.LOST, self.login) from error
+            return []
 
-    def _not_logged_in(self, error: Exception) -> Unreachable:
-        if time.monotonic() >= self.deadline:
-            return unreachable(words.LOGIN_TOO_SLOW, self.login, limit=self.login.auth_timeout_s)
-        if isinstance(error, paramiko.AuthenticationException):
-            return unreachable(words.LOGIN_REFUSED, self.login)
-        return unreachable(words.LOST, self.login)
+    def _refused(self, identities: Sequence[paramiko.PKey], tried: int) -> Unreachable:
+        problems = [certificate_problem(key) for key in identities if key.public_blob]
+        if problems and all(problems):
+            return unreachable(words.USER_CERTIFICATE_INVALID, self.login, problem=problems[0])
+        if self.login.agent and self.login.any_agent_key:
+            return unreachable(words.AGENT_KEYS_REFUSED, self.login, tried=tried, count=len(identities))
+        return unreachable(words.LOGIN_REFUSED, self.login)
 
 
 def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
@@ -65,24 +97,55 @@ def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
     handshake = shake_hands(login, connect)
     try:
         handshake.log_in()
-    except BaseException:
+    except BaseException as error:
         close(handshake.transport)
+        if isinstance(error, Unreachable):
+            raise LoginAbortedError(error.text) from error
         raise
     return handshake.transport
 
 
 def shake_hands(login: Login, connect: Connect) -> Handshake:
-    """Raise `Unreachable` unless there is an SSH server that proves to own some host key."""
+    """Raise `Unreachable` unless there is an SSH server that proves to own some host key.
+
+    A server presents one key per connection. If that is not trusted and another type might be, connect again.
+    """
     known = expected(login)
+    known = replace(known, keys=known.keys | {_pinned_keys[pin] for pin in known.pinned if pin in _pinned_keys})
+    algorithms = known.preferred(HOST_KEY_ALGORITHMS)
+    first = latest = _shake_hands(login, connect, known, algorithms)
+    while latest.refusal and not known.is_revoked(latest.offered):
+        algorithms = _untried(known, algorithms, latest.offered)
+        close(latest.transport)
+        if not algorithms:
+            return first
+        try:
+            latest = _shake_hands(login, connect, known, algorithms)
+        except Unreachable as error:
+            if error.text.code == words.NO_COMMON_ALGORITHM.code:
+                return first
+            raise LoginAbortedError(error.text) from error
+    if latest.offered.fingerprint in known.pinned:
+        _pinned_keys[latest.offered.fingerprint] = latest.offered
+    return latest
+
+
+def _untried(known: Expected, algorithms: Sequence[str], rejected: HostKey) -> tuple[str, ...]:
+    """Return the algorithms that may still produce a trusted key."""
+    others = [name for name in algorithms if name not in rejected.algorithms and not name.endswith(CERTIFICATE_SUFFIX)]
+    if known.pinned:
+        return tuple(others)
+    return tuple(name for name in others if rejected.certificate and any(name in key.algorithms for key in known.keys))
+
+
+def _shake_hands(login: Login, connect: Connect, known: Expected, algorithms: Sequence[str]) -> Handshake:
     sock = _connected(login, connect)
     deadline = time.monotonic() + login.auth_timeout_s
-    transport = _transport(login, sock)
+    transport = _transport(login, sock, algorithms)
     try:
-        options = transport.get_security_options()
-        options.key_types = known.preferred(options.key_types)
         _exchange_keys(login, transport, deadline)
         key = transport.get_remote_server_key()
-        offered = HostKey(key.get_name(), key.asbytes())
+        offered = HostKey(key.get_name(), key.asbytes(), key.public_blob.key_blob if key.public_blob else b"")
         return Handshake(login, transport, offered, refusal(login, known, offered), deadline)
     except BaseException:
         close(transport)
@@ -103,13 +166,14 @@ def _connected(login: Login, connect: Connect) -> socket.socket:
     except OSError as error:
         raise not_connected(error, login) from error
     # Without it a warm command takes 48 ms instead of 4 (Nagle against the delayed ACK of small packets).
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    if sock.family != socket.AF_UNIX:  # a tunnel's local end has no such option
+        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
     return sock
 
 
-def _transport(login: Login, sock: socket.socket) -> paramiko.Transport:
+def _transport(login: Login, sock: socket.socket, algorithms: Sequence[str]) -> paramiko.Transport:
     try:
-        transport = paramiko.Transport(sock)
+        transport = Transport(sock, algorithms)
     except BaseException:
         sock.close()
         raise
@@ -127,21 +191,32 @@ def _exchange_keys(login: Login, transport: paramiko.Transport, deadline: float)
     error = transport.get_exception()
     if not in_time or time.monotonic() >= deadline:
         raise unreachable(words.SILENT, login, limit=login.auth_timeout_s)
+    if not transport.remote_version and _is_disconnect(error):
+        raise unreachable(words.DROPPED, login)
+    _raise_if_incompatible(login, transport, error)
     raise unreachable(words.NOT_SSH, login, error=_reason(error))
+
+
+def _is_disconnect(error: Exception | None) -> bool:
+    return error is None or any(isinstance(cause, EOFError | ConnectionError) for cause in (error, error.__context__))
+
+
+def _raise_if_incompatible(login: Login, transport: paramiko.Transport, error: Exception | None) -> None:
+    ours = transport.get_security_options()
+    for kind, option, names in (
+        ("kex", "KexAlgorithms", ours.kex),
+        ("host key", "HostKeyAlgorithms", ours.key_types),
+        ("ciphers", "Ciphers", ours.ciphers),
+        ("macs", "MACs", ours.digests),
+    ):
+        if f"no acceptable {kind}" in str(error):  # paramiko's IncompatiblePeer has only this text
+            supported = ", ".join(name for name in names if not any(old in name for old in OBSOLETE_ALGORITHMS))
+            raise LoginAbortedError(
+                unreachable(words.NO_COMMON_ALGORITHM, login, option=option, supported=supported).text
+            )
 
 
 def _reason(error: Exception | None) -> str:
     if error is None or isinstance(error, EOFError):
         return errno.errorcode[errno.ECONNRESET]
     return str(error).splitlines()[0][:200] if str(error) else type(error).__name__
-
-
-def _private_key(login: Login) -> paramiko.PKey:
-    try:
-        if has_bom(login.key.read_bytes()):
-            raise unreachable(words.KEY_UNUSABLE, login, error=BOM_NOT_ALLOWED)
-        return paramiko.PKey.from_path(login.key)
-    except OSError as error:
-        raise unreachable(words.KEY_UNUSABLE, login, error=error.strerror) from error
-    except (paramiko.SSHException, ValueError, TypeError, paramiko.pkey.UnknownKeyType) as error:
-        raise unreachable(words.KEY_UNUSABLE, login, error=_reason(error)) from error

@@ -6,14 +6,17 @@ import hmac
 from base64 import b64decode, b64encode
 from binascii import Error as NotBase64
 from collections.abc import Sequence
-from dataclasses import dataclass
-from fnmatch import fnmatchcase
+from dataclasses import dataclass, field
 from hashlib import sha256
 
 from bot.action import Unreachable
+from bot.ssh.certificates import UNSUPPORTED, UNTRUSTED, Certificate, key_type, matches_pattern, plain_key
 from bot.ssh.login import Login
+from bot.ssh.transport import CERTIFICATE_SUFFIX
 from bot.ssh.words import KNOWN_HOSTS_UNREADABLE, unreachable
+from bot.steady import machine_us
 from bot.text import Text, same
+from bot.units import SECOND_US
 from bot.user_files import read_text
 
 RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # how a key of the type ssh-rsa signs today (RFC 8332)
@@ -25,6 +28,18 @@ class HostKey:
 
     type: str
     blob: bytes
+    certificate: bytes = field(default=b"", compare=False)
+
+    @property
+    def algorithms(self) -> tuple[str, ...]:
+        """The host key algorithms that make a server present a plain key of this type."""
+        return RSA_SIGNATURES if self.type == "ssh-rsa" else (self.type,)
+
+    @property
+    def authority(self) -> HostKey | None:
+        """The signer that the certificate names, not yet verified."""
+        certificate = Certificate.parse(self.certificate)
+        return _host_key(certificate.authority) if certificate else None
 
     @property
     def fingerprint(self) -> str:
@@ -39,18 +54,35 @@ class Expected:
     keys: frozenset[HostKey] = frozenset()
     pinned: frozenset[str] = frozenset()
     revoked: frozenset[HostKey] = frozenset()
+    authorities: frozenset[HostKey] = frozenset()
+    host: str = ""  # the principal that a certificate must list
 
     @property
     def fingerprints(self) -> tuple[str, ...]:
         return tuple(sorted({key.fingerprint for key in self.keys} | self.pinned))
 
     def accepts(self, offered: HostKey) -> bool:
-        return offered not in self.revoked and offered.fingerprint in self.fingerprints
+        if self.is_revoked(offered):
+            return False
+        return offered.fingerprint in self.fingerprints or self.certificate_problem(offered) is None
+
+    def is_revoked(self, offered: HostKey) -> bool:
+        return offered in self.revoked or offered.authority in self.revoked
+
+    def certificate_problem(self, offered: HostKey) -> Text | None:
+        """Return None only if a trusted authority certifies *offered* for this host now."""
+        certificate = Certificate.parse(offered.certificate)
+        if certificate is None or certificate.key != offered.blob:
+            return UNSUPPORTED
+        if (authority := _host_key(certificate.authority)) not in self.authorities:
+            return UNTRUSTED.fill(authority=authority.fingerprint)
+        return certificate.host_problem(self.host, machine_us() / SECOND_US)
 
     def preferred(self, types: Sequence[str]) -> tuple[str, ...]:
-        """*types* with those first for which a key is known, so that a node with several keys shows that one."""
-        known = {name for key in self.keys for name in (RSA_SIGNATURES if key.type == "ssh-rsa" else (key.type,))}
-        return tuple(sorted(types, key=lambda name: name not in known))
+        """Order *types* so that the host presents a verifiable key: certificates if an authority is known, then known keys."""
+        known = {name for key in self.keys for name in key.algorithms}
+        certified = {name for name in types if self.authorities and name.endswith(CERTIFICATE_SUFFIX)}
+        return tuple(sorted(types, key=lambda name: (name not in certified, name not in known)))
 
 
 def expected(login: Login) -> Expected:
@@ -69,12 +101,17 @@ def expected(login: Login) -> Expected:
 def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = frozenset()) -> Expected:
     """The keys for *host*; lines that are not keys are skipped, as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
     name = host.lower() if port == 22 else f"[{host.lower()}]:{port}"
-    found: dict[str, set[HostKey]] = {"": set(), "@revoked": set()}
+    found: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
     for line in text.splitlines():
         marker, patterns, key = _entry(line)
-        if key is not None and marker in found and _matches(patterns, name):
-            found[marker].add(key)
-    return Expected(frozenset(found[""]), pinned, frozenset(found["@revoked"]))
+        if key is None or marker not in found:
+            continue
+        # An authority or revocation without a port applies to every port.
+        if _matches(patterns, name) or (marker and _matches(patterns, host.lower())):
+            found[marker].add(_host_key(plain_key(key.blob)) if marker == "@revoked" else key)
+    return Expected(
+        frozenset(found[""]), pinned, frozenset(found["@revoked"]), frozenset(found["@cert-authority"]), host
+    )
 
 
 def refusal(login: Login, known: Expected, offered: HostKey) -> Unreachable | None:
@@ -84,13 +121,21 @@ def refusal(login: Login, known: Expected, offered: HostKey) -> Unreachable | No
     values = {"offered": offered.fingerprint, "type": offered.type, "accept": _accept(login, offered)}
     if offered in known.revoked:
         return unreachable(REVOKED, login, **values)
+    if (authority := offered.authority) and authority in known.revoked:
+        return unreachable(AUTHORITY_REVOKED, login, authority=authority.fingerprint)
+    if offered.certificate and known.authorities:
+        return unreachable(CERTIFICATE_INVALID, login, problem=known.certificate_problem(offered), **values)
     if known.fingerprints:
         return unreachable(CHANGED, login, expected=", ".join(known.fingerprints), **values)
     return unreachable(UNKNOWN, login, **values)
 
 
+def _host_key(blob: bytes) -> HostKey:
+    return HostKey(key_type(blob), blob)
+
+
 def _accept(login: Login, offered: HostKey) -> Text:
-    if login.known_hosts is None or login.fingerprints:
+    if login.known_hosts is None or login.fingerprints or login.jump:  # ssh-keyscan cannot use a jump host
         return same(f'fingerprints = ["{offered.fingerprint}"]')
     scan = f"ssh-keyscan -t {_keyscan_type(offered.type)} -p {login.port} {login.host} >> {login.known_hosts}"
     return same(scan)
@@ -115,14 +160,9 @@ def _matches(patterns: str, name: str) -> bool:
     if patterns.startswith("|1|"):
         return _hash_matches(patterns, name)
     words = patterns.lower().split(",")
-    if any(word.startswith("!") and _like(word[1:], name) for word in words):
+    if any(word.startswith("!") and matches_pattern(word[1:], name) for word in words):
         return False
-    return any(_like(word, name) for word in words)
-
-
-def _like(pattern: str, name: str) -> bool:
-    # Only * and ? are special in known_hosts; brackets belong to [host]:port.
-    return fnmatchcase(name, pattern.replace("[", "[[]"))
+    return any(matches_pattern(word, name) for word in words)
 
 
 def _hash_matches(pattern: str, name: str) -> bool:
@@ -156,4 +196,18 @@ REVOKED = Text(
     "Give the node a new host key, then accept that one, for example with: `{accept}`",
     fr="La clé d'hôte {offered} ({type}) de {host} port {port} est marquée @revoked dans {known_hosts}, donc rien n'a "
     "été envoyé. Donnez une nouvelle clé d'hôte au nœud, puis acceptez celle-là, par exemple par : `{accept}`",
+)
+AUTHORITY_REVOKED = Text(
+    code="ssh.host-authority-revoked",
+    en="The host certificate of {host} port {port} is signed by {authority}, which is marked @revoked in {known_hosts}. "
+    "Nothing was sent. Sign the host key with a trusted authority",
+    fr="Le certificat d'hôte de {host} port {port} est signé par {authority}, marquée @revoked dans {known_hosts}. "
+    "Rien n'a été envoyé. Signez la clé d'hôte avec une autorité de confiance",
+)
+CERTIFICATE_INVALID = Text(
+    code="ssh.host-certificate-invalid",
+    en="The host certificate of {host} port {port} {problem}. Nothing was sent. Compare its key {offered} on the "
+    "host's console, then issue a new certificate with `ssh-keygen -s CA -h -I NAME -n {host} KEY.pub`",
+    fr="Le certificat d'hôte de {host} port {port} {problem}. Rien n'a été envoyé. Comparez sa clé {offered} sur la "
+    "console de l'hôte, puis émettez un nouveau certificat avec `ssh-keygen -s CA -h -I NOM -n {host} KEY.pub`",
 )

@@ -2,24 +2,32 @@
 
 from __future__ import annotations
 
+import socket
 import threading
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import Future
 from dataclasses import dataclass
+from functools import partial
+from typing import cast
 
 import paramiko
 
 from bot.action import Call, Output, Unreachable
 from bot.ssh import words
 from bot.ssh.batch import BatchSession, Read, unanswered
-from bot.ssh.connection import Connect, close, open_connection
+from bot.ssh.connection import Connect, LoginAbortedError, close, open_connection
 from bot.ssh.host_keys import HostKey
 from bot.ssh.login import Login
 from bot.ssh.session import Hung, Lost, Session
+from bot.ssh.transport import Transport
+from bot.ssh.tunnel import open_tunnel
 from bot.ssh.words import unreachable
 
 QUICK_S = 0.5
+# Pauses after consecutive failed logins. By default each costs up to 5 s of penalty, which runs down in real time, and
+# sshd blocks an address that has over 15 s (PerSourcePenalties in sshd_config(5); srclimit_penalise in srclimit.c).
+LOGIN_PAUSES_S = (6, 12, 15)
 
 
 @dataclass(frozen=True)
@@ -46,6 +54,7 @@ class KeptConnection:
         self._lock = threading.Lock()
         self._opening: Future[paramiko.Transport] | None = None
         self._failure: Failure | None = None
+        self._failed_logins = 0
         self._users: dict[paramiko.Transport, int] = {}
         self._used_at = time.monotonic()
         self._is_closed = False
@@ -117,6 +126,16 @@ class KeptConnection:
         finally:
             self._give_back(borrowed.transport, is_sound=True)
 
+    def forward(self, host: str, port: int, timeout_s: float) -> socket.socket:
+        """Connect to *host* through this jump host. Raise `Unreachable` if the login fails, else as `open_tunnel`."""
+        borrowed = self._borrow()
+        # Otherwise a dead connection to the jump host would look like a target that does not answer.
+        if borrowed.is_kept and not cast("Transport", borrowed.transport).responds(self._login.connect_timeout_s):
+            self._give_back(borrowed.transport, is_sound=False)
+            borrowed = self._borrow()
+        release = partial(self._give_back, borrowed.transport, is_sound=True)
+        return open_tunnel(cast("Transport", borrowed.transport), host, port, timeout_s, release)
+
     def close_if_idle(self) -> None:
         """Close what nobody uses and nobody used for long."""
         with self._lock:
@@ -185,14 +204,23 @@ class KeptConnection:
         try:
             transport = open_connection(self._login, self._connect)
         except BaseException as error:  # noqa: BLE001 - handed on to everyone who waits for this connection
-            self._forget(opening, Failure(error, _believed_until(begun, time.monotonic())))
+            self._forget(opening, Failure(error, self._retry_at(error, begun)))
             opening.set_exception(error)
             return
         with self._lock:
+            self._failed_logins = 0
             is_too_late = self._is_closed
         if is_too_late:
             close(transport)
         opening.set_result(transport)
+
+    def _retry_at(self, error: BaseException, begun: float) -> float:
+        now = time.monotonic()
+        if not isinstance(error, LoginAbortedError):
+            return _believed_until(begun, now)
+        pause_s = LOGIN_PAUSES_S[min(self._failed_logins, len(LOGIN_PAUSES_S) - 1)]
+        self._failed_logins += 1
+        return max(now + pause_s, _believed_until(begun, now))
 
     def _forget(self, opening: Future[paramiko.Transport], failure: Failure) -> None:
         with self._lock:

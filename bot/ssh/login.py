@@ -22,3 +22,7 @@ class Login:
     keepalive_s: int = 15
     idle_s: float = 600  # a kept connection nobody used for so long is closed
     channels: int = 8  # side by side; below sshd's MaxSessions (10, sshd_config(5)), what is above waits
+    jump: Login | None = None  # the jump host; `Router.route` applies it
+    agent: bool = False  # sign with ssh-agent; *key* then only selects one of its keys
+    agent_socket: Path | None = None  # default: SSH_AUTH_SOCK
+    any_agent_key: bool = False  # no key is configured: try those of the agent in turn

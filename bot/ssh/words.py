@@ -82,8 +82,8 @@ LOGIN_TOO_SLOW = Text(
 )
 KEY_UNUSABLE = Text(
     code="ssh.key-unusable",
-    en="The SSH key {key} cannot be used ({error}): name a readable private key without passphrase",
-    fr="La clé SSH {key} est inutilisable ({error}) : indiquez une clé privée lisible, sans phrase de passe",
+    en="The SSH key {key} cannot be used ({error}): name a readable private key without passphrase, or use ssh-agent (agent = true)",
+    fr="La clé SSH {key} est inutilisable ({error}) : indiquez une clé privée lisible, sans phrase de passe, ou utilisez ssh-agent (agent = true)",
 )
 KNOWN_HOSTS_UNREADABLE = Text(
     code="ssh.known-hosts-unreadable",
@@ -129,4 +129,41 @@ OTHER_HOST = Text(
     code="ssh.host-key-not-approved",
     en="{host} shows the host key {offered}, approved was {expected}: nothing was sent",
     fr="{host} présente la clé d'hôte {offered}, {expected} était approuvée : rien n'a été envoyé",
+)
+DROPPED = Text(
+    code="ssh.closed-before-banner",
+    en="{host} port {port} closed the connection before the SSH banner. sshd does this after failed logins "
+    "(PerSourcePenalties) or with too many pending ones (MaxStartups): try again shortly, and check its log and the port",
+    fr="{host} port {port} a fermé la connexion avant la bannière SSH. sshd le fait après des échecs d'authentification "
+    "(PerSourcePenalties) ou si trop de connexions attendent (MaxStartups) : réessayez sous peu, et vérifiez son journal et le port",
+)
+NO_COMMON_ALGORITHM = Text(
+    code="ssh.no-common-algorithm",
+    en="{host} port {port} and the bot have no algorithm in common. Add one of these to {option} in its sshd_config: {supported}",
+    fr="{host} port {port} et le bot n'ont aucun algorithme en commun. Ajoutez l'un de ceux-ci à {option} dans son "
+    "sshd_config : {supported}",
+)
+SECOND_FACTOR = Text(
+    code="ssh.second-factor-required",
+    en="{host} accepts the key of {user} but requires a second factor ({methods}), which the bot cannot provide. "
+    "Set `AuthenticationMethods publickey` in a Match block for the bot in sshd_config",
+    fr="{host} accepte la clé de {user} mais exige un second facteur ({methods}), que le bot ne peut pas fournir. "
+    "Définissez `AuthenticationMethods publickey` dans un bloc Match réservé au bot dans sshd_config",
+)
+KEYS_DISABLED = Text(
+    code="ssh.publickey-disabled",
+    en="{host} asks {user} for {methods} instead of a key: check PubkeyAuthentication and AuthenticationMethods in its sshd_config",
+    fr="{host} demande {methods} à {user} au lieu d'une clé : vérifiez PubkeyAuthentication et AuthenticationMethods dans son sshd_config",
+)
+USER_CERTIFICATE_INVALID = Text(
+    code="ssh.user-certificate-invalid",
+    en="{host} refuses the login of {user}, and the bot's certificate {problem}. Renew it, or add the key to authorized_keys",
+    fr="{host} refuse la connexion de {user}, et le certificat du bot {problem}. Renouvelez-le, ou ajoutez la clé à authorized_keys",
+)
+AGENT_KEYS_REFUSED = Text(
+    code="ssh.agent-keys-refused",
+    en="{host} refuses the login of {user} with ssh-agent (keys tried: {tried} of {count}): check authorized_keys there, "
+    "or set key to the .pub file of the right key",
+    fr="{host} refuse la connexion de {user} avec ssh-agent (clés essayées : {tried} sur {count}) : vérifiez son fichier "
+    "authorized_keys, ou indiquez dans key le fichier .pub de la bonne clé",
 )

@@ -1,0 +1,81 @@
+"""Extensions to paramiko's transport. All use of its private attributes is here (read in paramiko 5.1 transport.py)."""
+
+# mypy: disable-error-code="attr-defined, misc"
+
+from __future__ import annotations
+
+import socket
+import threading
+import time
+from collections.abc import Sequence
+from contextlib import suppress
+
+import paramiko
+
+ERRORS = (paramiko.SSHException, EOFError, OSError)
+CURVE25519, CURVE25519_LIBSSH = "curve25519-sha256", "curve25519-sha256@libssh.org"
+CERTIFICATE_SUFFIX = "-cert-v01@openssh.com"
+_PLAIN: tuple[str, ...] = paramiko.Transport._preferred_keys
+HOST_KEY_ALGORITHMS = (*_PLAIN, *(name + CERTIFICATE_SUFFIX for name in _PLAIN))
+
+
+class Transport(paramiko.Transport):
+    """A client transport that proposes *host_key_algorithms* in the given order, certificates included."""
+
+    def __init__(self, sock: socket.socket, host_key_algorithms: Sequence[str]) -> None:
+        super().__init__(sock)
+        self._host_key_algorithms = tuple(host_key_algorithms)
+        self._caller = threading.local()
+        self._forward_failures: dict[int, paramiko.ChannelException | None] = {}
+        # One key exchange under two names (RFC 8731); paramiko knows only the older name.
+        self._kex_info: dict[str, type] = dict(self._kex_info)
+        if CURVE25519_LIBSSH in self._kex_info and CURVE25519 not in self._kex_info:
+            self._kex_info[CURVE25519] = self._kex_info[CURVE25519_LIBSSH]
+            options = self.get_security_options()
+            options.kex = (*options.kex, CURVE25519)
+
+    @property
+    def preferred_keys(self) -> tuple[str, ...]:
+        return self._host_key_algorithms
+
+    def responds(self, timeout_s: float) -> bool:
+        """Return whether the server answers a request for a session. A refusal is an answer too."""
+        deadline = time.monotonic() + timeout_s
+        with suppress(*ERRORS):
+            self.open_session(timeout=timeout_s).close()
+        return self.is_active() and time.monotonic() < deadline
+
+    def open_forward(self, host: str, port: int) -> paramiko.Channel:
+        """Have the server connect to *host*. A refusal raises `ChannelException` with the server's own reason.
+
+        paramiko drops that reason, and keeps one error for all threads.
+        """
+        self._caller.forward_ids = ids = list[int]()
+        try:
+            return self.open_channel("direct-tcpip", (host, port), ("127.0.0.1", 0))
+        except paramiko.SSHException as error:
+            if ids and (failure := self._forward_failures[ids[0]]):
+                raise failure from error
+            raise EOFError from error
+        finally:
+            del self._caller.forward_ids
+            for channel_id in ids:
+                del self._forward_failures[channel_id]
+
+    def _next_channel(self) -> int:
+        channel_id: int = super()._next_channel()
+        if hasattr(self._caller, "forward_ids"):
+            self._caller.forward_ids.append(channel_id)
+            self._forward_failures[channel_id] = None
+        return channel_id
+
+    def _parse_channel_open_failure(self, message: paramiko.Message) -> None:
+        fields = paramiko.Message(message.get_remainder())
+        if (channel_id := fields.get_int()) in self._forward_failures:
+            self._forward_failures[channel_id] = paramiko.ChannelException(fields.get_int(), fields.get_text())
+        super()._parse_channel_open_failure(message)
+
+
+def open_channels(transport: paramiko.Transport) -> list[paramiko.Channel]:
+    """Return the channels that the server has confirmed and neither side has closed."""
+    return [channel for channel in transport._channels.values() if channel.active and not channel.closed]
