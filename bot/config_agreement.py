@@ -38,6 +38,7 @@ def disagreements(document: Mapping[str, Any]) -> Iterator[Text]:
         yield from _nodes(f"clusters.{name}.nodes", cluster)
         yield from _inside(f"clusters.{name}.qnetd", cluster)
         yield from _unheard(f"clusters.{name}.watch", cluster)
+    yield from _jump_hosts(document)
     yield from _two_clusters(document)
     yield from _two_defaults(document)
     yield from _reserved(document)
@@ -94,6 +95,29 @@ def _inside(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
         name = node.get("name")
         if isinstance(name, str) and (name == qnetd.get("name") or _place(node) == _place(qnetd)):
             yield INSIDE.fill(key=key, name=name)
+
+
+def _jump_hosts(document: Mapping[str, Any]) -> Iterator[Text]:
+    """Every `jump` must name a jump host, and no jump host may be reached through itself."""
+    ssh = document.get("ssh")
+    hosts = dict(_tables(ssh, "jump_hosts")) if isinstance(ssh, Mapping) else {}
+    tables = {"ssh": ssh, **{f"ssh.jump_hosts.{name}": table for name, table in hosts.items()}}
+    for name, cluster in _tables(document, "clusters"):
+        tables |= {f"clusters.{name}.{part}": cluster.get(part) for part in ("ssh", "qnetd")}
+    for key, table in tables.items():
+        if (name := _jump(table)) and name not in hosts:
+            yield UNKNOWN_JUMP_HOST.fill(key=f"{key}.jump", name=name)
+    for name in hosts:
+        chain = [name]
+        while (hop := _jump(hosts.get(chain[-1]))) and hop not in chain:
+            chain.append(hop)
+        if hop and hop == name:
+            yield JUMP_LOOP.fill(key=f"ssh.jump_hosts.{name}.jump", chain=" → ".join([*chain, name]))
+
+
+def _jump(table: object) -> str:
+    name = table.get("jump") if isinstance(table, Mapping) else None
+    return name if isinstance(name, str) else ""
 
 
 def _unheard(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
@@ -281,4 +305,12 @@ KNOWN = Text(en="there are: {known}", fr="il y a : {known}")
 ASKS_NOTHING = Text(
     en="{key}: the rule asks for nothing; name groups, approvals, or what else it wants",
     fr="{key} : la règle ne demande rien ; indiquez des groupes, des approbations, ou ce qu'elle exige d'autre",
+)
+UNKNOWN_JUMP_HOST = Text(
+    en="{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table",
+    fr="{key} : aucun hôte de rebond ne s'appelle « {name} » ; utilisez le nom d'une table [ssh.jump_hosts.NOM]",
+)
+JUMP_LOOP = Text(
+    en="{key}: the jump hosts form a loop ({chain}); remove jump from the first hop",
+    fr="{key} : les hôtes de rebond forment une boucle ({chain}) ; retirez jump du premier",
 )

@@ -42,6 +42,24 @@ class DatabaseTable(Table):
     url: Url = Field(default="sqlite:///pve-cluster-bot.db", repr=False)
 
 
+Host = Annotated[str, Field(min_length=1, max_length=253, pattern=r"^[^\s/@\[\]]+$")]
+SshPort = Annotated[int, Field(ge=1, le=65535)]
+Fingerprints = frozenset[Annotated[str, Field(pattern=r"^SHA256:[A-Za-z0-9+/]{43}$")]]
+
+
+class JumpHostTable(Table):
+    """`[ssh.jump_hosts.<name>]`: login settings default to those of `[ssh]`. *jump*: the hop before this one."""
+
+    host: Host
+    port: SshPort = 22
+    fingerprints: Fingerprints = frozenset()
+    user: str | None = None
+    key: FilePath | None = None
+    known_hosts: FilePath | None = None
+    agent: bool | None = None
+    jump: str = ""
+
+
 class SshTable(Table):
     """`[ssh]`: the login on the nodes, unless a cluster says otherwise."""
 
@@ -52,6 +70,11 @@ class SshTable(Table):
     connect_timeout_s: Seconds = 5
     login_timeout_s: Seconds = 10
     keepalive_s: Seconds = 15
+    max_sessions: Annotated[int, Field(ge=1, le=64)] = 8
+    agent: bool = False
+    agent_socket: FilePath | None = None
+    jump: str = ""
+    jump_hosts: dict[str, JumpHostTable] = {}
 
 
 class ClusterSshTable(Table):
@@ -61,11 +84,8 @@ class ClusterSshTable(Table):
     key: FilePath | None = None
     known_hosts: FilePath | None = None
     sudo: bool | None = None
-
-
-Host = Annotated[str, Field(min_length=1, max_length=253, pattern=r"^[^\s/@\[\]]+$")]
-SshPort = Annotated[int, Field(ge=1, le=65535)]
-Fingerprints = frozenset[Annotated[str, Field(pattern=r"^SHA256:[A-Za-z0-9+/]{43}$")]]
+    agent: bool | None = None
+    jump: str | None = None
 
 
 class NodeTable(Table):
@@ -88,6 +108,8 @@ class QnetdTable(Table):
     key: FilePath | None = None
     known_hosts: FilePath | None = None
     sudo: bool | None = None
+    agent: bool | None = None
+    jump: str | None = None
 
 
 class ApiTable(Table):

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping, Sequence
+import socket
+from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from typing import Any
@@ -12,6 +13,8 @@ import requests
 from proxmoxer.backends.https import Backend
 from proxmoxer.core import ProxmoxResource, ResourceException
 from requests.adapters import HTTPAdapter
+from urllib3 import HTTPSConnectionPool
+from urllib3.connection import HTTPSConnection
 
 from bot.action import Output, Unreachable
 from bot.names import NodeName, Secret
@@ -30,6 +33,7 @@ class ApiLogin:
     fingerprint: str = ""
     port: int = 8006
     timeout_s: float = 5
+    connect: Callable[[str, int, float], socket.socket] | None = None  # through the node's SSH jump host
 
 
 class Pinned(HTTPAdapter):
@@ -56,6 +60,8 @@ class ApiNodes:
         login = self.logins[node]
         try:
             found = _resource(login)(path.lstrip("/")).get()
+        except Unreachable as error:
+            return error
         except ResourceException as error:
             return Unreachable(REFUSED.fill(host=login.host, status=error.status_code))
         except requests.exceptions.SSLError:
@@ -80,7 +86,23 @@ def _resource(login: ApiLogin) -> Any:
     session.trust_env = False  # a proxy, or credentials of ~/.netrc, have no business between the bot and a node
     if login.fingerprint:
         session.mount("https://", Pinned(login.fingerprint))
+    if login.connect:
+        _use_tunnel(session, login.connect, login.timeout_s)
     return ProxmoxResource(base_url=backend.get_base_url(), session=session, serializer=backend.get_serializer())
+
+
+def _use_tunnel(session: Any, connect: Callable[[str, int, float], socket.socket], timeout_s: float) -> None:
+    """Replace only the TCP connection, as urllib3.contrib.socks does. TLS is still verified against the node."""
+
+    class Connection(HTTPSConnection):
+        def _new_conn(self) -> socket.socket:
+            return connect(self.host, self.port, timeout_s)
+
+    class Pool(HTTPSConnectionPool):
+        ConnectionCls = Connection
+
+    manager = session.get_adapter("https://").poolmanager
+    manager.pool_classes_by_scheme = {"https": Pool}
 
 
 REFUSED = Text(

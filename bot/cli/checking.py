@@ -16,7 +16,7 @@ from bot.cli.screen import found, language, print_json
 from bot.config import BadConfig, Config, references, secret
 from bot.docket import Illegible
 from bot.request import OPEN, State
-from bot.ssh.nodes import Probe
+from bot.ssh.nodes import Login, Probe
 from bot.steady import machine_us
 from bot.store import Verdict, behind_us, illegible
 from bot.text import Refused, Text
@@ -127,6 +127,7 @@ def _nodes(config: Config) -> Iterator[Section]:
         login = {**wiring.logins(config, table), **wiring.beside(config, table)}[probe.node]
         for finding in (
             *_reached(probe, answers),
+            *_route(probe, login),
             *incapable(probe.node, login, answers),
             *_slow(probe),
             *_still(probe),
@@ -153,6 +154,15 @@ def _reached(probe: Probe, answers: wiring.Answers) -> Iterator[Finding]:
         return
     told = REACHED if answers else REACHED_BESIDE
     yield Finding(Level.GOOD, told.fill(node=probe.node, fingerprint=probe.fingerprint, count=len(answers)))
+
+
+def _route(probe: Probe, login: Login) -> Iterator[Finding]:
+    hops: list[str] = []
+    while login.jump:
+        login = login.jump
+        hops.insert(0, f"{login.user}@{login.host} port {login.port}")
+    if hops and probe.problem is None:
+        yield Finding(Level.GOOD, THROUGH_JUMP_HOST.fill(node=probe.node, hops=" → ".join(hops)))
 
 
 def _slow(probe: Probe) -> Iterator[Finding]:
@@ -218,6 +228,11 @@ REACHED_BESIDE = Text(
     code="check.host-reachable",
     en="{node}: reached and logged in, host key {fingerprint} as known",
     fr="{node} : joint, connexion acceptée, clé d'hôte {fingerprint}, celle attendue",
+)
+THROUGH_JUMP_HOST = Text(
+    code="check.jump-host-ready",
+    en="{node}: connected through {hops}; host key verified on every hop",
+    fr="{node} : connexion via {hops} ; clé d'hôte vérifiée à chaque saut",
 )
 GREETED = Text(
     code="check.syslog-reachable",

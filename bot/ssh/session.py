@@ -17,12 +17,15 @@ from bot.ssh import words
 from bot.ssh.login import Login
 from bot.ssh.remote_line import KILL_AFTER_S, remote_line
 from bot.ssh.sudoers import is_refused, without_complaints
+from bot.ssh.transport import open_channels
 from bot.ssh.words import unreachable
 
 MOST_BYTES = 1 << 20
 SLACK_S = 1.0  # for the way there and back, on top of what the node itself enforces
 LOOK_AT_STDERR_S = 0.2
 SESSION_AGAIN_S = 0.02
+QUEUE_RETRY_S = 1.0  # sshd logs every refused session
+QUEUE_LIMIT_S = 120
 CHUNK = 1 << 16
 TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
 
@@ -87,6 +90,7 @@ class Session:
 
     def _opened(self, transport: paramiko.Transport, limit_s: float) -> paramiko.Channel:
         deadline = time.monotonic() + self.login.connect_timeout_s
+        queue_deadline = time.monotonic() + QUEUE_LIMIT_S
         while True:
             begun = time.monotonic()
             try:
@@ -98,7 +102,11 @@ class Session:
                 is_refused = transport.is_active() and time.monotonic() - begun < limit_s
                 if not is_refused:
                     raise Lost from error
-                if time.monotonic() >= deadline:
+                if time.monotonic() < queue_deadline and (running := open_channels(transport)):
+                    # Our own commands fill MaxSessions, and each ends within its timeout.
+                    _wait_for_any(running)
+                    deadline = time.monotonic() + self.login.connect_timeout_s
+                elif time.monotonic() >= deadline:
                     raise unreachable(words.NO_SESSION, self.login) from error
             # sshd counts a session that just ended against MaxSessions for a moment; nothing was run yet.
             time.sleep(SESSION_AGAIN_S)
@@ -189,6 +197,12 @@ class Session:
     @property
     def _command(self) -> str:
         return shortened(" ".join(self.call.argv))
+
+
+def _wait_for_any(running: list[paramiko.Channel]) -> None:
+    retry_at = time.monotonic() + QUEUE_RETRY_S
+    while time.monotonic() < retry_at and not any(channel.closed for channel in running):
+        time.sleep(SESSION_AGAIN_S)
 
 
 def _login_key(transport: paramiko.Transport) -> str:

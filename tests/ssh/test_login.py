@@ -94,10 +94,10 @@ def test_agent_failures_are_told_apart(server, tmp_path, monkeypatch):
         ("KexAlgorithms curve25519-sha256", "ok"),
         ("Ciphers chacha20-poly1305@openssh.com", "ssh.no-common-algorithm"),
         (
-            "Match all\nPasswordAuthentication yes\nAuthenticationMethods publickey,password",
+            "Match Address 127.0.0.1\nPasswordAuthentication yes\nAuthenticationMethods publickey,password",
             "ssh.second-factor-required",
         ),
-        ("Match all\nPasswordAuthentication yes\nPubkeyAuthentication no", "ssh.publickey-disabled"),
+        ("Match Address 127.0.0.1\nPasswordAuthentication yes\nPubkeyAuthentication no", "ssh.publickey-disabled"),
     ],
 )
 def test_restrictive_settings_work_or_are_named(tmp_path, setting, expected):
