@@ -9,7 +9,7 @@ from pkgutil import iter_modules
 import benchmarks
 from benchmarks.figure import Figure
 
-QUIET = {"__main__", "figure", "million"}
+QUIET = {"__main__", "baseline", "cluster", "figure", "million", "timing"}
 
 
 def main() -> int:

@@ -1,35 +1,53 @@
-"""How much memory an idle bot with five nodes keeps."""
+"""Resident memory of an idle bot with 32 nodes: after its start, and after commands from Slack."""
 
 from __future__ import annotations
 
 import re
+import sqlite3
 import subprocess
 import sys
-import tempfile
 import time
+from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 
+from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
 from bot import wiring
 from bot.config import load
 from bot.demo.slack.server import LocalSlack
-from bot.demo.sshd import new_private_key
+from tests.cli.serving import READY, tables
+from tests.ssh.sshd import until
 
 LIMIT_MB = 150
 SETTLED_S = 3
+COMMANDS = ("status", "diagnose") * 3
 
 
-def run() -> list[Figure]:
-    with tempfile.TemporaryDirectory() as name, LocalSlack() as slack:
-        config = _config(Path(name), slack)
-        argv = [sys.executable, "-m", "bot", "serve", "--config", str(config)]
-        with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as bot:
-            assert bot.stderr is not None
-            bot.stderr.readline()
-            time.sleep(SETTLED_S)
-            megabytes = _resident_kb(bot.pid) / 1024
-            bot.terminate()
-    return [Figure("resident memory of `serve`, idle, 5 nodes", megabytes, "MB", LIMIT_MB)]
+def run() -> Iterator[Figure]:
+    with simulated(LARGEST) as cluster, LocalSlack() as slack:
+        argv = [sys.executable, "-m", "bot", "serve", "--config", str(_config(cluster, slack))]
+        log = cluster.folder / "serve.log"
+        with log.open("w") as stderr, subprocess.Popen(argv, stdout=stderr, stderr=stderr) as bot:
+            try:
+                until(lambda: bool(READY.search(log.read_text())))
+                yield _idle(bot.pid, "after the start")
+                for count, line in enumerate(COMMANDS, start=1):
+                    slack.run(slack.acts.slash("U0ALICE", "C0OPS", line, wait_s=0))
+                    until(lambda count=count: _answered(cluster.folder) == count)
+                yield _idle(bot.pid, f"after {len(COMMANDS)} commands")
+            finally:
+                bot.terminate()
+
+
+def _answered(folder: Path) -> int:
+    with closing(sqlite3.connect(folder / "bot.db")) as database:
+        return database.execute("SELECT count(*) FROM audit_event WHERE kind = 'command.answered'").fetchone()[0]
+
+
+def _idle(pid: int, when: str) -> Figure:
+    time.sleep(SETTLED_S)
+    return Figure(f"resident memory of `serve`, 32 nodes, idle {when}", _resident_kb(pid) / 1024, "MB", LIMIT_MB)
 
 
 def _resident_kb(pid: int) -> int:
@@ -38,15 +56,14 @@ def _resident_kb(pid: int) -> int:
     return int(found[1])
 
 
-def _config(folder: Path, slack: LocalSlack) -> Path:
-    (folder / "id_ed25519").write_text(new_private_key())
+def _config(cluster: Cluster, slack: LocalSlack) -> Path:
+    folder = cluster.folder
     (folder / "bot").write_text(slack.bot_token)
     (folder / "app").write_text(slack.app_token)
-    nodes = ", ".join(f'{{ name = "pve0{n}", host = "127.0.0.1", port = {9000 + n} }}' for n in range(1, 6))
     path = folder / "config.toml"
     path.write_text(
         f'[slack]\nbot_token = "file:bot"\napp_token = "file:app"\nbase_url = "{slack.url}/api/"\n'
-        f"[http]\nport = 0\n[clusters.pve-prod]\nnodes = [{nodes}]\n"
+        f'[database]\nurl = "sqlite:///{folder}/bot.db"\n{tables(cluster.ports)}'
     )
     wiring.upgrade(load(path))
     return path

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import socket
 import tempfile
 import time
 from collections.abc import Callable, Iterator
@@ -11,8 +10,7 @@ from contextlib import ExitStack, closing, contextmanager
 from pathlib import Path
 from statistics import median
 
-import paramiko
-
+from benchmarks.baseline import connect, execute
 from benchmarks.figure import Figure
 from bot.action import Call, Output
 from bot.names import NodeName
@@ -65,35 +63,13 @@ def _asking(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callabl
 def _bare(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
     line = remote_line(argv, 20, sudo=False, reads=False)
     with ExitStack() as stack, ThreadPoolExecutor(count) as threads:
-        clients = [stack.enter_context(_client(login)) for _ in range(count)]
-
-        def execute(client: paramiko.SSHClient) -> None:
-            _, stdout, stderr = client.exec_command(line)
-            stdout.read(), stderr.read(), stdout.channel.recv_exit_status()
-            stdout.channel.close()
+        clients = [stack.enter_context(connect(login)) for _ in range(count)]
 
         def ask() -> None:
-            list(threads.map(execute, clients))
+            list(threads.map(execute, clients, [line] * count))
 
         ask()
         yield ask
-
-
-def _client(login: Login) -> paramiko.SSHClient:
-    client = paramiko.SSHClient()
-    client.load_host_keys(str(login.known_hosts))
-    sock = socket.create_connection((login.host, login.port))
-    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-    client.connect(
-        login.host,
-        login.port,
-        login.user,
-        key_filename=str(login.key),
-        sock=sock,
-        allow_agent=False,
-        look_for_keys=False,
-    )
-    return client
 
 
 def _ms(ask: Callable[[], None]) -> float:

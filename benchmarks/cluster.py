@@ -1,0 +1,121 @@
+"""Simulated nodes in a separate process, so that they do not compete with the bot for the interpreter lock."""
+
+from __future__ import annotations
+
+import asyncio
+import multiprocessing
+import tempfile
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from functools import partial
+from multiprocessing.connection import Connection
+from pathlib import Path
+
+from bot import wiring
+from bot.answer import Answer
+from bot.cluster.clock import Clock
+from bot.config import parse
+from bot.demo.cluster.said import Said
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.situation import Layout, Situation
+from bot.demo.nodes import KNOWN_HOSTS, SimulatedNodes
+from bot.demo.sshd import LOOPBACK
+from bot.people import Account, Standing, Who
+
+ALICE = Who(Account("T1", "U1"), "alice", "alice", Standing.MEMBER, "en")
+
+
+def node_names(count: int) -> tuple[str, ...]:
+    return tuple(f"pve{number:02d}" for number in range(1, count + 1))
+
+
+LARGEST = Situation(Layout(nodes=node_names(32), has_qdevice=False, guests_per_node=32))
+
+
+@dataclass(frozen=True)
+class Cluster:
+    """*folder* holds the bot's key and known_hosts."""
+
+    folder: Path
+    ports: Mapping[str, int]
+    situation: Situation
+
+    @contextmanager
+    def command(self, line: str) -> Iterator[Callable[[], Answer]]:
+        """Yield a function that runs *line* on kept connections, and raises unless every running node answered."""
+        listed = [{"name": node, "host": LOOPBACK, "port": port} for node, port in self.ports.items()]
+        slack = {"bot_token": "env:NONE", "app_token": "env:NONE"}
+        config = parse({"slack": slack, "clusters": {"pve-prod": {"nodes": listed}}}, self.folder)
+        with wiring.clusters(config) as clusters:
+            flow = wiring.workflow(config, clusters)
+
+            def run() -> Answer:
+                answer = flow.answer(line, ALICE)
+                silent = {seen.node for seen in answer.outputs if seen.exit is None}.intersection(self.running)
+                if answer.blocked or answer.report is None or silent:
+                    raise RuntimeError(f"`{line}` failed; silent nodes: {sorted(silent)}")
+                return answer
+
+            yield run
+
+    @property
+    def running(self) -> list[str]:
+        return [node for node in self.ports if self.situation.power_of(node) == "on"]
+
+
+@contextmanager
+def simulated(situation: Situation, round_trip_s: float = 0) -> Iterator[Cluster]:
+    context = multiprocessing.get_context("spawn")
+    receiver, sender = context.Pipe(duplex=False)
+    with tempfile.TemporaryDirectory() as name, receiver:
+        process = context.Process(target=_serve, args=(Path(name), situation, round_trip_s, sender), daemon=True)
+        process.start()
+        sender.close()
+        try:
+            yield Cluster(Path(name), receiver.recv(), situation)
+        finally:
+            process.kill()
+            process.join()
+
+
+class _CachedCluster(SimulatedCluster):
+    """Computes each answer once, except the time: real nodes do not share one core."""
+
+    def __init__(self, situation: Situation) -> None:
+        super().__init__(situation)
+        self._answers: dict[tuple[str, tuple[str, ...]], Said] = {}
+
+    def run(self, node, argv, stdin=lambda _most: b"") -> Said:
+        if (node, argv) not in self._answers or argv[-len(Clock.ARGV) :] == Clock.ARGV:
+            self._answers[node, argv] = super().run(node, argv, stdin)
+        return self._answers[node, argv]
+
+
+def _serve(folder: Path, situation: Situation, round_trip_s: float, parent: Connection) -> None:
+    nodes = SimulatedNodes.start(folder, _CachedCluster(situation))
+    ports = {node: endpoint.port for node, endpoint in nodes.endpoints.items()}
+    loop = asyncio.new_event_loop()
+    if round_trip_s:
+        known_hosts = (folder / KNOWN_HOSTS).read_text()
+        for node, port in ports.items():
+            relay = loop.run_until_complete(asyncio.start_server(partial(_relay, port, round_trip_s / 2), LOOPBACK, 0))
+            ports[node] = relay.sockets[0].getsockname()[1]
+            known_hosts = known_hosts.replace(f"]:{port} ", f"]:{ports[node]} ")
+        (folder / KNOWN_HOSTS).write_text(known_hosts)
+    parent.send(ports)
+    loop.run_forever()
+
+
+async def _relay(port: int, delay_s: float, from_bot: asyncio.StreamReader, to_bot: asyncio.StreamWriter) -> None:
+    from_node, to_node = await asyncio.open_connection(LOOPBACK, port)
+    await asyncio.gather(_delay(from_bot, to_node, delay_s), _delay(from_node, to_bot, delay_s))
+
+
+async def _delay(reader: asyncio.StreamReader, writer: asyncio.StreamWriter, delay_s: float) -> None:
+    """Add latency without limiting bandwidth."""
+    loop = asyncio.get_running_loop()
+    with suppress(ConnectionError):
+        while chunk := await reader.read(1 << 18):
+            loop.call_later(delay_s, writer.write, chunk)
+    loop.call_later(delay_s, writer.close)
