@@ -19,7 +19,9 @@ import structlog
 from procrastinate import App, PsycopgConnector
 from procrastinate.exceptions import ConnectorException
 from procrastinate.jobs import DeleteJobCondition, Job, Status
+from procrastinate.manager import JobManager
 from procrastinate.worker import Worker
+from psycopg.errors import RaiseException
 from sqlalchemy import Engine
 
 from bot.attempts import Attempts
@@ -134,6 +136,7 @@ class Procrastinated:
         _, arguments = driver_connects(self.engine)
         connector = PsycopgConnector(kwargs=arguments, configure=configure_worker, min_size=1, max_size=CONNECTIONS)
         app = App(connector=connector)
+        app.job_manager = _JobManager(connector)
 
         @app.task(name=TASK, queue=QUEUE)
         async def run(id: str) -> None:  # noqa: A002 - as the job calls it
@@ -177,6 +180,18 @@ class Procrastinated:
             await app.job_manager.finish_job_by_id_async(job.id or 0, Status.FAILED, delete_job=True)
             log.warning("a worker died", request=job.task_kwargs.get("id"))
             self._rounds.wake()
+
+
+class _JobManager(JobManager):
+    """Expects that other workers delete this worker's jobs while it is frozen."""
+
+    async def finish_job(self, job: Job, status: Status, delete_job: bool) -> None:  # noqa: FBT001 - inherited
+        try:
+            await super().finish_job(job, status, delete_job)
+        except ConnectorException as error:
+            if not isinstance(error.__cause__, RaiseException):  # procrastinate 3.10 raises it for a missing job
+                raise
+            log.info("another worker took over the job", request=job.task_kwargs.get("id"))
 
 
 def _this_task() -> asyncio.Task[Any]:
