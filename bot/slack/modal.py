@@ -13,7 +13,7 @@ from bot.slack.forms import CLOSE, told
 from bot.slack.parts import Object, plain
 from bot.text import Language, Refused, Text
 
-PLACEHOLDER_AFTER_S = 1.0  # a trigger lasts 3 s
+PLACEHOLDER_AFTER_S = 0.7  # a trigger lasts 3 s
 LANGUAGE_S = 0.1
 PLACEHOLDER = "loading"
 T = TypeVar("T")

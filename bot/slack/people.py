@@ -18,6 +18,7 @@ from bot.demand import ANYONE, REQUESTER, Demand, Slot, fills, sees
 from bot.people import GROUP_REMEDIES, Account, Standing, Who
 from bot.slack.check import NO_SCOPES_FIX, NO_TOKEN_FIX
 from bot.slack.lookups import KEPT_US, Key, LookupCache
+from bot.slack.outcomes import TOKEN_ERRORS
 from bot.slack.settings import Group, SlackSettings
 from bot.slack.shared import DIRECT, FLAGS
 from bot.slack.trouble import trouble
@@ -28,7 +29,6 @@ Object = dict[str, Any]
 SLACKBOT = "USLACKBOT"  # whose is_bot is false
 BOTS = ("is_bot", "is_app_user", "is_workflow_bot", "is_connector_bot")
 UNKNOWN = {"user_not_found", "user_not_visible"}
-TOKEN_ERRORS = {"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive"}
 ENOUGH = 12  # the requester, and one more approver than get direct cards (desk.DIRECTLY_MOST)
 SINGLE_LOOKUPS = 2 * ENOUGH  # users.info allows 100 a minute; beyond this, users.list is read instead
 USER_PAGES = 10  # users.list allows 20 a minute
