@@ -97,12 +97,19 @@ def healed(lab: Lab) -> None:
 def alone_without_quorum(lab: Lab) -> None:
     lab.kill("pve02")
     lab.wait_members(1, ["pve01"], quorate=False)
+    wait_for_pmxcfs(lab, quorate=False)
+
+
+def wait_for_pmxcfs(lab: Lab, *, quorate: bool) -> None:
+    """The stand-in remounts /etc/pve some time after quorum changes, which drops any bind mount in it."""
+    lab.wait_for("pve01", command=f"""grep -q '"quorate": {quorate:d}' {LIST}""")
 
 
 def lowered(lab: Lab) -> None:
     """pve01 alone, where three votes are listed: corosync counts them when it loads the list again."""
     alone_without_quorum(lab)
     run("pve01", "pvecm expected 1")(lab)
+    wait_for_pmxcfs(lab, quorate=True)
     lab.wait_for("pve01", command="test -w /etc/pve/priv")
     two_votes = "/name: pve02/,/}/s/quorum_votes: 1/quorum_votes: 2/"
     run("pve01", f"sed '{two_votes}' {FILE} >/root/conf; mount --bind /root/conf {FILE}")(lab)

@@ -74,6 +74,9 @@ def _aims(words: list[str]) -> frozenset[tuple[int, int]]:
 
 def main(node_side: str, net_side: str, delay_ms: str, max_bytes: str, *dropped: str) -> None:
     sides = tap(node_side), tap(net_side)
+    if float(delay_ms):
+        with suppress(PermissionError):  # on a busy machine, waiting for a CPU would add to the delay
+            os.sched_setscheduler(0, os.SCHED_FIFO, os.sched_param(1))
     sys.stdout.write("ready\n")
     sys.stdout.flush()
     carry(sides, Wear(float(delay_ms) / 1000, int(max_bytes), _aims(list(dropped))))
