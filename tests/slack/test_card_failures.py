@@ -1,7 +1,12 @@
 """Cards and alarms survive Slack's errors and limits, and the requester learns why a card is missing."""
 
+import asyncio
+
+import aiohttp
 import pytest
 
+from bot import serving, wiring
+from bot.config import load
 from bot.docket import Edit
 from bot.request import Move
 from bot.slack import hanging
@@ -13,6 +18,7 @@ from bot.text import same
 from tests.demo.slack.running import until
 from tests.slack.hung import MINUTE_US, Nothing, shown
 from tests.slack.office import OPS
+from tests.slack.running import config_file
 from tests.slack.test_hanging import updates
 
 pytestmark = pytest.mark.integration
@@ -153,3 +159,22 @@ async def test_token_probe_follows_slack_and_ignores_outages(office):
     assert "token_revoked" in await verdict()
     office.slack.web_api.errors.clear()
     assert await verdict() is None
+
+
+async def test_revoked_token_makes_the_bot_not_ready(tmp_path, local_slack):
+    config = load(config_file(tmp_path, local_slack, "http"))
+    wiring.upgrade(config)
+    port = asyncio.get_running_loop().create_future()
+    bot = asyncio.create_task(serving.serve(config, port.set_result))
+    try:
+        async with asyncio.timeout(60), aiohttp.ClientSession(f"http://127.0.0.1:{await port}") as web:
+            local_slack.web_api.errors["auth.test"] = "token_revoked"
+            while True:
+                response = await web.get("/readyz")
+                if "token_revoked" in await response.text():
+                    break
+                await asyncio.sleep(0.2)
+        assert response.status == 503
+    finally:
+        bot.cancel()
+        await asyncio.gather(bot, return_exceptions=True)
