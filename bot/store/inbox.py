@@ -30,7 +30,8 @@ from bot.store.outbox import letter_row
 from bot.store.tables import audit_archive, audit_event, inbox, outbox, sight
 from bot.text import Text
 
-DEAD_AFTER_US = 60 * 1_000_000
+DEAD_AFTER_US = 20 * 1_000_000  # a frozen replica's commands must be answered within 30 s
+CLOCK_SKEW_US = 60 * 1_000_000
 TRIED = 16_000  # bytes, as the longest command has
 KEPT_US = 24 * 3600 * 1_000_000  # Slack redelivers for an hour; a key must outlive that
 
@@ -95,7 +96,7 @@ class SqlInbox:
             connection.execute(update(inbox).where(own).values(claimed_us=now_us))
 
     def leave(self, asked: Asked) -> None:
-        """It is not being done any more, and not finished: in a minute whoever comes takes it again."""
+        """It is not being done any more, and not finished: after `DEAD_AFTER_US` whoever comes takes it again."""
         self._under_way.discard(asked.id)
 
     def finish(self, asked: Asked, event: Event, letters: Sequence[Letter], filing: Filing | None = None) -> None:
@@ -195,7 +196,7 @@ def _is_answered(connection: Connection, asked: Asked) -> bool:
     """Whether the ledger has its end, or had: of what is in its archives nobody can tell here."""
     if asked.at_us < (connection.execute(_PRUNED_US).scalar() or 0):
         return True
-    since_us = asked.at_us - DEAD_AFTER_US  # clocks of several hosts differ by seconds
+    since_us = asked.at_us - CLOCK_SKEW_US  # clocks of several hosts differ by seconds
     told = connection.execute(_SINCE, {"actor": str(asked.account), "since_us": since_us}).scalars()
     return any(canonical({"key": asked.key})[1:-1] in body for body in told)
 
