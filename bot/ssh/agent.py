@@ -6,6 +6,7 @@ import os
 import socket
 
 import paramiko
+from paramiko.pkey import PublicBlob
 
 from bot.ssh.certificates import key_type, plain_key
 from bot.ssh.login import Login
@@ -24,7 +25,7 @@ class AgentKey(paramiko.PKey):
 
     def __init__(self, login: Login, identity: bytes) -> None:
         self._login, self._identity, self._key = login, identity, plain_key(identity)
-        self.public_blob = None if identity == self._key else paramiko.PublicBlob(key_type(identity), identity)
+        self.public_blob = None if identity == self._key else PublicBlob(key_type(identity), identity)
 
     def asbytes(self) -> bytes:
         return self._key

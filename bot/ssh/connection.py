@@ -88,7 +88,8 @@ class Handshake:
         if problems and all(problems):
             return unreachable(words.USER_CERTIFICATE_INVALID, self.login, problem=problems[0])
         if self.login.agent and self.login.any_agent_key:
-            return unreachable(words.AGENT_KEYS_REFUSED, self.login, tried=tried, count=len(identities))
+            keys = words.FROM_AGENT.fill(tried=tried, count=len(identities))
+            return unreachable(words.LOGIN_REFUSED, self.login, key=keys)
         return unreachable(words.LOGIN_REFUSED, self.login)
 
 

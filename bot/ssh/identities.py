@@ -12,6 +12,7 @@ import paramiko
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
+from paramiko.pkey import PublicBlob
 
 from bot.ssh import agent, words
 from bot.ssh.certificates import Certificate, key_type, plain_key
@@ -29,7 +30,7 @@ def load_identities(login: Login) -> list[paramiko.PKey]:
     certificate = Certificate.parse(_read_public(Path(f"{_key_path(login)}-cert.pub")))
     if certificate and (owner := next((key for key in keys if key.asbytes() == certificate.key), None)):
         certified = copy(owner)
-        certified.public_blob = paramiko.PublicBlob(key_type(certificate.blob), certificate.blob)
+        certified.public_blob = PublicBlob(key_type(certificate.blob), certificate.blob)
         keys.insert(0, certified)
     # An expired certificate is still tried last: the server's clock decides.
     return sorted(keys, key=lambda key: (certificate_problem(key) is not None, key.public_blob is None))

@@ -1,6 +1,6 @@
 """Extensions to paramiko's transport. All use of its private attributes is here (read in paramiko 5.1 transport.py)."""
 
-# mypy: disable-error-code="attr-defined, misc"
+# mypy: disable-error-code = "attr-defined, misc"
 
 from __future__ import annotations
 

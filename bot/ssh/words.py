@@ -14,7 +14,7 @@ def unreachable(text: Text, login: Login, **values: object) -> Unreachable:
     """The sentence with the login's own values filled in."""
     known_hosts = same(str(login.known_hosts)) if login.known_hosts else KNOWN_HOSTS_FILE
     own = {"host": login.host, "port": login.port, "user": login.user, "key": login.key, "known_hosts": known_hosts}
-    return Unreachable(text.fill(**own, **values))
+    return Unreachable(text.fill(**(own | values)))
 
 
 def not_connected(error: OSError, login: Login) -> Unreachable:
@@ -160,10 +160,7 @@ USER_CERTIFICATE_INVALID = Text(
     en="{host} refuses the login of {user}, and the bot's certificate {problem}. Renew it, or add the key to authorized_keys",
     fr="{host} refuse la connexion de {user}, et le certificat du bot {problem}. Renouvelez-le, ou ajoutez la clé à authorized_keys",
 )
-AGENT_KEYS_REFUSED = Text(
-    code="ssh.agent-keys-refused",
-    en="{host} refuses the login of {user} with ssh-agent (keys tried: {tried} of {count}): check authorized_keys there, "
-    "or set key to the .pub file of the right key",
-    fr="{host} refuse la connexion de {user} avec ssh-agent (clés essayées : {tried} sur {count}) : vérifiez son fichier "
-    "authorized_keys, ou indiquez dans key le fichier .pub de la bonne clé",
+FROM_AGENT = Text(
+    en="from ssh-agent ({tried} of {count} tried; set `key` to choose one)",
+    fr="de ssh-agent (essais : {tried} sur {count} ; définissez `key` pour en choisir une)",
 )

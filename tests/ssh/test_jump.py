@@ -9,8 +9,11 @@ import pytest
 
 from bot import wiring
 from bot.config import BadConfig
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.nodes import KEY, SimulatedNodes
 from tests.api.test_nodes import asked, certificate, pveproxy
-from tests.ssh.credentials import ask, code, needs_sshd, public
+from tests.cli.shell import SLACK, TOKENS, Shell
+from tests.ssh.credentials import ask, code, needs_sshd, public, running_agent
 from tests.ssh.sshd import PVE01, Counting, call, free_port, new_key, nodes_of, one, reason, running_sshd, until
 
 pytestmark = needs_sshd
@@ -154,3 +157,28 @@ def test_unknown_and_circular_jump_hosts_are_configuration_errors(tmp_path):
     with pytest.raises(BadConfig) as error:
         load(tmp_path, text)
     assert {text.values["key"] for text in error.value.mistakes} == {"clusters.prod.ssh.jump", "ssh.jump_hosts.a.jump"}
+
+
+def test_check_and_status_work_with_a_jump_host_and_an_agent(bastion, tmp_path):
+    jump = bastion.login()
+    with (
+        closing(SimulatedNodes.start(tmp_path, SimulatedCluster())) as nodes,
+        running_agent(jump.key, tmp_path / KEY) as agent,
+    ):
+        (tmp_path / KEY).unlink()
+        tables = f"""
+            [ssh]
+            agent = true
+            agent_socket = "{agent}"
+            [ssh.jump_hosts]
+            bastion = {{ host = "127.0.0.1", port = {jump.port}, user = "{jump.user}", known_hosts = "{jump.known_hosts}" }}
+            [clusters.pve-prod]
+            nodes = [{{ name = "pve01", host = "127.0.0.1", port = {nodes.endpoints["pve01"].port} }}]
+            ssh.jump = "bastion"
+        """
+        shell = Shell(tmp_path, TOKENS).configure(SLACK, tables)
+        shell.run("db upgrade")
+        check, status = shell.run("check", "--ssh", "--json"), shell.run("do", "--", "status")
+    assert check.bad == []
+    assert "check.jump-host-ready" in {finding["code"] for finding in check.json["findings"]}
+    assert "4 of 5 votes" in status.stdout
