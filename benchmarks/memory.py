@@ -16,11 +16,12 @@ from benchmarks.figure import Figure
 from bot import wiring
 from bot.config import load
 from bot.demo.slack.server import LocalSlack
+from bot.heap import TRIM_EVERY_S
 from tests.cli.serving import READY, tables
 from tests.ssh.sshd import until
 
 LIMIT_MB = 150
-SETTLED_S = 3
+SETTLED_S = TRIM_EVERY_S + 1
 COMMANDS = ("status", "diagnose") * 3
 
 

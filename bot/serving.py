@@ -11,7 +11,7 @@ from contextlib import ExitStack, asynccontextmanager, contextmanager, suppress
 import structlog
 from sqlalchemy import Engine
 
-from bot import store, wiring
+from bot import heap, store, wiring
 from bot.config import BadConfig, Config, database_url
 from bot.event import Event, Kind
 from bot.parts import Ground
@@ -43,6 +43,7 @@ async def serve(
     told = Told.by_signals()
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(AT_ONCE, "beside"))
     with ExitStack() as last:
+        last.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
         listening = last.enter_context(_listening(config))
         engine = last.enter_context(_recording(config))
         bot = Work.of(config, Ground(engine, store.SqlInbox(engine, now_us), Front(), connect), told.stop.set)

@@ -57,7 +57,7 @@ class BatchSession(Session):
 
     def __init__(self, login: Login, reads: Sequence[Read], now_us: Callable[[], int]) -> None:
         longest = max((read.call for read in reads), key=lambda call: call.timeout_s)
-        super().__init__(login, longest, now_us, stdout=_FrameStream(self._deliver))
+        super().__init__(login, longest, now_us)
         self._reads = reads
         self._key, self._sent_at_us, self._start = "", 0, 0.0
 
@@ -66,6 +66,7 @@ class BatchSession(Session):
         channel = self._opened(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         limit_s = len(self._reads) / SLOTS * SLOT_S + self.call.timeout_s + KILL_AFTER_S + SLACK_S
         self._key, self._sent_at_us, self._start = _login_key(transport), self.now_us(), time.monotonic()
+        self.stdout: Stream = _FrameStream(self._deliver)
         try:
             self._send(channel, limit_s)
             self._read(channel, self._start + limit_s)
@@ -79,6 +80,7 @@ class BatchSession(Session):
             raise Lost from error
         finally:
             _close(channel)
+            self.stdout = Stream()  # the reference cycle would keep every output until a full garbage collection
         if unanswered(self._reads) and not transport.is_active():
             raise Lost
 

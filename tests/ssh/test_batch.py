@@ -1,11 +1,13 @@
 """Batched reads against a real sshd, shell, Perl and sudo."""
 
+import gc
 import os
 import shutil
 import signal
 import socket
 import subprocess
 import time
+import weakref
 from contextlib import closing, contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -97,6 +99,16 @@ def test_each_stream_of_each_read_has_its_own_cap(server):
         (MOST_BYTES, 0, False, 0),
     ]
     assert server.execs == 1
+
+
+def test_outputs_are_freed_without_a_garbage_collection(server):
+    gc.disable()
+    try:
+        with server.nodes() as nodes:
+            output = weakref.ref(nodes.ask(ECHOES)[0])
+            until(lambda: output() is None, 10)
+    finally:
+        gc.enable()
 
 
 def test_output_cannot_forge_a_frame(server):
