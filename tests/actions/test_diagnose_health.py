@@ -12,7 +12,7 @@ from bot.cli.capable import incapable
 from bot.cluster.evidence import symptom_codes
 from bot.cluster.services import Daemons
 from bot.demo.cluster.blemishes import NONE
-from bot.demo.cluster.simulated import SimulatedCluster
+from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.look import Look
 from bot.needed import needed
 from bot.ssh import words
@@ -188,6 +188,15 @@ def test_lost_margin_ranks_above_an_expiring_certificate():
     result = run(SimulatedNodes(cluster), "diagnose")
     assert result.alarms == ["node.offline", "node.offline", "cert.expiring"]
     assert "quorum.no-margin" in symptom_codes(result.findings[0])
+
+
+def test_headline_counts_the_problems_ranked_below_a_warning():
+    headline = run(SimulatedNodes(SimulatedCluster()), "diagnose").report.headline
+    assert headline.to("en").endswith("including 1 problem)")
+
+
+def test_healthy_standalone_hosts_have_no_warning():
+    assert run(SimulatedNodes(SimulatedCluster(pve_new(), blemishes=NONE)), "diagnose").alarms == []
 
 
 def test_past_outage_is_one_finding_after_current_faults():

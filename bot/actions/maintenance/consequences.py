@@ -167,8 +167,8 @@ STAY = Text(
 )
 IDLE = Text(
     code="maintenance.stopped-guests-stay",
-    en="{guests} on {node} stay as they are: stopped, or templates",
-    fr="{guests} sur {node} restent : arrêtées, ou modèles",
+    en="Stopped guests and templates stay on {node}: {guests}",
+    fr="Les machines arrêtées et les modèles restent sur {node} : {guests}",
 )
 EVACUATE = Text(
     en="What HA does not move: /pve-cluster evacuate {node}, or by hand, or shut down before the node is",

@@ -27,7 +27,7 @@ class Authorities:
 
     def of(self, root: str) -> Authority:
         with self._lock:  # Nodes are read in parallel, and must all get the same CA.
-            return self._of(root)
+            return self._of(str(root))  # `cache` tells a NodeName from an equal str
 
 
 class Authority:

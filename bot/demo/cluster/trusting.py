@@ -92,6 +92,8 @@ def _resolved(host: Host, names: list[str]) -> Said:
 
 
 def _served(host: Host, address: str) -> Said:
+    if address == "127.0.0.1":  # by default pveproxy listens on all addresses
+        address = host.now.layout.management(host.node)
     at = networks.host_of(host.now, address)
     if at is None or networks.tcp(host.now, host.node, address, PORT) != "open":
         return Said("", "", 124)
