@@ -276,7 +276,9 @@ class Hanging:
 
     async def _attach(self, hung: Card, plan: str) -> None:
         name = f"plan-{hung.request_id}.txt"
-        await self.client.files_upload_v2(channel=hung.channel, thread_ts=hung.ts, filename=name, content=plan)
+        await self.client.files_upload_v2(
+            channel=hung.channel, thread_ts=hung.ts, filename=name, content=plan, initial_comment=name
+        )
 
     def _begin(self, showing: Coroutine[Any, Any, None]) -> None:
         """Beside the cards: a picture takes seconds, in which the card must not stand still."""
@@ -291,7 +293,9 @@ class Hanging:
             async with self._turn:  # each is a process, and holds a thread that the cards need too
                 png = await asyncio.to_thread(draw_png, votes.of.to(language))
             picture = {"filename": "votes.png", "content": png, "alt_txt": votes.alt.to(language) if votes.alt else ""}
-            await self.client.files_upload_v2(channel=hung.channel, thread_ts=hung.ts, file_uploads=[picture])
+            await self.client.files_upload_v2(
+                channel=hung.channel, thread_ts=hung.ts, file_uploads=[picture], initial_comment=VOTES.to(language)
+            )
         except (Refused, *FAILURES) as error:
             log.info("a card has no picture", request=hung.request_id, why=str(error))
 
@@ -306,6 +310,7 @@ def _is_copy(card: Card, request: Request) -> bool:
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
 
 
+VOTES = Text(en="Votes before and after this change", fr="Voix avant et après ce changement")
 MOVED = Text(
     en="The card of request {id} was put up again: look for the newer one",
     fr="La carte de la demande {id} a été remise : voyez la plus récente",
