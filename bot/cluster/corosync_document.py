@@ -6,6 +6,7 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from difflib import unified_diff
+from functools import lru_cache
 from typing import TypeAlias
 
 from bot.action import Unreadable
@@ -99,6 +100,11 @@ Entry: TypeAlias = Setting | Section | str
 
 def parse(text: str) -> Section:
     """Read *text* as corosync's own parser does. Raise `BadCorosyncConf` if it would refuse a line."""
+    return _parse(text)
+
+
+@lru_cache(maxsize=4)  # every node sends the same file, and the tree is immutable
+def _parse(text: str) -> Section:
     lines = iter(enumerate(_LINE.findall(text), start=1))
     entries, closing = _entries(lines, inside=(), opened=0)
     if closing is not None:
