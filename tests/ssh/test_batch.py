@@ -142,10 +142,10 @@ def test_each_read_has_its_own_timeout_even_if_it_cannot_be_killed(server, tmp_p
     until(lambda: not is_running("sleep 61.5"), 10)
 
 
-def test_the_node_enforces_timeouts_after_the_bot_is_gone(server):
+def test_the_node_enforces_timeouts_after_the_bot_is_gone(server, tmp_path):
     with server.nodes() as nodes:
-        nodes.submit([sh("sleep 62.5 & wait", 2), call("sleep", "1")])
-        until(lambda: is_running("sleep 62.5"))
+        nodes.submit([sh(f"sleep 62.5 & : >{tmp_path}/started; wait", 2), call("sleep", "1")])
+        until((tmp_path / "started").exists)
     until(lambda: not is_running("sleep 62.5"), 15)
 
 
