@@ -163,7 +163,7 @@ def test_what_ha_does_not_move_is_named_and_evacuate_offered() -> None:
         "These run on pve03, and HA does not move them: vm:301 old",
         "evacuate pve03",
     )
-    assert worded(found, consequences.IDLE).startswith("1 guest on pve03")
+    assert worded(found, consequences.IDLE).endswith("on pve03: 1 guest")
 
 
 def test_a_service_that_is_to_be_stopped_or_is_in_error_stays() -> None:

@@ -51,7 +51,7 @@ class Site:
 
     def types(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
         """What *user* then reads."""
-        answer = self.sim("slash", user=user, channel=channel, text=text)
+        answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=60)
         assert answer["ack"]["ok"], answer
         return "\n".join(message["text"] for message in answer["messages"])
 
