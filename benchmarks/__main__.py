@@ -9,11 +9,11 @@ from pkgutil import iter_modules
 import benchmarks
 from benchmarks.figure import Figure
 
-QUIET = {"__main__", "baseline", "cluster", "figure", "million", "timing"}
+SUPPORT_MODULES = {"__main__", "baseline", "cluster", "figure", "million", "timing"}
 
 
 def main() -> int:
-    wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in QUIET)
+    wanted = sys.argv[1:] or sorted(m.name for m in iter_modules(benchmarks.__path__) if m.name not in SUPPORT_MODULES)
     is_over = False
     for name in wanted:
         for figure in importlib.import_module(f"benchmarks.{name}").run():

@@ -23,27 +23,27 @@ from sqlalchemy import Engine
 from benchmarks.figure import Figure
 from bot import store
 from bot.actions import load_actions
-from bot.demand import Demand
-from bot.demo.slack.http_transport import FORM, signed
-from bot.desk import Clerk, Desk
-from bot.event import Event
-from bot.help import with_help
-from bot.judge import Judge
-from bot.names import Secret
-from bot.parts import RECORDERS, TAKEN_MAX, WORKERS
-from bot.people import Account, Standing, Who
-from bot.slack.app import Reception, listen
-from bot.slack.blocks import letters
-from bot.slack.clicks import Counter, listen_to_clicks
-from bot.slack.client import async_client, new_app
-from bot.slack.recorder import Recorder
-from bot.slack.settings import SlackSettings
-from bot.steady import now_us
-from bot.web.app import Door, server, web_app
-from bot.web.guard import Guard
-from bot.web.health import Health
-from bot.web.metrics import Metrics
-from bot.workflow import Workflow
+from bot.app.container import MAX_CLAIMED, RECORDERS, WORKERS
+from bot.app.web.app import SlackEndpoint, build_server, build_web_app
+from bot.app.web.health import Health
+from bot.app.web.metrics import Metrics
+from bot.app.web.signature import SignatureGuard
+from bot.approvals.requirements import ApprovalRequirements
+from bot.commands.help import with_help
+from bot.commands.processor import CommandProcessor
+from bot.core.events import Event
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import Secret
+from bot.demo.slack.http_transport import FORM, signature_headers
+from bot.services.approval_service import ApprovalService
+from bot.services.clock import now_us
+from bot.services.inbox_worker import CommandHandler, InboxWorker
+from bot.slack.api.client import async_client, new_app
+from bot.slack.api.settings import SlackSettings
+from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
+from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.recorder import InboxRecorder
+from bot.slack.outbound.replies import build_replies
 
 IN_FLIGHT, COMMANDS, ROUNDS = 50, 500, 3
 SECRET = "bench"
@@ -52,19 +52,19 @@ SLASH = {"command": "/pve-cluster", "text": "help", "team_id": "T1", "user_id": 
 numbers = count()
 
 
-class Somebody:
+class StubDirectory:
     """Everybody is a full member: Slack is not asked."""
 
-    def who(self, account: Account) -> Who:
-        return Who(account, "alice", "alice", Standing.MEMBER, "en")
+    def who(self, account: Account) -> User:
+        return User(account, "alice", "alice", MembershipStatus.MEMBER, "en")
 
-    def who_now(self, account: Account) -> Who:
+    def who_now(self, account: Account) -> User:
         return self.who(account)
 
     def require_ours_now(self, channel: str) -> None:
         """Every channel is."""
 
-    def of(self, _demand: Demand, _channel: str) -> Sequence[Who]:
+    def of(self, _demand: ApprovalRequirements, _channel: str) -> Sequence[User]:
         return ()
 
 
@@ -72,46 +72,50 @@ def run() -> list[Figure]:
     with tempfile.TemporaryDirectory() as name, ExitStack() as last:
         url = f"sqlite:///{name}/bot.db"
         store.upgrade(url, now_us)
-        engine = store.ready_engine(url)
+        engine = store.open_checked_engine(url)
         last.callback(engine.dispose)
         pools = [last.enter_context(ThreadPoolExecutor(size)) for size in (WORKERS, RECORDERS)]
-        ours, empty, clicks = asyncio.run(_all(_recording(engine, *pools), _empty()))
+        ours, empty, clicks = asyncio.run(_measure_all(_bot_app(engine, *pools), _empty_app()))
         fsync_ms = _fsync_ms(Path(name))
-    note = f"p50 {_p(ours, 50):.0f} ms against {_p(empty, 50):.0f}, p99 against {_p(empty, 99):.0f}; fsync {fsync_ms:.1f} ms"
+    note = f"p50 {_percentile(ours, 50):.0f} ms against {_percentile(empty, 50):.0f}, p99 against {_percentile(empty, 99):.0f}; fsync {fsync_ms:.1f} ms"
     return [
-        Figure(f"ack of a command, {IN_FLIGHT} in flight: p99", _p(ours, 99), "ms", 300, note),
-        Figure("the same against an empty Bolt listener: p99", _p(ours, 99) / _p(empty, 99), "x", 3),
+        Figure(f"ack of a command, {IN_FLIGHT} in flight: p99", _percentile(ours, 99), "ms", 300, note),
+        Figure("the same against an empty Bolt listener: p99", _percentile(ours, 99) / _percentile(empty, 99), "x", 3),
         Figure(
-            f"ack of a click, {IN_FLIGHT} in flight: p99", _p(clicks, 99), "ms", 300, f"p50 {_p(clicks, 50):.0f} ms"
+            f"ack of a click, {IN_FLIGHT} in flight: p99",
+            _percentile(clicks, 99),
+            "ms",
+            300,
+            f"p50 {_percentile(clicks, 50):.0f} ms",
         ),
     ]
 
 
-def _clerk(engine: Engine) -> tuple[Clerk, store.SqlDocket]:
-    docket = store.SqlDocket(engine, now_us)
-    flow = Workflow({}, with_help(load_actions()), ())
+def _command_handler(engine: Engine) -> tuple[CommandHandler, store.SqlRequestRepository]:
+    docket = store.SqlRequestRepository(engine, now_us)
+    flow = CommandProcessor({}, with_help(load_actions()), ())
     record, alarm = store.SqlLedger(engine, now_us).record, lambda _request, _said: ()
-    judge = Judge(docket, Somebody(), record, alarm, rules=flow, channels=Somebody())
-    return Clerk(flow, Somebody(), Somebody(), judge, now_us, lambda: "unused"), docket
+    judge = ApprovalService(docket, StubDirectory(), record, alarm, rules=flow, channels=StubDirectory())
+    return CommandHandler(flow, StubDirectory(), StubDirectory(), judge, now_us, lambda: "unused"), docket
 
 
-def _recording(engine: Engine, workers: ThreadPoolExecutor, recorders: ThreadPoolExecutor) -> AsyncApp:
+def _bot_app(engine: Engine, workers: ThreadPoolExecutor, recorders: ThreadPoolExecutor) -> AsyncApp:
     """As `serve` puts it together: the commands are also done, and the clicks decided, meanwhile."""
     inbox = store.SqlInbox(engine, now_us)
-    clerk, docket = _clerk(engine)
+    clerk, docket = _command_handler(engine)
 
     def answered(_event: Event) -> None:
         recorders.submit(desk.wake)
 
-    desk = Desk(clerk, inbox, letters, answered, workers, TAKEN_MAX)
+    desk = InboxWorker(clerk, inbox, build_replies, answered, workers, MAX_CLAIMED)
     app = new_app(SETTINGS, async_client(SETTINGS))
-    reception = Reception(Recorder(inbox, desk.wake, recorders), now_us)
-    listen_to_clicks(Counter(app, reception, docket, Somebody().who, clerk.judge))
-    listen(app, reception)
+    reception = CommandReceiver(InboxRecorder(inbox, desk.wake, recorders), now_us)
+    register_button_handlers(ButtonHandler(app, reception, docket, StubDirectory().who, clerk.judge))
+    register_command_handlers(app, reception)
     return app
 
 
-def _empty() -> AsyncApp:
+def _empty_app() -> AsyncApp:
     app = new_app(SETTINGS, async_client(SETTINGS))
 
     @app.command("/pve-cluster")
@@ -121,7 +125,7 @@ def _empty() -> AsyncApp:
     return app
 
 
-async def _all(recording: AsyncApp, empty: AsyncApp) -> tuple[list[float], list[float], list[float]]:
+async def _measure_all(recording: AsyncApp, empty: AsyncApp) -> tuple[list[float], list[float], list[float]]:
     """In turns, so that what else the machine does falls on all."""
     commands: list[float] = []
     nothing: list[float] = []
@@ -143,7 +147,9 @@ def _connections() -> aiohttp.ClientSession:
 @asynccontextmanager
 async def _serving(app: AsyncApp) -> AsyncIterator[str]:
     with socket.create_server(("127.0.0.1", 0)) as listening:
-        http = server(web_app(Metrics(), lambda: Health({}), Door(app, Guard(Secret(SECRET), now_us))))
+        http = build_server(
+            build_web_app(Metrics(), lambda: Health({}), SlackEndpoint(app, SignatureGuard(Secret(SECRET), now_us)))
+        )
         task = asyncio.create_task(http.serve(sockets=[listening]))
         yield f"http://127.0.0.1:{listening.getsockname()[1]}/slack/events"
         http.should_exit = True
@@ -175,7 +181,7 @@ def _click(number: int) -> str:
 
 
 async def _ack(web: aiohttp.ClientSession, url: str, body: bytes) -> float:
-    headers = signed(body, SECRET, int(time.time())) | {"Content-Type": FORM}
+    headers = signature_headers(body, SECRET, int(time.time())) | {"Content-Type": FORM}
     begun = time.perf_counter()
     async with web.post(url, data=body, headers=headers) as answer:
         said = await answer.read()
@@ -184,7 +190,7 @@ async def _ack(web: aiohttp.ClientSession, url: str, body: bytes) -> float:
     return (time.perf_counter() - begun) * 1000
 
 
-def _p(times: Sequence[float], percent: int) -> float:
+def _percentile(times: Sequence[float], percent: int) -> float:
     return quantiles(times, n=100)[percent - 1]
 
 

@@ -9,28 +9,28 @@ from functools import partial
 from statistics import median
 
 from benchmarks.figure import Figure
-from benchmarks.million import BEGUN_US, EVENTS, MEAN_US, a_million
+from benchmarks.million import EVENTS, MEAN_US, START_US, million_event_ledger
 from bot import store
-from bot.action import Level, Report
-from bot.audit.action import ACTION
-from bot.audit.answer import Audit, Setting
-from bot.command_line import parse
-from bot.inquiry import Inquiry, Reach
-from bot.people import Account, Standing, Who
-from bot.steady import now_us
-from bot.text import same
+from bot.commands.parser import parse
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from bot.core.identity import Account, MembershipStatus, User
+from bot.ledger.query import AuditQuery, ReadAccess
+from bot.services.audit.action import ACTION
+from bot.services.audit.service import AuditService, AuditSettings
+from bot.services.clock import now_us
 
 ROUNDS = 9
 ALICE = frozenset({"T1/U007"})
-THEIRS = Reach(accounts=ALICE, clusters=frozenset({"pve-1", "pve-2"}))
-MIDDLE_US = BEGUN_US + EVENTS // 2 * MEAN_US
+USER_SCOPE = ReadAccess(accounts=ALICE, clusters=frozenset({"pve-1", "pve-2"}))
+MIDDLE_US = START_US + EVENTS // 2 * MEAN_US
 QUERIES = {
-    "the newest": Inquiry(),
-    "of a cluster": Inquiry(cluster="pve-3"),
-    "of somebody in a window": Inquiry(actors=ALICE, since_us=MIDDLE_US, until_us=MIDDLE_US + 86_400_000_000),
-    "of a kind": Inquiry(kinds=frozenset({"vote.refused"})),
-    "within somebody's reach": Inquiry(reach=THEIRS),
-    "of a cluster within it": Inquiry(cluster="pve-1", reach=THEIRS),
+    "the newest": AuditQuery(),
+    "of a cluster": AuditQuery(cluster="pve-3"),
+    "of somebody in a window": AuditQuery(actors=ALICE, since_us=MIDDLE_US, until_us=MIDDLE_US + 86_400_000_000),
+    "of a kind": AuditQuery(kinds=frozenset({"vote.refused"})),
+    "within somebody's reach": AuditQuery(reach=USER_SCOPE),
+    "of a cluster within it": AuditQuery(cluster="pve-1", reach=USER_SCOPE),
 }
 LINES = (
     "audit",
@@ -45,13 +45,13 @@ LINES = (
 
 
 def run() -> list[Figure]:
-    with tempfile.TemporaryDirectory() as name, a_million(f"sqlite:///{name}/bot.db") as engine:
+    with tempfile.TemporaryDirectory() as name, million_event_ledger(f"sqlite:///{name}/bot.db") as engine:
         records = store.SqlRecords(engine)
         queries = [_query(name, records, inquiry) for name, inquiry in QUERIES.items()]
         return [*queries, *_others(records), *(_answer(records, line) for line in LINES)]
 
 
-def _query(name: str, records: store.SqlRecords, inquiry: Inquiry) -> Figure:
+def _query(name: str, records: store.SqlRecords, inquiry: AuditQuery) -> Figure:
     deep, first = partial(records.page, inquiry, before=EVENTS // 2), partial(records.page, inquiry)
     worst = max(_ms(deep), _ms(first))
     return Figure(f"audit: ten events {name}, also from the middle", worst, "ms", 5.0)
@@ -59,15 +59,15 @@ def _query(name: str, records: store.SqlRecords, inquiry: Inquiry) -> Figure:
 
 def _others(records: store.SqlRecords) -> Iterator[Figure]:
     yield Figure("audit: the story of a request", _ms(lambda: records.story("r2000", 500)), "ms", 5.0)
-    yield Figure("audit: count, up to 1000+", _ms(lambda: records.count(Inquiry(cluster="pve-3"), 1000)), "ms", 5.0)
+    yield Figure("audit: count, up to 1000+", _ms(lambda: records.count(AuditQuery(cluster="pve-3"), 1000)), "ms", 5.0)
 
 
 def _answer(records: store.SqlRecords, line: str) -> Figure:
     """Without Slack's own time: from the command to the report, with the event that it was read."""
     ledger = store.SqlLedger(records.engine, now_us)
-    whole = Report(Level.GOOD, same("not read here"))
-    audit = Audit(records, ledger.record, Setting(), now_us, lambda _channel: None, lambda: whole)
-    who = Who(Account("T1", "U007"), "T1/U007", "007", Standing.MEMBER, "en")
+    whole = Report(Severity.GOOD, verbatim("not read here"))
+    audit = AuditService(records, ledger.record, AuditSettings(), now_us, lambda _channel: None, lambda: whole)
+    who = User(Account("T1", "U007"), "T1/U007", "007", MembershipStatus.MEMBER, "en")
     command = parse(line, {"audit": ACTION})
     return Figure(f"chat: {line}", _ms(lambda: audit.answer(command, who, None)), "ms", 300.0)
 

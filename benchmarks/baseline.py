@@ -14,13 +14,13 @@ import paramiko
 from benchmarks.cluster import Cluster
 from benchmarks.figure import Figure
 from benchmarks.timing import measure
-from bot.action import Call
+from bot.connectors.ssh.batch_protocol import batch_line
+from bot.connectors.ssh.command_line import build_command_line
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.nodes import SshNodes
+from bot.core.action import RemoteCommand
 from bot.demo.nodes import KEY, KNOWN_HOSTS
 from bot.demo.sshd import LOOPBACK
-from bot.ssh.batch_protocol import batch_line
-from bot.ssh.login import Login
-from bot.ssh.nodes import SshNodes
-from bot.ssh.remote_line import remote_line
 
 
 def compare(cluster: Cluster, line: str, name: str, *, rounds: int, limit_s: float | None = None) -> list[Figure]:
@@ -34,7 +34,7 @@ def compare(cluster: Cluster, line: str, name: str, *, rounds: int, limit_s: flo
         threads = stack.enter_context(ThreadPoolExecutor(len(clients)))
         recorded = _rounds_of(command)
 
-        def replay(send: Callable[[paramiko.SSHClient, Sequence[Call]], None]) -> None:
+        def replay(send: Callable[[paramiko.SSHClient, Sequence[RemoteCommand]], None]) -> None:
             for calls in recorded:
                 by_node = [[call for call in calls if call.node == node] for node in clients]
                 list(threads.map(send, clients.values(), by_node))
@@ -73,17 +73,17 @@ def execute(client: paramiko.SSHClient, line: str) -> None:
         channel.recv_exit_status()
 
 
-def _singly(client: paramiko.SSHClient, calls: Sequence[Call]) -> None:
+def _singly(client: paramiko.SSHClient, calls: Sequence[RemoteCommand]) -> None:
     for call in calls:
-        execute(client, remote_line(call.argv, call.timeout_s, sudo=False, reads=False))
+        execute(client, build_command_line(call.argv, call.timeout_s, sudo=False, reads=False))
 
 
-def _batched(client: paramiko.SSHClient, calls: Sequence[Call]) -> None:
+def _batched(client: paramiko.SSHClient, calls: Sequence[RemoteCommand]) -> None:
     if calls:
         execute(client, batch_line(calls, sudo=False))
 
 
-def _rounds_of(command: Callable[[], object]) -> list[Sequence[Call]]:
+def _rounds_of(command: Callable[[], object]) -> list[Sequence[RemoteCommand]]:
     with patch.object(SshNodes, "ask", autospec=True, side_effect=SshNodes.ask) as ask:
         command()
     return [call.args[1] for call in ask.call_args_list if call.args[1]]

@@ -17,39 +17,39 @@ from statistics import median
 from typing import Any
 
 from benchmarks.figure import Figure
-from bot.action import Change
-from bot.attempts import Attempts
-from bot.config import load
-from bot.embedded import Embedded
-from bot.pause import Pause
-from bot.request import Progress, Request
-from bot.run import KEPT, ticket_id
-from bot.runner import Runner
-from bot.steady import now_us
-from bot.workflow import Workflow
+from bot.approvals.request import Progress, Request
+from bot.commands.processor import CommandProcessor
+from bot.config.loader import load
+from bot.core.action import Change
+from bot.core.step_ticket import NODE_STATE_DIR, ticket_id
+from bot.services.clock import now_us
+from bot.services.execution.local_dispatcher import LocalDispatcher
+from bot.services.execution.retry import RetryScheduler
+from bot.services.execution.runner import Runner
+from bot.services.periodic import InterruptibleSleep
+from tests.lab.change_driver import ChangeDriver, StubDirectory, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.requirements import why_not
-from tests.lab.running_changes import Changing, Members, changing, said
+from tests.lab.requirements import unavailable_reason
 
 NAME = "Approve to unit started on the node, warm: median"
 LINES = ("expected 4", "expected 3")  # there and back, on three nodes that are well
 ROUNDS = 20
-PARTS = ("hear", "look_again", "change", "boot_id", "start")
+TIMED_METHODS = ("hear", "look_again", "change", "boot_id", "start")
 
 
 def run() -> list[Figure]:
-    if reason := why_not():
+    if reason := unavailable_reason():
         print(f"skipped: {NAME}: {reason}")
         return []
     with tempfile.TemporaryDirectory() as folder, Lab("bench-change") as lab:
         lab.up(3, 1, token=1000)
-        with changing(load(config_file(lab, Path(folder))), connector(lab)) as bot:
-            return [_measured(lab, replace(bot, workflow=_allowing(bot.workflow)))]
+        with open_driver(load(config_file(lab, Path(folder))), connector(lab)) as bot:
+            return [_measure(lab, replace(bot, workflow=_without_checks(bot.workflow)))]
 
 
-def _allowing(workflow: Workflow) -> Workflow:
+def _without_checks(workflow: CommandProcessor) -> CommandProcessor:
     """`expected` looks, guards and runs as ever, but may also be asked of a cluster that is well: no node is silent."""
     action = workflow.actions["expected"]
     verbs = (replace(verb, change=_unchecked(verb.change)) for verb in action.verbs)
@@ -60,17 +60,17 @@ def _unchecked(change: Change[Any, Any] | None) -> Change[Any, Any] | None:
     return replace(change, check=lambda _args, _facts: [], settle_s=0) if change else None
 
 
-def _measured(lab: Lab, bot: Changing) -> Figure:
-    watch = Watch()
+def _measure(lab: Lab, bot: ChangeDriver) -> Figure:
+    watch = Stopwatch()
     with _dispatching(bot, watch) as wake:
         _round(lab, bot, watch, wake, 0)
         watch.ms.clear()
         took_ms = [_round(lab, bot, watch, wake, number) for number in range(1, ROUNDS + 1)]
-    parts = ", ".join(f"{part} {median(watch.ms[part]):.0f}" for part in PARTS)
+    parts = ", ".join(f"{part} {median(watch.ms[part]):.0f}" for part in TIMED_METHODS)
     return Figure(NAME, median(took_ms), "ms", 400, f"of these {parts} ms; slowest {max(took_ms):.0f}")
 
 
-def _round(lab: Lab, bot: Changing, watch: Watch, wake: Callable[[], None], number: int) -> float:
+def _round(lab: Lab, bot: ChangeDriver, watch: Stopwatch, wake: Callable[[], None], number: int) -> float:
     request = bot.file(LINES[number % 2])
     begun = time.time()
     with watch.timing("hear"):
@@ -78,25 +78,27 @@ def _round(lab: Lab, bot: Changing, watch: Watch, wake: Callable[[], None], numb
     wake()
     _wait_for_end(bot, request)
     node = request.plan.steps[0].on
-    burnt = lab.exec(node, "stat", "-c", "%.9Y", f"{KEPT}/{ticket_id(request.id, 0)}.spent", check=True).stdout
+    burnt = lab.exec(
+        node, "stat", "-c", "%.9Y", f"{NODE_STATE_DIR}/{ticket_id(request.id, 0)}.spent", check=True
+    ).stdout
     return (float(burnt) - begun) * 1000  # the lab's nodes have this machine's clock
 
 
-def _wait_for_end(bot: Changing, request: Request) -> None:
+def _wait_for_end(bot: ChangeDriver, request: Request) -> None:
     while (now := bot.now(request)).is_open:
         threading.Event().wait(0.05)
     if now.steps[0].progress is not Progress.DONE:
-        raise RuntimeError(said(now))
+        raise RuntimeError(describe_run(now))
 
 
 @contextmanager
-def _dispatching(bot: Changing, watch: Watch) -> Iterator[Callable[[], None]]:
-    pause = Pause()
+def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], None]]:
+    pause = InterruptibleSleep()
     hands = {name: watch.over(one) for name, one in bot.follower.hands.items()}
     follower = replace(bot.follower, hands=hands)
     docket, workflow = watch.over(bot.docket), watch.over(bot.workflow)
-    runner = Runner(docket, workflow, Members(), lambda _request, _report: (), follower, pause.sleep, "bench")
-    dispatcher = Embedded(bot.docket, Attempts(runner.run, now_us), lambda: None, pause)
+    runner = Runner(docket, workflow, StubDirectory(), lambda _request, _report: (), follower, pause.sleep, "bench")
+    dispatcher = LocalDispatcher(bot.docket, RetryScheduler(runner.run, now_us), lambda: None, pause)
     dispatcher.start()
     try:
         yield dispatcher.wake
@@ -105,7 +107,7 @@ def _dispatching(bot: Changing, watch: Watch) -> Iterator[Callable[[], None]]:
 
 
 @dataclass(frozen=True)
-class Watch:
+class Stopwatch:
     """How long each method took, by its name."""
 
     ms: dict[str, list[float]] = field(default_factory=lambda: defaultdict(list))
@@ -118,13 +120,13 @@ class Watch:
 
     def over(self, part: object) -> Any:
         """*part*, watched."""
-        return Watched(part, self)
+        return TimedProxy(part, self)
 
 
 @dataclass(frozen=True)
-class Watched:
+class TimedProxy:
     part: object
-    watch: Watch
+    watch: Stopwatch
 
     def __getattr__(self, name: str) -> Callable[..., object]:
         method: Callable[..., object] = getattr(self.part, name)

@@ -12,25 +12,25 @@ from functools import partial
 from multiprocessing.connection import Connection
 from pathlib import Path
 
-from bot import wiring
-from bot.answer import Answer
-from bot.cluster.clock import Clock
-from bot.config import parse
-from bot.demo.cluster.said import Said
+from bot.app.factories import base
+from bot.cluster.host.clock import Clock
+from bot.commands.result import Response
+from bot.config.loader import parse
+from bot.core.identity import Account, MembershipStatus, User
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Layout, Situation
 from bot.demo.nodes import KNOWN_HOSTS, SimulatedNodes
 from bot.demo.sshd import LOOPBACK
-from bot.people import Account, Standing, Who
 
-ALICE = Who(Account("T1", "U1"), "alice", "alice", Standing.MEMBER, "en")
+ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en")
 
 
 def node_names(count: int) -> tuple[str, ...]:
     return tuple(f"pve{number:02d}" for number in range(1, count + 1))
 
 
-LARGEST = Situation(Layout(nodes=node_names(32), has_qdevice=False, guests_per_node=32))
+LARGEST = ClusterState(Layout(nodes=node_names(32), has_qdevice=False, guests_per_node=32))
 
 
 @dataclass(frozen=True)
@@ -39,19 +39,19 @@ class Cluster:
 
     folder: Path
     ports: Mapping[str, int]
-    situation: Situation
+    situation: ClusterState
 
     @contextmanager
-    def command(self, line: str) -> Iterator[Callable[[], Answer]]:
+    def command(self, line: str) -> Iterator[Callable[[], Response]]:
         """Yield a function that runs *line* on kept connections, and raises unless every running node answered."""
         listed = [{"name": node, "host": LOOPBACK, "port": port} for node, port in self.ports.items()]
         slack = {"bot_token": "env:NONE", "app_token": "env:NONE"}
         config = parse({"slack": slack, "clusters": {"pve-prod": {"nodes": listed}}}, self.folder)
-        with wiring.clusters(config) as clusters:
-            flow = wiring.workflow(config, clusters)
+        with base.open_clusters(config) as clusters:
+            flow = base.build_processor(config, clusters)
 
-            def run() -> Answer:
-                answer = flow.answer(line, ALICE)
+            def run() -> Response:
+                answer = flow.process(line, ALICE)
                 silent = {seen.node for seen in answer.outputs if seen.exit is None}.intersection(self.running)
                 if answer.blocked or answer.report is None or silent:
                     raise RuntimeError(f"`{line}` failed; silent nodes: {sorted(silent)}")
@@ -65,7 +65,7 @@ class Cluster:
 
 
 @contextmanager
-def simulated(situation: Situation, round_trip_s: float = 0) -> Iterator[Cluster]:
+def simulated(situation: ClusterState, round_trip_s: float = 0) -> Iterator[Cluster]:
     context = multiprocessing.get_context("spawn")
     receiver, sender = context.Pipe(duplex=False)
     with tempfile.TemporaryDirectory() as name, receiver:
@@ -82,17 +82,17 @@ def simulated(situation: Situation, round_trip_s: float = 0) -> Iterator[Cluster
 class _CachedCluster(SimulatedCluster):
     """Computes each answer once, except the time: real nodes do not share one core."""
 
-    def __init__(self, situation: Situation) -> None:
+    def __init__(self, situation: ClusterState) -> None:
         super().__init__(situation)
-        self._answers: dict[tuple[str, tuple[str, ...]], Said] = {}
+        self._answers: dict[tuple[str, tuple[str, ...]], ProcessOutput] = {}
 
-    def run(self, node, argv, stdin=lambda _most: b"") -> Said:
+    def run(self, node, argv, stdin=lambda _most: b"") -> ProcessOutput:
         if (node, argv) not in self._answers or argv[-len(Clock.ARGV) :] == Clock.ARGV:
             self._answers[node, argv] = super().run(node, argv, stdin)
         return self._answers[node, argv]
 
 
-def _serve(folder: Path, situation: Situation, round_trip_s: float, parent: Connection) -> None:
+def _serve(folder: Path, situation: ClusterState, round_trip_s: float, parent: Connection) -> None:
     nodes = SimulatedNodes.start(folder, _CachedCluster(situation))
     ports = {node: endpoint.port for node, endpoint in nodes.endpoints.items()}
     loop = asyncio.new_event_loop()

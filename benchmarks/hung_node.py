@@ -8,7 +8,7 @@ import time
 from pathlib import Path
 
 from benchmarks.figure import Figure
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
 
 GIVE_UP_S = 60
 CASES = (

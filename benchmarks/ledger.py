@@ -11,38 +11,40 @@ from contextlib import contextmanager
 
 from benchmarks.figure import Figure
 from bot import store
-from bot.steady import now_us
-from tests.store.postgres import running
+from bot.services.clock import now_us
+from tests.store.postgres import running_postgres
 
-WRITERS, EACH = 6, 500  # a writer's first dozen are planned anew each time: by PostgreSQL, and by psycopg
-LEAST = 300
+WRITERS, APPENDS_PER_WRITER = 6, 500  # a writer's first dozen are planned anew each time: by PostgreSQL, and by psycopg
+MIN_PER_S = 300
 
 
 def run() -> list[Figure]:
-    with tempfile.TemporaryDirectory() as name, running() as server:
+    with tempfile.TemporaryDirectory() as name, running_postgres() as server:
         urls = {"SQLite": f"sqlite:///{name}/bot.db", "PostgreSQL": server.new("ledger")}
-        return [figure for database, url in urls.items() for figure in _of(database, url)]
+        return [figure for database, url in urls.items() for figure in _measure(database, url)]
 
 
-def _of(database: str, url: str) -> Iterator[Figure]:
+def _measure(database: str, url: str) -> Iterator[Figure]:
     store.upgrade(url, now_us)
     with _engine(url) as ledger:
-        per_s = _appended(url)
+        per_s = _appends_per_s(url)
         verdict = ledger.verify()
-        if verdict.problem or verdict.rows != 1 + WRITERS * EACH:
+        if verdict.problem or verdict.rows != 1 + WRITERS * APPENDS_PER_WRITER:
             raise RuntimeError(f"{database}: {verdict}")
-        note = f"{per_s:.0f}/s, at least {LEAST}; 0 forks in {verdict.rows} rows"
-        yield Figure(f"ledger: a durable append, {WRITERS} writers, {database}", 1000 / per_s, "ms", 1000 / LEAST, note)
+        note = f"{per_s:.0f}/s, at least {MIN_PER_S}; 0 forks in {verdict.rows} rows"
+        yield Figure(
+            f"ledger: a durable append, {WRITERS} writers, {database}", 1000 / per_s, "ms", 1000 / MIN_PER_S, note
+        )
 
 
-def _appended(url: str) -> float:
+def _appends_per_s(url: str) -> float:
     """Events a second, from the first that is told as kept to the last."""
-    argv = [sys.executable, "-m", "tests.store.appender", url, str(EACH)]
+    argv = [sys.executable, "-m", "tests.store.appender", url, str(APPENDS_PER_WRITER)]
     writers = [subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) for _ in range(WRITERS)]
     for one in writers:
         assert one.stdout is not None
         one.stdout.readline()
-    began, left = time.perf_counter(), WRITERS * EACH
+    began, left = time.perf_counter(), WRITERS * APPENDS_PER_WRITER
     left -= WRITERS
     for one in writers:
         one.communicate()
@@ -51,7 +53,7 @@ def _appended(url: str) -> float:
 
 @contextmanager
 def _engine(url: str) -> Iterator[store.SqlLedger]:
-    engine = store.ready_engine(url)
+    engine = store.open_checked_engine(url)
     try:
         yield store.SqlLedger(engine, now_us)
     finally:

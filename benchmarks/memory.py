@@ -13,12 +13,12 @@ from pathlib import Path
 
 from benchmarks.cluster import LARGEST, Cluster, simulated
 from benchmarks.figure import Figure
-from bot import wiring
-from bot.config import load
+from bot.app.factories import base
+from bot.app.heap import TRIM_EVERY_S
+from bot.config.loader import load
 from bot.demo.slack.server import LocalSlack
-from bot.heap import TRIM_EVERY_S
-from tests.cli.serving import READY, tables
-from tests.ssh.sshd import until
+from tests.cli.server import READY, tables
+from tests.connectors.ssh.sshd import until
 
 LIMIT_MB = 150
 SETTLED_S = TRIM_EVERY_S + 1
@@ -66,5 +66,5 @@ def _config(cluster: Cluster, slack: LocalSlack) -> Path:
         f'[slack]\nbot_token = "file:bot"\napp_token = "file:app"\nbase_url = "{slack.url}/api/"\n'
         f'[database]\nurl = "sqlite:///{folder}/bot.db"\n{tables(cluster.ports)}'
     )
-    wiring.upgrade(load(path))
+    base.upgrade(load(path))
     return path

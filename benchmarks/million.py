@@ -10,26 +10,26 @@ from itertools import islice
 from sqlalchemy import Connection, Engine, text
 
 from bot import store
-from bot.action import Json
-from bot.event import canonical, link
-from bot.store.engine import writing
+from bot.core.action import Json
+from bot.core.events import canonical, chain_hash
+from bot.store.db.engine import write_tx
 
-EVENTS, AT_ONCE = 1_000_000, 20_000
-BEGUN_US, MEAN_US = 1_700_000_000_000_000, 30_000_000
+EVENTS, BATCH_SIZE = 1_000_000, 20_000
+START_US, MEAN_US = 1_700_000_000_000_000, 30_000_000
 # None that changes a request: there are no requests beside them.
 KINDS = ("command.received", "command.answered", "command.refused", "vote.refused", "run.reminded", "run.over")
-OF_REQUESTS = frozenset(KINDS[3:])
+REQUEST_KINDS = frozenset(KINDS[3:])
 COLUMNS = "chain,seq,event_id,at_us,kind,actor,cluster,action,request_id,outcome,body,prev_hash,hash"
 Values = tuple[object, ...]
 
 
 @contextmanager
-def a_million(url: str) -> Iterator[Engine]:
+def million_event_ledger(url: str) -> Iterator[Engine]:
     """*url*: of a new database."""
     store.upgrade(url, lambda: 1)
-    engine = store.ready_engine(url)
+    engine = store.open_checked_engine(url)
     try:
-        with writing(engine) as connection, _unguarded(connection):
+        with write_tx(engine) as connection, _without_triggers(connection):
             _fill(connection)
         yield engine
     finally:
@@ -37,9 +37,9 @@ def a_million(url: str) -> Iterator[Engine]:
 
 
 @contextmanager
-def _unguarded(connection: Connection) -> Iterator[None]:
+def _without_triggers(connection: Connection) -> Iterator[None]:
     """The guards are back afterwards, as they were: a bot starts on no database without them."""
-    before, after = _guards[connection.dialect.name]
+    before, after = _TRIGGER_QUERIES[connection.dialect.name]
     off, on = ([*connection.execute(text(asked)).scalars()] for asked in (before, after))
     for statement in off:
         connection.exec_driver_sql(statement)
@@ -49,22 +49,22 @@ def _unguarded(connection: Connection) -> Iterator[None]:
 
 
 # Statements that make the statements.
-_OF_POSTGRES = """
+_POSTGRES_QUERY = """
 SELECT format('ALTER TABLE %s {} TRIGGER %I', tgrelid::regclass, tgname) FROM pg_trigger WHERE NOT tgisinternal
 """
-_guards = {
+_TRIGGER_QUERIES = {
     "sqlite": (
         "SELECT 'DROP TRIGGER ' || name FROM sqlite_master WHERE type = 'trigger'",
         "SELECT sql FROM sqlite_master WHERE type = 'trigger'",
     ),
-    "postgresql": (_OF_POSTGRES.format("DISABLE"), _OF_POSTGRES.format("ENABLE ALWAYS")),
+    "postgresql": (_POSTGRES_QUERY.format("DISABLE"), _POSTGRES_QUERY.format("ENABLE ALWAYS")),
 }
 
 
 def _fill(connection: Connection) -> None:
     seq, previous = connection.execute(text("SELECT seq, hash FROM audit_head")).one()
     rows = _rows(seq, previous)
-    for batch in iter(lambda: [*islice(rows, AT_ONCE)], []):
+    for batch in iter(lambda: [*islice(rows, BATCH_SIZE)], []):
         _write(connection, batch)
         head = {"seq": batch[-1][1], "hash": batch[-1][12], "at_us": batch[-1][3]}
     connection.execute(text("UPDATE audit_head SET seq = :seq, hash = :hash, at_us = :at_us"), head)
@@ -84,10 +84,10 @@ def _rows(seq: int, previous: str) -> Iterator[Values]:
     for number in range(EVENTS):
         seq += 1
         event = _event(chance, number)
-        event_id, at_us = f"{number:036}", BEGUN_US + number * MEAN_US
+        event_id, at_us = f"{number:036}", START_US + number * MEAN_US
         body = canonical({"v": 1, "seq": seq, "event_id": event_id, "at_us": at_us, **event})
         columns = (event[name] for name in ("kind", "actor", "cluster", "action", "request_id", "outcome"))
-        own = link(previous, body)
+        own = chain_hash(previous, body)
         yield (1, seq, event_id, at_us, *columns, body, previous, own)
         previous = own
 
@@ -100,7 +100,7 @@ def _event(chance: random.Random, number: int) -> dict[str, Json]:
         "actor": f"T1/U{user}",
         "cluster": f"pve-{chance.randrange(8)}",
         "action": chance.choice(("status", "nodes", "remove", "certs")),
-        "request_id": f"r{number // 40}" if kind in OF_REQUESTS else None,
+        "request_id": f"r{number // 40}" if kind in REQUEST_KINDS else None,
         "outcome": chance.choice(("answered", "refused", "good", "bad", "done")),
         "detail": {"line": "status", "name": user, "said": "Every node is there", "outputs": [seen]},
     }

@@ -17,12 +17,12 @@ from pssh.clients import ParallelSSHClient
 from benchmarks.cluster import node_names
 from benchmarks.figure import Figure
 from benchmarks.timing import measure
-from bot.action import LOOK_TIMEOUT_S, Call
-from bot.names import NodeName
-from bot.ssh.login import Login
-from bot.ssh.nodes import SshNodes
-from bot.ssh.remote_line import remote_words
-from tests.ssh.sshd import running_sshd
+from bot.connectors.ssh.command_line import wrap_with_timeout
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.nodes import SshNodes
+from bot.core.action import READ_TIMEOUT_S, RemoteCommand
+from bot.core.names import NodeName
+from tests.connectors.ssh.sshd import running_sshd
 
 READS = 20
 CONTENT = ("x" * 99 + "\n") * 20
@@ -39,8 +39,8 @@ def run() -> Iterator[Figure]:
 
 def _compare(login: Login, count: int, reads: Sequence[tuple[str, ...]]) -> Iterator[Figure]:
     names = [NodeName(name) for name in node_names(count)]
-    calls = [Call(name, argv) for name in names for argv in reads]
-    scripts = _script(remote_words(argv, LOOK_TIMEOUT_S) for argv in reads), _script(reads)
+    calls = [RemoteCommand(name, argv) for name in names for argv in reads]
+    scripts = _script(wrap_with_timeout(argv, READ_TIMEOUT_S) for argv in reads), _script(reads)
     with (
         closing(SshNodes(dict.fromkeys(names, login), now_us=lambda: 0)) as nodes,
         _parallel_ssh(login, count) as first,

@@ -12,46 +12,49 @@ from statistics import median
 from sqlalchemy import insert
 
 from benchmarks.figure import Figure
-from bot import store, timers
-from bot.action import Risk, Step
-from bot.demand import ANYONE, Demand, Slot
-from bot.docket import Edit
-from bot.names import NodeName
-from bot.people import Account
-from bot.plan import Plan, hash_of
-from bot.request import Request, State, StepRun
-from bot.steady import now_us
-from bot.store.engine import writing
-from bot.store.request_rows import request_row, step_row
-from bot.store.tables import request, request_step
-from bot.text import same
+from bot import store
+from bot.approvals import timers
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Request, State, StepRun
+from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.core.action import Risk, Step
+from bot.core.i18n import verbatim
+from bot.core.identity import Account
+from bot.core.names import NodeName
+from bot.core.plan import Plan, hash_plan
+from bot.services.clock import now_us
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import request, request_step
+from bot.store.repositories.requests import encode_request, encode_step
 
 FEW, MANY, ROUNDS = 20, 10_000, 150
 HOUR_US = 3_600_000_000
 PVE01 = NodeName("pve01")
-STEP = Step(PVE01, same("expect 1"), ("pvecm", "expected", "1"), "true\n")
-PLAN = Plan("prod", "expected 1", "expected", "set", Risk.DESTRUCTIVE, same("expect 1"), (STEP,), same("expect 5"), {})
+STEP = Step(PVE01, verbatim("expect 1"), ("pvecm", "expected", "1"), "true\n")
+PLAN = Plan(
+    "prod", "expected 1", "expected", "set", Risk.DESTRUCTIVE, verbatim("expect 1"), (STEP,), verbatim("expect 5"), {}
+)
 TEXT = PLAN.text
 
 
 def run() -> list[Figure]:
     with _filled(FEW) as few, _filled(MANY) as many:
-        return [_compared(name, few, many) for name in _WORK]
+        return [_compare(name, few, many) for name in _WORK]
 
 
 @contextmanager
-def _filled(count: int) -> Iterator[store.SqlDocket]:
+def _filled(count: int) -> Iterator[store.SqlRequestRepository]:
     """Ten of them are open, and what waits for approval is not due yet."""
     with tempfile.TemporaryDirectory() as name:
         url = f"sqlite:///{name}/bot.db"
         store.upgrade(url, now_us)
-        engine = store.ready_engine(url)
+        engine = store.open_checked_engine(url)
         made = [_request(number) for number in range(count)]
-        with writing(engine) as connection:
-            rows = [{**request_row(one), "timer_us": timers.next_us(one)} for one in made]
+        with write_tx(engine) as connection:
+            rows = [{**encode_request(one), "timer_us": timers.next_timer_us(one)} for one in made]
             connection.execute(insert(request), rows)
-            connection.execute(insert(request_step), [step_row(one.id, step) for one in made for step in one.steps])
-        yield store.SqlDocket(engine, now_us)
+            connection.execute(insert(request_step), [encode_step(one.id, step) for one in made for step in one.steps])
+        yield store.SqlRequestRepository(engine, now_us)
         engine.dispose()
 
 
@@ -67,8 +70,8 @@ def _request(number: int) -> Request:
         name="alice",
         channel="C1",
         plan_text=TEXT,
-        plan_hash=hash_of(TEXT),
-        demand=Demand((Slot(ANYONE),)),
+        plan_hash=hash_plan(TEXT),
+        demand=ApprovalRequirements((ApproverQuota(ANYONE),)),
         created_us=at_us + number,
         approve_by_us=at_us + 4 * HOUR_US,
         steps=(StepRun(0),),
@@ -76,41 +79,41 @@ def _request(number: int) -> Request:
     return asked if number < 10 else replace(asked, state=State.SUCCEEDED, ended_us=at_us)
 
 
-def _change(docket: store.SqlDocket) -> None:
-    docket.change("r5", lambda now, _at_us: Edit(fields={"owner": f"{now.version}"}))
+def _change(docket: store.SqlRequestRepository) -> None:
+    docket.change("r5", lambda now, _at_us: RequestUpdate(fields={"owner": f"{now.version}"}))
 
 
-def _due(docket: store.SqlDocket) -> None:
+def _due(docket: store.SqlRequestRepository) -> None:
     docket.due(now_us())
 
 
-def _find(docket: store.SqlDocket) -> None:
+def _find(docket: store.SqlRequestRepository) -> None:
     docket.find([State.PENDING, State.APPROVED, State.RUNNING])
 
 
-def _mine(docket: store.SqlDocket) -> None:
+def _mine(docket: store.SqlRequestRepository) -> None:
     docket.find(list(State), person="p1", limit=1)
 
 
-def _newest(docket: store.SqlDocket) -> None:
+def _newest(docket: store.SqlRequestRepository) -> None:
     docket.find(list(State), limit=10)
 
 
-def _line(docket: store.SqlDocket) -> None:
+def _queue(docket: store.SqlRequestRepository) -> None:
     docket.line()
 
 
-_WORK: dict[str, Callable[[store.SqlDocket], None]] = {
+_WORK: dict[str, Callable[[store.SqlRequestRepository], None]] = {
     "change": _change,
     "due": _due,
     "find open": _find,
     "find one's own": _mine,
     "find the newest": _newest,
-    "line": _line,
+    "line": _queue,
 }
 
 
-def _compared(name: str, few: store.SqlDocket, many: store.SqlDocket) -> Figure:
+def _compare(name: str, few: store.SqlRequestRepository, many: store.SqlRequestRepository) -> Figure:
     """In turns, so that whatever else the machine does is in both."""
     work = _WORK[name]
     pairs = [(_timed(work, few), _timed(work, many)) for _ in range(ROUNDS)]
@@ -119,7 +122,7 @@ def _compared(name: str, few: store.SqlDocket, many: store.SqlDocket) -> Figure:
     return Figure(f"requests: {name} with {MANY} of them, against {FEW}", much / little, "x", 1.2, note)
 
 
-def _timed(work: Callable[[store.SqlDocket], None], docket: store.SqlDocket) -> float:
+def _timed(work: Callable[[store.SqlRequestRepository], None], docket: store.SqlRequestRepository) -> float:
     begun = time.perf_counter()
     work(docket)
     return time.perf_counter() - begun

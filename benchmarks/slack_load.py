@@ -17,10 +17,11 @@ from pathlib import Path
 import structlog
 
 from benchmarks.figure import Figure
-from bot import serving, wiring
-from bot.config import Config, parse
+from bot.app import server
+from bot.app.factories import base
+from bot.config.loader import Config, parse
+from bot.demo.cluster.model.state import ClusterState, Layout
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Layout, Situation
 from bot.demo.nodes import SimulatedNodes
 from bot.demo.slack.people import BOT_USER, Channel, Group, Person
 from bot.demo.slack.server import LocalSlack
@@ -37,12 +38,12 @@ def run() -> list[Figure]:
     structlog.configure(wrapper_class=structlog.make_filtering_bound_logger(logging.WARNING))
     with (
         tempfile.TemporaryDirectory() as folder,
-        closing(SimulatedNodes.start(Path(folder), SimulatedCluster(Situation(Layout())))) as nodes,
+        closing(SimulatedNodes.start(Path(folder), SimulatedCluster(ClusterState(Layout())))) as nodes,
         LocalSlack(tiers=False) as slack,
     ):
         _populate(slack)
         config = _config(slack, nodes, Path(folder))
-        wiring.upgrade(config)
+        base.upgrade(config)
         return asyncio.run(_serve_and_measure(config, slack))
 
 
@@ -75,7 +76,7 @@ def _config(slack: LocalSlack, nodes: SimulatedNodes, folder: Path) -> Config:
 
 async def _serve_and_measure(config: Config, slack: LocalSlack) -> list[Figure]:
     ready = asyncio.Event()
-    bot = asyncio.create_task(serving.serve(config, lambda _port: ready.set()))
+    bot = asyncio.create_task(server.serve(config, lambda _port: ready.set()))
     try:
         await asyncio.wait_for(ready.wait(), TIMEOUT_S)
         return await asyncio.to_thread(_measure, slack)

@@ -12,12 +12,12 @@ from statistics import median
 
 from benchmarks.baseline import connect, execute
 from benchmarks.figure import Figure
-from bot.action import Call, Output
-from bot.names import NodeName
-from bot.ssh.login import Login
-from bot.ssh.nodes import SshNodes
-from bot.ssh.remote_line import remote_line
-from tests.ssh.sshd import running_sshd
+from bot.connectors.ssh.command_line import build_command_line
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.nodes import SshNodes
+from bot.core.action import CommandResult, RemoteCommand
+from bot.core.names import NodeName
+from tests.connectors.ssh.sshd import running_sshd
 
 QUICK, HALF_A_SECOND = ("true",), ("sleep", "0.5")
 ROUNDS = {1: 15, 8: 7, 32: 3}
@@ -30,7 +30,7 @@ def run() -> list[Figure]:
 
 
 def _against_bare(login: Login, count: int) -> Figure:
-    with _asking(login, count, QUICK) as ours, _bare(login, count, QUICK) as bare:
+    with _bot_client(login, count, QUICK) as ours, _bare_client(login, count, QUICK) as bare:
         pairs = [(_ms(ours), _ms(bare)) for _ in range(ROUNDS[count])]  # in turn, so that a busy moment meets both
     ours_ms, bare_ms = median(p[0] for p in pairs), median(p[1] for p in pairs)
     note = f"{ours_ms:.1f} ms, bare {bare_ms:.1f} ms"
@@ -38,7 +38,7 @@ def _against_bare(login: Login, count: int) -> Figure:
 
 
 def _many_against_one(login: Login) -> Figure:
-    with _asking(login, 32, HALF_A_SECOND) as many, _asking(login, 1, HALF_A_SECOND) as single:
+    with _bot_client(login, 32, HALF_A_SECOND) as many, _bot_client(login, 1, HALF_A_SECOND) as single:
         pairs = [(_ms(many), _ms(single)) for _ in range(3)]
     many_ms, one_ms = median(p[0] for p in pairs), median(p[1] for p in pairs)
     note = f"{many_ms:.0f} ms, one {one_ms:.0f} ms"
@@ -46,13 +46,13 @@ def _many_against_one(login: Login) -> Figure:
 
 
 @contextmanager
-def _asking(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
+def _bot_client(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
     names = [NodeName(f"pve{i:02}") for i in range(1, count + 1)]
-    calls = [Call(name, argv) for name in names]
+    calls = [RemoteCommand(name, argv) for name in names]
     with closing(SshNodes(dict.fromkeys(names, login), now_us=lambda: 0)) as nodes:
 
         def ask() -> None:
-            if not all(isinstance(output, Output) for output in nodes.ask(calls)):
+            if not all(isinstance(output, CommandResult) for output in nodes.ask(calls)):
                 raise RuntimeError("a node did not answer")
 
         ask()
@@ -60,8 +60,8 @@ def _asking(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callabl
 
 
 @contextmanager
-def _bare(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
-    line = remote_line(argv, 20, sudo=False, reads=False)
+def _bare_client(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Callable[[], None]]:
+    line = build_command_line(argv, 20, sudo=False, reads=False)
     with ExitStack() as stack, ThreadPoolExecutor(count) as threads:
         clients = [stack.enter_context(connect(login)) for _ in range(count)]
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from benchmarks.baseline import compare
 from benchmarks.cluster import simulated
 from benchmarks.figure import Figure
-from bot.demo.cluster.situation import Layout, Situation
+from bot.demo.cluster.model.state import ClusterState, Layout
 
 
 def run() -> list[Figure]:
-    with simulated(Situation(Layout())) as cluster:
+    with simulated(ClusterState(Layout())) as cluster:
         return compare(cluster, "status", "status: 4 nodes", rounds=30)

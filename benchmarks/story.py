@@ -8,34 +8,34 @@ import time
 from pathlib import Path
 
 from benchmarks.figure import Figure
+from tests.lab.bot_server import serve_bot
 from tests.lab.conftest import TOKEN_MS
 from tests.lab.lab import Lab
-from tests.lab.requirements import why_not
-from tests.lab.served import served
-from tests.lab.story import NODES, Chapter, Story, qnetd_table
+from tests.lab.requirements import unavailable_reason
+from tests.lab.story import NODES, CompletedRequest, Story, qnetd_table
 
 NAME = "the whole story: asked in Slack, approved, run, 14 requests"
 
 
 def run() -> list[Figure]:
-    if reason := why_not():
+    if reason := unavailable_reason():
         print(f"skipped: {NAME}: {reason}")
         return []
     with tempfile.TemporaryDirectory() as folder, Lab("bench-story") as lab:
         lab.up(token=TOKEN_MS, **NODES)
         begun = time.monotonic()
-        chapters = asyncio.run(_told(lab, Path(folder)))
+        chapters = asyncio.run(_run_scenario(lab, Path(folder)))
         return [Figure(NAME, time.monotonic() - begun, "s", 300, _note(chapters))]
 
 
-async def _told(lab: Lab, folder: Path) -> list[Chapter]:
-    async with served(lab, folder, tables=qnetd_table(lab)) as site:
+async def _run_scenario(lab: Lab, folder: Path) -> list[CompletedRequest]:
+    async with serve_bot(lab, folder, tables=qnetd_table(lab)) as site:
         story = Story(lab, site)
         await asyncio.to_thread(story.tell)
         return story.chapters
 
 
-def _note(chapters: list[Chapter]) -> str:
+def _note(chapters: list[CompletedRequest]) -> str:
     longest = sorted(chapters, key=lambda chapter: -chapter.took_s)[:3]
     shown = ", ".join(f"{' '.join(chapter.line.split()[:2])} {chapter.took_s:.0f}" for chapter in longest)
     return f"of {len(chapters)} requests the longest: {shown} s"

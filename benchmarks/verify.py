@@ -14,9 +14,9 @@ from pathlib import Path
 from sqlalchemy import Engine
 
 from benchmarks.figure import Figure
-from benchmarks.million import a_million
+from benchmarks.million import million_event_ledger
 from bot import store
-from tests.store.postgres import running
+from tests.store.postgres import running_postgres
 
 TIMES = 5  # the quickest counts: right after a million rows, the server still tidies up behind them
 EXPORT = (sys.executable, "-m", "bot", "audit", "export", "--config")
@@ -33,27 +33,27 @@ key = "file:audit.key"
 
 
 def run() -> Iterator[Figure]:
-    with tempfile.TemporaryDirectory() as name, running() as server:
-        yield from _of("SQLite", f"sqlite:///{name}/bot.db", Path(name))
-        yield from _of("PostgreSQL", server.new("ledger"), Path(name))
+    with tempfile.TemporaryDirectory() as name, running_postgres() as server:
+        yield from _measure("SQLite", f"sqlite:///{name}/bot.db", Path(name))
+        yield from _measure("PostgreSQL", server.new("ledger"), Path(name))
 
 
-def _of(database: str, url: str, folder: Path) -> Iterator[Figure]:
-    with a_million(url) as engine:
-        yield _verified(database, engine)
+def _measure(database: str, url: str, folder: Path) -> Iterator[Figure]:
+    with million_event_ledger(url) as engine:
+        yield _measure_verify(database, engine)
     few, all_ = (_exported_kb(url, folder, *which) for which in (["request:r1"], []))
     note = f"{all_ / 1024:.0f} MB, for one request's {few / 1024:.0f} MB"
     yield Figure(f"audit: memory of an export of all, {database}", all_ / few, "x", 1.2, note)
 
 
-def _verified(database: str, engine: Engine) -> Figure:
+def _measure_verify(database: str, engine: Engine) -> Figure:
     per_s = max(_events_per_s(database, engine) for _ in range(TIMES))
     return Figure(f"ledger: verify an event, {database}", 1e6 / per_s, "us", None, f"{per_s:,.0f}/s")
 
 
 def _events_per_s(database: str, engine: Engine) -> float:
     began = time.perf_counter()
-    verdict = store.verified(engine)
+    verdict = store.verify_database(engine)
     if verdict.problem:
         raise RuntimeError(f"{database}: {verdict}")
     return verdict.rows / (time.perf_counter() - began)

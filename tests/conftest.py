@@ -11,9 +11,9 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from sqlalchemy import Engine
 
-from bot.logs import log_to_stderr
+from bot.app.logs import log_to_stderr
 from bot.store import open_engine, upgrade
-from tests.finding_codes import record_uncoded
+from tests.support.finding_codes import record_uncoded
 
 # As every process of ours does: structlog's default would draw the variables of every frame, which takes its time.
 log_to_stderr()

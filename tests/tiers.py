@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-INTEGRATION_DIRECTORIES = {"chaos", "dispatch", "model", "pictures", "ssh"}
+INTEGRATION_DIRECTORIES = {"chaos", "charts", "dispatch", "model", "ssh"}
 # These check that a step never runs twice and a request is never lost: a single failure counts.
 NEVER_RETRIED = {"chaos", "model"}
 

@@ -5,22 +5,22 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.action import NOT_ASKED, Action, Cell, EachNode, Finding, Json, Level, Report, Table, Verb
-from bot.cluster.clock import Clock
-from bot.cluster.coverage import NO_ANSWERS, not_checked
-from bot.cluster.guests import Count, Guests
-from bot.cluster.members import Members
-from bot.cluster.node_health import NodeHealth
-from bot.cluster.node_metrics import NodeMetrics
-from bot.cluster.pmxcfs_log import PmxcfsLog
-from bot.cluster.quorum import Quorum
-from bot.cluster.root_disk import RootDisk, RootInodes
-from bot.cluster.services import Daemons
-from bot.cluster.versions import Booted, CorosyncVersion, PveVersion
-from bot.cluster.views import Views, pmxcfs_outages, side_by_side, silences
-from bot.cluster.worst import worst_of
-from bot.names import NodeName
-from bot.text import Text, same
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.health.coverage import NO_ANSWERS, not_checked
+from bot.cluster.health.nodes import NodeHealth
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import Daemons
+from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
+from bot.cluster.parsing.results import worst_severity
+from bot.cluster.pve.guests import GuestCount, Guests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews, errors_by_node, format_by_value, pmxcfs_outages
+from bot.core.action import NOT_QUERIED, Action, Cell, Finding, Json, PerNode, Report, Severity, Subcommand, Table
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
 CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph want less than a second between nodes
 RECENT_S = 600
@@ -34,39 +34,39 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
-    members: EachNode[Members]
-    pve: EachNode[PveVersion]
-    corosync: EachNode[CorosyncVersion]
-    booted: EachNode[Booted]
-    guests: EachNode[Guests]
-    clock: EachNode[Clock]
-    quorum: EachNode[Quorum] = NO_ANSWERS
-    daemons: EachNode[Daemons] = NO_ANSWERS
-    metrics: EachNode[NodeMetrics] = NO_ANSWERS
-    disks: EachNode[RootDisk] = NO_ANSWERS
-    inodes: EachNode[RootInodes] = NO_ANSWERS
-    pmxcfs: EachNode[PmxcfsLog] = NO_ANSWERS
+    members: PerNode[Members]
+    pve: PerNode[PveVersion]
+    corosync: PerNode[CorosyncVersion]
+    booted: PerNode[Booted]
+    guests: PerNode[Guests]
+    clock: PerNode[Clock]
+    quorum: PerNode[Quorum] = NO_ANSWERS
+    daemons: PerNode[Daemons] = NO_ANSWERS
+    metrics: PerNode[NodeMetrics] = NO_ANSWERS
+    disks: PerNode[RootDisk] = NO_ANSWERS
+    inodes: PerNode[RootInodes] = NO_ANSWERS
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
 
 
-def on(args: Args) -> tuple[NodeName, ...] | None:
+def nodes_to_query(args: Args) -> tuple[NodeName, ...] | None:
     return (args.node,) if args.node else None
 
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
-    nodes = _nodes(args, facts)
+    nodes = _node_names(args, facts)
     answered = [node for node in nodes if node in facts.booted.by_node or node in facts.members.by_node]
-    differences = _differences(facts)
+    differences = _check_versions(facts)
     health = NodeHealth(
         facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock, facts.inodes
     )
-    outages = pmxcfs_outages(Views(facts.quorum, facts.members, NOT_ASKED))
-    silent = [one for one in _silent(facts) if one.text.values["node"] not in outages]
+    outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
+    silent = [one for one in _failed_read_findings(facts) if one.text.values["node"] not in outages]
     found = (
         *outages.values(),
         *health.findings(),
         *differences,
-        *_clocks(facts),
-        *_restarts(facts),
+        *_check_clocks(facts),
+        *_check_recent_boots(facts),
         *silent,
         *not_checked(health.reads, health.unavailable),
     )
@@ -75,12 +75,12 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         headline=_headline(nodes, answered, differences),
         findings=found,
         tables=(Table(COLUMNS, tuple(_row(node, facts) for node in nodes)),),
-        next=tuple(same(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
+        next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "links status", "certs status")),
         data={"nodes": [_data(node, facts) for node in nodes]},
     )
 
 
-def _nodes(args: Args, facts: Facts) -> list[NodeName]:
+def _node_names(args: Args, facts: Facts) -> list[NodeName]:
     """Every node that was asked and, unless one was named, every one that the cluster lists."""
     asked = [*facts.booted.by_node, *facts.booted.silent]
     if args.node:
@@ -91,53 +91,54 @@ def _nodes(args: Args, facts: Facts) -> list[NodeName]:
 
 def _headline(nodes: list[NodeName], answered: list[NodeName], differences: list[Finding]) -> Text:
     if not answered:
-        return NOBODY
-    verdict = DIFFER if differences else ALIKE
-    return verdict.fill(answered=len(answered), nodes=len(nodes))
+        return NO_NODE_ANSWERED
+    verdict = DIFFER if differences else SAME_VERSIONS
+    return verdict.format(answered=len(answered), nodes=len(nodes))
 
 
-def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Level:
+def _level(answered: list[NodeName], found: tuple[Finding, ...]) -> Severity:
     if not answered:
-        return Level.UNKNOWN
-    return worst_of(finding.level for finding in found if finding.level is not Level.NOTE)
+        return Severity.UNKNOWN
+    return worst_severity(finding.level for finding in found if finding.level is not Severity.NOTE)
 
 
-def _differences(facts: Facts) -> list[Finding]:
+def _check_versions(facts: Facts) -> list[Finding]:
     compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
         (PVE, {node: pve.version for node, pve in facts.pve.by_node.items()}, UPGRADE),
         (COROSYNC, {node: corosync.version for node, corosync in facts.corosync.by_node.items()}, NO_RELOAD),
         (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
     return [
-        Finding(Level.WARNING, DIFFERENT.fill(what=what, views=side_by_side(said)), fix)
+        Finding(Severity.WARNING, DIFFERENT.format(what=what, views=format_by_value(said)), fix)
         for what, said, fix in compared
         if len(set(said.values())) > 1
     ]
 
 
-def _clocks(facts: Facts) -> list[Finding]:
+def _check_clocks(facts: Facts) -> list[Finding]:
     return [
-        Finding(Level.WARNING, CLOCK_OFF.fill(node=node, offset=_offset(clock)), SYNC.fill(node=node))
+        Finding(Severity.WARNING, CLOCK_OFF.format(node=node, offset=_format_offset(clock)), SYNC.format(node=node))
         for node, clock in facts.clock.by_node.items()
         if clock.is_off_by_more_than(CLOCK_LIMIT_US)
     ]
 
 
-def _restarts(facts: Facts) -> list[Finding]:
+def _check_recent_boots(facts: Facts) -> list[Finding]:
     young = [(node, up.uptime_s) for node, up in facts.booted.by_node.items() if up.uptime_s < RECENT_S]
     return [
-        Finding(Level.NOTE, RESTARTED.fill(node=node, since=_duration(up)), SEE_LOG.fill(node=node))
+        Finding(Severity.NOTE, RESTARTED.format(node=node, since=_format_uptime(up)), SEE_LOG.format(node=node))
         for node, up in young
     ]
 
 
-def _silent(facts: Facts) -> list[Finding]:
+def _failed_read_findings(facts: Facts) -> list[Finding]:
     asked = (facts.members, facts.pve, facts.corosync, facts.booted, facts.guests, facts.clock)
     return [
         Finding(
-            Level.WARNING, (UNSAID if any(node in each.by_node for each in asked) else SILENT).fill(node=node, why=why)
+            Severity.WARNING,
+            (READ_FAILED if any(node in each.by_node for each in asked) else UNREACHABLE).format(node=node, why=why),
         )
-        for node, reasons in silences(*asked).items()
+        for node, reasons in errors_by_node(*asked).items()
         for why in reasons
     ]
 
@@ -153,31 +154,31 @@ def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
         node,
         pve.version if pve else UNKNOWN,
         corosync.version if corosync else UNKNOWN,
-        _duration(booted.uptime_s) if booted else UNKNOWN,
-        _guests(_count(node, facts)),
+        _format_uptime(booted.uptime_s) if booted else UNKNOWN,
+        _format_guests(_guest_count(node, facts)),
         str(members.version) if members and members.cluster else UNKNOWN,
-        _offset(clock) if clock else UNKNOWN,
+        _format_offset(clock) if clock else UNKNOWN,
     )
 
 
-def _count(node: NodeName, facts: Facts) -> Count | None:
+def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
     """As the node itself counts, else as another one does."""
     said = facts.guests.by_node.get(node) or facts.guests.any
     return said.on(node) if said else None
 
 
-def _guests(count: Count | None) -> Cell:
+def _format_guests(count: GuestCount | None) -> Cell:
     if count is None or count.unknown:
         return UNKNOWN if count is None else f"?/{count.total}"
     return f"{count.running}/{count.total}"
 
 
-def _duration(seconds: int) -> str:
+def _format_uptime(seconds: int) -> str:
     days, hours, minutes = seconds // _DAY_S, seconds % _DAY_S // _HOUR_S, seconds % _HOUR_S // _MINUTE_S
     return f"{days} d {hours} h" if days else f"{hours} h {minutes:02} min"
 
 
-def _offset(clock: Clock) -> str:
+def _format_offset(clock: Clock) -> str:
     """To the millisecond, sign first; computed in whole numbers."""
     sign = "-" if clock.offset_us < 0 else "+"
     thousandths = (abs(clock.offset_us) + 500) // 1000
@@ -191,7 +192,7 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
         facts.clock.by_node.get(node),
         facts.members.by_node.get(node),
     )
-    count = _count(node, facts)
+    count = _guest_count(node, facts)
     return {
         "name": node,
         "pve_version": pve.version if pve else None,
@@ -207,7 +208,7 @@ def _data(node: NodeName, facts: Facts) -> dict[str, Json]:
     }
 
 
-ALIKE = Text(
+SAME_VERSIONS = Text(
     en="{answered} of {nodes} nodes answered, and they run the same",
     fr="{answered} nœuds sur {nodes} ont répondu et sont identiques",
 )
@@ -215,7 +216,7 @@ DIFFER = Text(
     en="{answered} of {nodes} nodes answered, and they differ",
     fr="{answered} nœuds sur {nodes} ont répondu et diffèrent",
 )
-NOBODY = Text(en="No node answered", fr="Aucun nœud n'a répondu")
+NO_NODE_ANSWERED = Text(en="No node answered", fr="Aucun nœud n'a répondu")
 DIFFERENT = Text(code="nodes.versions-differ", en="{what} differs: {views}", fr="{what} diffère : {views}")
 PVE = Text(en="The Proxmox VE version", fr="La version de Proxmox VE")
 COROSYNC = Text(en="The corosync version", fr="La version de corosync")
@@ -242,8 +243,10 @@ SEE_LOG = Text(
     en="If nobody restarted it, a watchdog may have: /pve-cluster corosync log {node}",
     fr="Si personne ne l'a redémarré, c'est peut-être un chien de garde : /pve-cluster corosync log {node}",
 )
-SILENT = Text(code="nodes.no-answer", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
-UNSAID = Text(code="nodes.read-failed", en="{node} left something unsaid: {why}", fr="{node} n'a pas tout dit : {why}")
+UNREACHABLE = Text(code="nodes.no-answer", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+READ_FAILED = Text(
+    code="nodes.read-failed", en="{node} left something unsaid: {why}", fr="{node} n'a pas tout dit : {why}"
+)
 UNKNOWN = Text(en="unknown", fr="inconnu")
 COLUMNS = (
     Text(en="Node", fr="Nœud"),
@@ -261,7 +264,7 @@ ACTION = Action(
         en="Versions, uptime, guests, clock of each node", fr="Versions, durée, machines, horloge de chaque nœud"
     ),
     verbs=(
-        Verb(
+        Subcommand(
             name="nodes",
             summary=Text(
                 en="Show all nodes side by side, or one of them",
@@ -270,7 +273,7 @@ ACTION = Action(
             args=Args,
             facts=Facts,
             report=report,
-            on=on,
+            on=nodes_to_query,
         ),
     ),
     help=Text(

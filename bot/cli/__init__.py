@@ -7,27 +7,27 @@ from typing import NoReturn
 
 import typer
 
-from bot.action import Unreachable
+from bot.app.logs import log_to_stderr
 from bot.cli import (
     audit,
-    chart,
-    checking,
-    checkpoint,
+    audit_chart,
+    audit_checkpoint,
+    audit_export,
+    audit_output,
+    audit_prune,
+    audit_recover,
+    audit_verify,
+    check,
     conf,
-    database,
-    doing,
-    export,
-    outputs,
-    prune,
-    recover,
-    running,
-    verify,
+    db,
+    do,
+    serve,
 )
+from bot.cli.output import language, print_json, print_stderr
 from bot.cli.progress import notice_if_slow
-from bot.cli.screen import language, print_json, say
-from bot.config import BadConfig
-from bot.logs import log_to_stderr
-from bot.text import Refused, Text
+from bot.config.loader import ConfigError
+from bot.core.action import NodeUnreachableError
+from bot.core.i18n import Text, UserError
 
 app = typer.Typer(
     name="pve-cluster-bot",
@@ -36,21 +36,21 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
     add_completion=False,
 )
-app.add_typer(database.app, name="db")
+app.add_typer(db.app, name="db")
 app.add_typer(conf.app, name="conf")
-audit.app.command()(notice_if_slow()(checkpoint.checkpoint))
-audit.app.command()(notice_if_slow()(chart.chart))
-audit.app.command()(notice_if_slow()(export.export))
-audit.app.command()(verify.verify)
-audit.app.command()(notice_if_slow()(recover.recover))
-for command in (prune.prune, prune.hold, prune.release, outputs.erase):
+audit.app.command()(notice_if_slow()(audit_checkpoint.checkpoint))
+audit.app.command()(notice_if_slow()(audit_chart.chart))
+audit.app.command()(notice_if_slow()(audit_export.export))
+audit.app.command()(audit_verify.verify)
+audit.app.command()(notice_if_slow()(audit_recover.recover))
+for command in (audit_prune.prune, audit_prune.hold, audit_prune.release, audit_output.erase):
     audit.app.command()(notice_if_slow()(command))
 app.add_typer(audit.app, name="audit")
-app.command()(running.serve)
-app.command()(running.demo)
-app.command()(notice_if_slow()(checking.check))
-app.command()(doing.do)
-app.command()(running.manifest)
+app.command()(serve.serve)
+app.command()(serve.demo)
+app.command()(notice_if_slow()(check.check))
+app.command()(do.do)
+app.command()(serve.manifest)
 
 
 def main(argv: list[str] | None = None) -> None:
@@ -59,21 +59,21 @@ def main(argv: list[str] | None = None) -> None:
     words = sys.argv[1:] if argv is None else argv
     try:
         app(words)
-    except BadConfig as bad:
+    except ConfigError as bad:
         _refuse(words, *bad.mistakes)
-    except Unreachable as silent:
+    except NodeUnreachableError as silent:
         _refuse(words, silent.text, code=3)
-    except Refused as refused:
+    except UserError as refused:
         _refuse(words, refused.text)
 
 
 def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
     """What reads stdout gets its one object also when the command did not come to its answer."""
-    said = [reason.to(language()) for reason in reasons]
+    said = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
         print_json({"ok": False, "said": "\n".join(said)})
     for line in said:
-        say(line)
+        print_stderr(line)
     sys.exit(code)
 
 

@@ -12,15 +12,15 @@ from typing import IO, Annotated
 
 import typer
 
-from bot.action import Level, Report, Unreadable
 from bot.cli.options import AsJson
-from bot.cli.screen import language, print_json, print_report, say
-from bot.cluster.corosync_lint import lint as flaws_of
-from bot.cluster.corosync_lint import worst
-from bot.cluster.corosync_verdict import as_data, table, verdict
-from bot.conf_command import changed
-from bot.text import Refused, Text, clean
-from bot.user_files import is_utf16
+from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.cluster.conf.lint.engine import lint as flaws_of
+from bot.cluster.conf.lint.engine import worst_issue_severity
+from bot.cluster.conf.lint.report import issue_table, issue_to_json, summarize_issues
+from bot.cluster.conf.offline_edit import apply_settings
+from bot.config.user_files import is_utf16
+from bot.core.action import ParseError, Report, Severity
+from bot.core.i18n import Text, UserError, replace_surrogates
 
 app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=True)
 ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="A corosync.conf.")]
@@ -33,45 +33,50 @@ def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
     """Say what is wrong in FILE, why, and how to mend it. Exit code 1 if a node would suffer from it."""
     flaws = flaws_of(_read(file))
     if as_json:
-        print_json({"ok": worst(flaws) is not Level.BAD, "flaws": [as_data(flaw) for flaw in flaws]})
+        print_json(
+            {"ok": worst_issue_severity(flaws) is not Severity.BAD, "flaws": [issue_to_json(flaw) for flaw in flaws]}
+        )
     else:
-        print_report(Report(worst(flaws), verdict(flaws), tables=(table(flaws),) if flaws else ()), language())
-    sys.exit(int(worst(flaws) is Level.BAD))
+        print_report(
+            Report(worst_issue_severity(flaws), summarize_issues(flaws), tables=(issue_table(flaws),) if flaws else ()),
+            language(),
+        )
+    sys.exit(int(worst_issue_severity(flaws) is Severity.BAD))
 
 
 @app.command("set")
 def set_(file: ConfFile, settings: Settings) -> None:
     """Change keys of FILE, keep everything else as it is, raise config_version; refuse what would break it."""
-    file = _real(file)
+    file = _resolve(file)
     if SHARED in file.parents:
-        raise Refused(AT_ONCE.fill(file=file))
+        raise UserError(AT_ONCE.format(file=file))
     try:
-        new = changed(_read(file), settings)
-    except Unreadable as bad:
-        raise Refused(NOT_ONE.fill(file=file, why=bad)) from None
-    typer.echo(clean(new.diff))
+        new = apply_settings(_read(file), settings)
+    except ParseError as bad:
+        raise UserError(NOT_ONE.format(file=file, why=bad)) from None
+    typer.echo(replace_surrogates(new.diff))
     for flaw in new.worse:
-        say(f"{flaw.what.to(language())}: {flaw.fix.to(language())}")
+        print_stderr(f"{flaw.what.render(language())}: {flaw.fix.render(language())}")
     if not new.may_be_written:
-        raise Refused(NOT_WRITTEN.fill(file=file))
+        raise UserError(NOT_WRITTEN.format(file=file))
     _replace(file, new.text)
 
 
-def _real(file: Path) -> Path:
+def _resolve(file: Path) -> Path:
     """Where a symlink leads: it stays one, and it hides nothing."""
     try:
         return file.resolve()
     except (OSError, RuntimeError) as error:  # RuntimeError: in a circle
-        raise Refused(NOT_READ.fill(file=file, why=error)) from None
+        raise UserError(NOT_READ.format(file=file, why=error)) from None
 
 
 def _read(file: Path) -> str:
     try:
         content = file.read_bytes()
     except OSError as error:
-        raise Refused(NOT_READ.fill(file=file, why=error)) from None
+        raise UserError(NOT_READ.format(file=file, why=error)) from None
     if is_utf16(content):
-        raise Refused(UTF16.fill(file=file))
+        raise UserError(UTF16.format(file=file))
     # corosync takes any bytes in a comment: what is no UTF-8 comes out again as it went in.
     return content.decode(errors="surrogateescape")
 
@@ -79,17 +84,17 @@ def _read(file: Path) -> str:
 def _replace(file: Path, text: str) -> None:
     """All of it or nothing: a file that is half written stops corosync at its next start."""
     try:
-        with _beside(file) as new:
+        with _temporary_sibling(file) as new:
             new.write(text.encode(errors="surrogateescape"))
             new.flush()
             os.fsync(new.fileno())
             Path(new.name).replace(file)
     except OSError as error:
-        raise Refused(NOT_READ.fill(file=file, why=error)) from None
+        raise UserError(NOT_READ.format(file=file, why=error)) from None
 
 
 @contextmanager
-def _beside(file: Path) -> Iterator[IO[bytes]]:
+def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
     """A new file with owner and mode of *file*; what does not take its place does not stay."""
     old = file.stat()
     with tempfile.NamedTemporaryFile("wb", dir=file.parent, prefix=f".{file.name}.", delete=False) as new:

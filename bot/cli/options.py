@@ -8,9 +8,9 @@ from typing import Annotated
 
 import typer
 
-from bot.audit.typed import Filter
-from bot.cli.screen import language
-from bot.text import Refused, Text
+from bot.cli.output import language
+from bot.core.i18n import Text, UserError
+from bot.services.audit.args import Filter
 
 END_US = 2**63 - 1  # of what a database can count
 REQUEST = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
@@ -20,7 +20,7 @@ def _number_or_name(word: str) -> str:
     """Raise `BadParameter`, a usage mistake, for what is neither."""
     is_number = word.isascii() and word.isdecimal() and 1 <= int(word[:20]) <= END_US
     if not is_number and not REQUEST.fullmatch(word):
-        raise typer.BadParameter(NEITHER.to(language()))
+        raise typer.BadParameter(NEITHER.render(language()))
     return word
 
 
@@ -29,7 +29,7 @@ AsJson = Annotated[bool, typer.Option("--json", help="Print one JSON object and 
 EventOrRequest = Annotated[
     str, typer.Argument(metavar="SEQ|REQUEST", parser=_number_or_name, help="An event's number, or a request.")
 ]
-Why = Annotated[str, typer.Option("--reason", help="Why; it is recorded.")]
+ReasonOption = Annotated[str, typer.Option("--reason", help="Why; it is recorded.")]
 
 NEITHER = Text(en="a number from 1 on, or the id of a request", fr="un numéro à partir de 1, ou l'id d'une demande")
 
@@ -38,8 +38,8 @@ def as_filter(word: str) -> Filter:
     """Raise `BadParameter`, a usage mistake, for what is no filter."""
     try:
         return Filter(word)
-    except Refused as refused:
-        raise typer.BadParameter(refused.text.to(language())) from None
+    except UserError as refused:
+        raise typer.BadParameter(refused.text.render(language())) from None
 
 
 Filters = Annotated[
@@ -48,15 +48,17 @@ Filters = Annotated[
 ]
 
 
-def _what(word: str) -> str:
+def _parse_selector(word: str) -> str:
     """A `Filter`, or what `EventOrRequest` takes."""
     return as_filter(word) if ":" in word else _number_or_name(word)
 
 
-Told = Annotated[
+EventSelector = Annotated[
     list[str],
     typer.Argument(
-        metavar="SEQ|REQUEST|NAME:VALUE…", parser=_what, help="An event's number, a request, or filters as of list."
+        metavar="SEQ|REQUEST|NAME:VALUE…",
+        parser=_parse_selector,
+        help="An event's number, a request, or filters as of list.",
     ),
 ]
-Newest = Annotated[int, typer.Option("--limit", min=1, max=10_000, help="The newest so many.")]
+LimitOption = Annotated[int, typer.Option("--limit", min=1, max=10_000, help="The newest so many.")]

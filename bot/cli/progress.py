@@ -11,18 +11,18 @@ from rich.console import Console
 from rich.markup import escape
 from rich.progress import Progress
 
-from bot.cli.screen import language, say
-from bot.progress import WORKING
+from bot.cli.output import language, print_stderr
+from bot.core.progress import WORKING
 
 NOTICE_AFTER_S = 1.2  # Starting the program takes the rest of 2 s.
-Tell = Callable[[str, str], None]
+StatusCallback = Callable[[str, str], None]
 """What is being done, which is said once, and how it goes just now."""
 
 
 @contextmanager
 def notice_if_slow() -> Iterator[None]:
     """On a terminal, say on stderr that a slow command is still working. Also usable as a decorator."""
-    timer = Timer(NOTICE_AFTER_S, say, [WORKING.to(language())])
+    timer = Timer(NOTICE_AFTER_S, print_stderr, [WORKING.render(language())])
     if sys.stderr.isatty():
         timer.start()
     try:
@@ -32,7 +32,7 @@ def notice_if_slow() -> Iterator[None]:
 
 
 @contextmanager
-def working() -> Iterator[Tell]:
+def status_line() -> Iterator[StatusCallback]:
     """On stderr; how it goes just now only on a terminal."""
     console, told = Console(file=sys.stderr, soft_wrap=True, highlight=False), set[str]()
     with console.status("") if console.is_terminal else nullcontext() as status:
@@ -48,7 +48,7 @@ def working() -> Iterator[Tell]:
 
 
 @contextmanager
-def counting(what: str) -> Iterator[Callable[[int, int], None]]:
+def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
     """A bar, told of how much there is how much is done; nothing where there is no terminal."""
     console = Console(file=sys.stderr)
     with Progress(console=console, transient=True, disable=not console.is_terminal) as bar:

@@ -16,13 +16,13 @@ from multiprocessing.connection import Connection
 from multiprocessing.context import ForkProcess
 from pathlib import Path
 
-from bot import serving
-from bot.config import load
-from bot.text import Refused
+from bot.app import server
+from bot.config.loader import load
+from bot.core.i18n import UserError
 
 FORK = get_context("fork")  # so that no Python is started a second time
 PR_SET_PDEATHSIG = 1  # prctl(2)
-AWAKE_S = 1.0  # a signal that another thread gets does not wake the one that heeds it
+SIGNAL_POLL_S = 1.0  # a signal that another thread gets does not wake the one that heeds it
 
 
 class BotProcess:
@@ -30,7 +30,7 @@ class BotProcess:
 
     def __init__(self) -> None:
         self._here, there = FORK.Pipe()
-        self._keeper = FORK.Process(target=lambda: Keeper(there).keep())
+        self._keeper = FORK.Process(target=lambda: Supervisor(there).run())
         self._keeper.start()
         there.close()
         self._bot = 0
@@ -42,7 +42,7 @@ class BotProcess:
         with suppress(EOFError, BrokenPipeError):
             self._here.send(config)
             while True:
-                if self._here.poll(AWAKE_S):
+                if self._here.poll(SIGNAL_POLL_S):
                     self._bot, port = self._here.recv()
                     ready(port)
         self._keeper.join()
@@ -61,18 +61,18 @@ class BotProcess:
 
 
 @dataclass
-class Keeper:
+class Supervisor:
     """Starts the bot until it ends otherwise than by a kill. Ends with the demo, also if that is killed."""
 
     demo: Connection
     bot: ForkProcess | None = None
     is_ending: bool = False
 
-    def keep(self) -> None:
+    def run(self) -> None:
         _end_with_parent()
         signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is for all; the demo passes it on
         config = self.demo.recv()
-        signal.signal(signal.SIGTERM, lambda *_signal: self._end())
+        signal.signal(signal.SIGTERM, lambda *_signal: self._stop())
         code: int | None = -signal.SIGKILL
         while code == -signal.SIGKILL and not self.is_ending:
             self.bot = FORK.Process(target=_serve, args=(config, self.demo))
@@ -81,7 +81,7 @@ class Keeper:
             code = self.bot.exitcode
         sys.exit(0 if self.is_ending else code or 0)
 
-    def _end(self) -> None:
+    def _stop(self) -> None:
         self.is_ending = True
         if self.bot is not None and self.bot.pid:
             self.bot.terminate()
@@ -92,8 +92,8 @@ def _serve(config: Path, demo: Connection) -> None:
     signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until it listens itself
     try:
         read = partial(load, config)
-        asyncio.run(serving.serve(read(), lambda port: demo.send((os.getpid(), port)), again=read))
-    except Refused as refused:
+        asyncio.run(server.serve(read(), lambda port: demo.send((os.getpid(), port)), again=read))
+    except UserError as refused:
         sys.exit(str(refused))
 
 

@@ -11,9 +11,9 @@ from typing import Self
 
 import paramiko
 
+from bot.demo.cluster.model.state import QNETD, Power
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import QNETD, Power
-from bot.demo.sshd import Endpoint, Run, key_of, known_hosts, line_of, new_private_key
+from bot.demo.sshd import CommandRunner, Endpoint, known_hosts, new_private_key, parse_private_key, public_key_line
 
 KEY, KNOWN_HOSTS, HOST_KEYS, PORTS = "id_ed25519", "known_hosts", "host_keys.json", "node_ports.json"
 SLOW, LAG_S = "slow", 3.0
@@ -33,15 +33,18 @@ class SimulatedNodes:
     @classmethod
     def start(cls, folder: Path, *clusters: SimulatedCluster) -> Self:
         """Write the key and known_hosts into *folder*; nodes that are off refuse connections from the start."""
-        client_key = key_of(_kept_key(folder / KEY))
+        client_key = parse_private_key(_load_or_create_key(folder / KEY))
         owners = {host: cluster for cluster in clusters for host in cluster.hosts}
-        keys = {node: key_of(text) for node, text in _host_keys(folder / HOST_KEYS, owners).items()}
-        ports = _kept_ports(folder / PORTS)
+        keys = {node: parse_private_key(text) for node, text in _host_keys(folder / HOST_KEYS, owners).items()}
+        ports = _load_ports(folder / PORTS)
         endpoints = {n: _endpoint(partial(c.run, n), keys[n], client_key, ports.get(n, 0)) for n, c in owners.items()}
         (folder / PORTS).write_text(json.dumps({node: endpoint.port for node, endpoint in endpoints.items()}))
         (folder / KNOWN_HOSTS).write_text(known_hosts((endpoints[node], keys[node]) for node in owners))
         for cluster in clusters:
-            cluster.bot_key, cluster.host_keys = line_of(client_key), {node: line_of(keys[node]) for node in owners}
+            cluster.bot_key, cluster.host_keys = (
+                public_key_line(client_key),
+                {node: public_key_line(keys[node]) for node in owners},
+            )
         for node, endpoint in endpoints.items():
             endpoint.power(owners[node].situation.power_of(node))
         outside = {host: endpoints.pop(host) for host in (QNETD,) if host in endpoints}
@@ -56,20 +59,20 @@ class SimulatedNodes:
     def power(self, host: str, power: str) -> None:
         """Raise `ValueError` if there is no such host or power. What is slow is on, and takes its time over SSH."""
         meant = Power.ON if power == SLOW else Power(power)
-        self._of(host).power(host, meant)
+        self._cluster_of(host).power(host, meant)
         endpoint = self._sshd(host)
         endpoint.power(meant)
         endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
         """Raise `ValueError` if there is no such link."""
-        self._of(node).link(node, number, up)
+        self._cluster_of(node).link(node, number, up)
 
     def state(self) -> dict[str, object]:
         """For the page: each host with its power and links, and the cluster of the configuration that it is listed in."""
-        return {"nodes": [host for cluster in self.clusters for host in self._shown(cluster)]}
+        return {"nodes": [host for cluster in self.clusters for host in self._host_states(cluster)]}
 
-    def _shown(self, cluster: SimulatedCluster) -> Iterator[dict[str, object]]:
+    def _host_states(self, cluster: SimulatedCluster) -> Iterator[dict[str, object]]:
         now = cluster.situation
         for host in cluster.hosts:
             cables = range(now.layout.links if host in now.layout.nodes else 0)
@@ -80,14 +83,14 @@ class SimulatedNodes:
     def _sshd(self, host: str) -> Endpoint:
         return self.endpoints.get(host) or self.outside[host]
 
-    def _of(self, host: str) -> SimulatedCluster:
+    def _cluster_of(self, host: str) -> SimulatedCluster:
         found = next((cluster for cluster in self.clusters if host in cluster.hosts), None)
         if found is None:
             raise ValueError(f"no host {host!r}")
         return found
 
 
-def _endpoint(run: Run, host_key: paramiko.PKey, client_key: paramiko.PKey, port: int) -> Endpoint:
+def _endpoint(run: CommandRunner, host_key: paramiko.PKey, client_key: paramiko.PKey, port: int) -> Endpoint:
     """On *port* if it is free, for an approved plan names it."""
     try:
         return Endpoint(run, host_key, client_key, port)
@@ -95,12 +98,12 @@ def _endpoint(run: Run, host_key: paramiko.PKey, client_key: paramiko.PKey, port
         return Endpoint(run, host_key, client_key)
 
 
-def _kept_ports(path: Path) -> dict[str, int]:
+def _load_ports(path: Path) -> dict[str, int]:
     kept: dict[str, int] = json.loads(path.read_text()) if path.exists() else {}
     return kept
 
 
-def _kept_key(path: Path) -> str:
+def _load_or_create_key(path: Path) -> str:
     if not path.exists():
         path.touch(mode=0o600)
         path.write_text(new_private_key())

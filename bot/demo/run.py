@@ -12,20 +12,20 @@ from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
-from bot import wiring
-from bot.config import load
+from bot.app.factories import base
+from bot.config.loader import load
+from bot.core.i18n import Text
 from bot.demo.bot_process import BotProcess
-from bot.demo.cluster.joining import ROOT_PASSWORD
+from bot.demo.cluster.handlers.join import ROOT_PASSWORD
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.nodes import SimulatedNodes
-from bot.demo.offered import offered
+from bot.demo.slack.control_api import NodeControls
 from bot.demo.slack.server import LocalSlack
-from bot.demo.slack.sim import Nodes
-from bot.text import Text
+from bot.demo.suggestions import command_suggestions
 
 
 @dataclass(frozen=True)
-class Wanted:
+class DemoOptions:
     """*folder* None: a temporary one, removed at the end. *port* 0: a free one."""
 
     port: int = 0
@@ -36,10 +36,10 @@ class Wanted:
 
 
 @dataclass(frozen=True)
-class Around:
+class DemoEnvironment:
     """What stands around the bot."""
 
-    wanted: Wanted
+    wanted: DemoOptions
     folder: Path
     slack: LocalSlack
     nodes: SimulatedNodes
@@ -67,7 +67,7 @@ class Around:
         _write(self.folder / "demo.json", json.dumps(about, indent=2) + "\n")
 
 
-def demo(wanted: Wanted, say: Callable[[str], None]) -> None:
+def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
     """Until SIGINT or SIGTERM."""
     with ExitStack() as stack:
         bot = BotProcess()
@@ -76,18 +76,20 @@ def demo(wanted: Wanted, say: Callable[[str], None]) -> None:
         (folder / "demo.json").unlink(missing_ok=True)  # of a demo that was killed
         nodes = SimulatedNodes.start(folder, *_clusters(folder))
         stack.callback(nodes.close)
-        switches = Nodes(nodes.state, nodes.power, nodes.link)
+        switches = NodeControls(nodes.state, nodes.power, nodes.link)
         kept = folder / "slack.json"
-        slack = stack.enter_context(LocalSlack(port=wanted.port, nodes=switches, file=kept, commands=offered()))
-        around = Around(wanted, folder, slack, nodes)
+        slack = stack.enter_context(
+            LocalSlack(port=wanted.port, nodes=switches, file=kept, commands=command_suggestions())
+        )
+        around = DemoEnvironment(wanted, folder, slack, nodes)
         around.write()
-        wiring.upgrade(load(folder / "config.toml"))
+        base.upgrade(load(folder / "config.toml"))
         slack.faults.on_switch.append(lambda name, _on: bot.kill() if name == "bot_killed" else None)
-        bot.run(folder / "config.toml", lambda port: _ready(around, port, say))
+        bot.run(folder / "config.toml", lambda port: _on_ready(around, port, say))
         (folder / "demo.json").unlink(missing_ok=True)
 
 
-def _ready(around: Around, port: int, say: Callable[[str], None]) -> None:
+def _on_ready(around: DemoEnvironment, port: int, say: Callable[[str], None]) -> None:
     """After a kill the bot is ready again, which is no news for people."""
     page, is_first = around.slack.page_url, not (around.folder / "demo.json").exists()
     around.connect(port)
@@ -95,7 +97,7 @@ def _ready(around: Around, port: int, say: Callable[[str], None]) -> None:
         return
     if around.wanted.browser:
         webbrowser.open(page)
-    say(READY.fill(page=page, folder=around.folder).to("fr" if around.wanted.language == "fr" else "en"))
+    say(READY.format(page=page, folder=around.folder).render("fr" if around.wanted.language == "fr" else "en"))
 
 
 def _clusters(folder: Path) -> tuple[SimulatedCluster, ...]:
@@ -114,7 +116,7 @@ def _folder(wanted: Path | None) -> Iterator[Path]:
         yield wanted.absolute()
 
 
-def _config(wanted: Wanted, slack: LocalSlack, nodes: SimulatedNodes) -> str:
+def _config(wanted: DemoOptions, slack: LocalSlack, nodes: SimulatedNodes) -> str:
     """The tokens open nothing but this demo's own Slack; the files hold them because a configuration never does."""
     return f"""# Written anew by each `pve-cluster-bot demo --dir` here; [[policy]] and the like from policy.toml stand at its end.
 [slack]
@@ -134,13 +136,13 @@ url = "sqlite:///bot.db"
 [audit]
 key = "file:audit.key"
 
-{_tables(nodes)}"""
+{_cluster_tables(nodes)}"""
 
 
-def _tables(nodes: SimulatedNodes) -> str:
+def _cluster_tables(nodes: SimulatedNodes) -> str:
     """One for each cluster; the first is meant wherever no channel says another."""
     text = ""
-    for cluster, more in zip(nodes.clusters, FIRST_AND_OTHERS, strict=True):
+    for cluster, more in zip(nodes.clusters, CLUSTER_SETTINGS, strict=True):
         layout = cluster.situation.layout
         listed = "".join(
             f'  {{ name = "{node}", host = "127.0.0.1", port = {nodes.endpoints[node].port} }},\n'
@@ -165,7 +167,7 @@ def _write(path: Path, text: str) -> None:
     path.write_text(text)
 
 
-FIRST_AND_OTHERS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
+CLUSTER_SETTINGS = ('channels = ["C0OPS"]\ndefault = true\n', 'channels = ["C0NEW"]\n')
 READY = Text(
     en="The local Slack: {page}\nBeside it, with --config {folder}/config.toml: do, audit, check. Ctrl-C ends it.",
     fr="Le Slack local : {page}\nÀ côté, avec --config {folder}/config.toml : do, audit, check. Ctrl-C termine.",

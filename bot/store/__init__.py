@@ -1,74 +1,83 @@
 """The database: what arrived, what must be sent, and the ledger of everything that happened."""
 
-from bot.store.anchoring import SqlAnchoring
-from bot.store.cards import SqlCards
-from bot.store.checkpoints import Broken, SqlCheckpoints
-from bot.store.clock import behind_us, last_us
-from bot.store.docket import Approved, SqlDocket, illegible
-from bot.store.drafts import SqlDrafts
-from bot.store.engine import open_engine
-from bot.store.exporting import Export, records
-from bot.store.feeds import OtherLedger, SqlFeeds
-from bot.store.gate import Gate
-from bot.store.inbox import SqlInbox, free_claims
-from bot.store.ledger import Row, SqlLedger, Verdict, head_problem
-from bot.store.migrate import AtHead, Behind, Empty, Unknown, ready_engine, require_head, state, upgrade
-from bot.store.moved import refuse_moved, reopen
-from bot.store.not_recorded import NotRecorded
-from bot.store.outbox import SqlOutbox
-from bot.store.queries import SqlRecords, matching
-from bot.store.recovering import Recovery
-from bot.store.sights import SqlSights
-from bot.store.sole import Sole, Taken
-from bot.store.stated import record_changes
-from bot.store.verifying import Read, verified
-from bot.store.vitals import Vitals
-from bot.store.walk import Trust
+from bot.store.admin.migrate import (
+    CurrentSchema,
+    EmptySchema,
+    OutdatedSchema,
+    UnknownSchema,
+    inspect_schema,
+    open_checked_engine,
+    require_current_schema,
+    upgrade,
+)
+from bot.store.admin.recover import Recovery
+from bot.store.admin.relocation import reopen, require_not_moved
+from bot.store.db.clock import clock_lag_us, last_event_us
+from bot.store.db.engine import open_engine
+from bot.store.db.errors import StorageError
+from bot.store.db.outbox import SqlOutbox
+from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
+from bot.store.ledger.anchoring import SqlAnchoring
+from bot.store.ledger.chain import LedgerRow, SqlLedger, VerificationResult, check_head
+from bot.store.ledger.checkpoints import LedgerIntegrityError, SqlCheckpoints
+from bot.store.ledger.config_history import record_config_changes
+from bot.store.ledger.export import SignedExport, stream_records
+from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors
+from bot.store.ledger.queries import SqlRecords, query_condition
+from bot.store.ledger.restore_gate import RestoreGate
+from bot.store.ledger.verify import ProgressCallback, verify_database
+from bot.store.ledger.verify_scan import TrustSources
+from bot.store.repositories.cards import SqlCards
+from bot.store.repositories.drafts import SqlDrafts
+from bot.store.repositories.inbox import SqlInbox, release_claims
+from bot.store.repositories.metrics import StoreMetrics
+from bot.store.repositories.requests import ApprovalHook, SqlRequestRepository, find_corrupt_requests
+from bot.store.repositories.snapshots import SqlSnapshotRepository
 
 __all__ = [
-    "Approved",
-    "AtHead",
-    "Behind",
-    "Broken",
-    "Empty",
-    "Export",
-    "Gate",
-    "NotRecorded",
-    "OtherLedger",
-    "Read",
+    "ApprovalHook",
+    "CurrentSchema",
+    "DatabaseInUseError",
+    "EmptySchema",
+    "LedgerDivergedError",
+    "LedgerIntegrityError",
+    "LedgerRow",
+    "OutdatedSchema",
+    "ProcessLock",
+    "ProgressCallback",
     "Recovery",
-    "Row",
-    "Sole",
+    "RestoreGate",
+    "SignedExport",
     "SqlAnchoring",
     "SqlCards",
     "SqlCheckpoints",
-    "SqlDocket",
     "SqlDrafts",
-    "SqlFeeds",
+    "SqlFeedCursors",
     "SqlInbox",
     "SqlLedger",
     "SqlOutbox",
     "SqlRecords",
-    "SqlSights",
-    "Taken",
-    "Trust",
-    "Unknown",
-    "Verdict",
-    "Vitals",
-    "behind_us",
-    "free_claims",
-    "head_problem",
-    "illegible",
-    "last_us",
-    "matching",
+    "SqlRequestRepository",
+    "SqlSnapshotRepository",
+    "StorageError",
+    "StoreMetrics",
+    "TrustSources",
+    "UnknownSchema",
+    "VerificationResult",
+    "check_head",
+    "clock_lag_us",
+    "find_corrupt_requests",
+    "inspect_schema",
+    "last_event_us",
+    "open_checked_engine",
     "open_engine",
-    "ready_engine",
-    "record_changes",
-    "records",
-    "refuse_moved",
+    "query_condition",
+    "record_config_changes",
+    "release_claims",
     "reopen",
-    "require_head",
-    "state",
+    "require_current_schema",
+    "require_not_moved",
+    "stream_records",
     "upgrade",
-    "verified",
+    "verify_database",
 ]

@@ -2,16 +2,16 @@
 
 import json
 
-from bot.action import Level, Report
-from bot.actions.nodes import Args, Facts, on, report
-from bot.cluster.clock import Clock
-from bot.cluster.guests import Guests
-from bot.cluster.versions import Booted, PveVersion
-from bot.look import Look
-from bot.names import NodeName
-from bot.text import Text
-from tests.actions.healthy_reads import METRICS, healthy_reads
-from tests.recorded import RecordedNodes
+from bot.actions.nodes import Args, Facts, nodes_to_query, report
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.versions import Booted, PveVersion
+from bot.cluster.pve.guests import Guests
+from bot.commands.gather import FactCollector
+from bot.core.action import Report, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from tests.support.healthy_reads import METRICS, healthy_reads
+from tests.support.recorded_nodes import RecordedNodes
 
 NAMES = ("pve01", "pve02", "pve03")
 VERSION, BOOTED, CLOCK = (" ".join(fact.ARGV) for fact in (PveVersion, Booted, Clock))
@@ -36,17 +36,17 @@ def asked(args: Args | None = None, **changed: dict[str, str | Text]) -> Report:
     said: dict[tuple[str, str], str | Text] = {(n, c): text for n in NAMES for c, text in SAID.items()}
     said |= {(node, command): text for node, texts in changed.items() for command, text in texts.items()}
     args = args or Args()
-    facts = Look(RecordedNodes("healthy-3", healthy_reads() | said), on=on(args)).gather(Facts)
+    facts = FactCollector(RecordedNodes("healthy-3", healthy_reads() | said), on=nodes_to_query(args)).gather(Facts)
     return report(args, facts, facts)
 
 
 def told(seen: Report) -> str:
-    return "\n".join(finding.text.to("en") for finding in seen.findings)
+    return "\n".join(finding.text.render("en") for finding in seen.findings)
 
 
 def test_equal_nodes_are_good_news_without_findings() -> None:
     seen = asked()
-    assert (seen.level, seen.findings) == (Level.GOOD, ())
+    assert (seen.level, seen.findings) == (Severity.GOOD, ())
     row = ("pve01", "9.1.1", "3.1.9", "1 d 1 h", "1/2", "1", "+0.000 s ± 0 ms")
     assert seen.tables[0].rows[0] == row
 
@@ -58,7 +58,7 @@ def test_one_node_can_be_asked_alone() -> None:
 def test_a_different_version_stands_out() -> None:
     seen = asked(pve03={VERSION: package("8.4.0")})
     assert told(seen) == "The Proxmox VE version differs: pve01, pve02: 9.1.1 · pve03: 8.4.0"
-    assert seen.level is Level.WARNING
+    assert seen.level is Severity.WARNING
 
 
 def test_a_clock_that_is_off_stands_out() -> None:

@@ -4,37 +4,37 @@ import json
 
 import pytest
 
-from bot.action import Level, Output, Report
-from bot.actions.status import HA, Facts, Shown, report
-from bot.cluster.evidence import symptom_codes
-from bot.cluster.lrm import Lrms
-from bot.look import Look
-from bot.names import NodeName
-from bot.text import Text, same
-from tests.actions.healthy_reads import healthy_reads
-from tests.recorded import SITUATIONS, RecordedNodes, lrm_holding, members, stopped
+from bot.actions.status import HA, Facts, StatusArgs, report
+from bot.cluster.ha.status import Lrms
+from bot.cluster.health.evidence import symptom_codes
+from bot.commands.gather import FactCollector
+from bot.core.action import CommandResult, Report, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+from tests.support.healthy_reads import healthy_reads
+from tests.support.recorded_nodes import SITUATIONS, RecordedNodes, lrm_holding, members, stopped
 
 
 def asked(nodes: RecordedNodes) -> Report:
-    facts = Look(nodes).gather(Facts)
-    return report(Shown(), facts, facts)
+    facts = FactCollector(nodes).gather(Facts)
+    return report(StatusArgs(), facts, facts)
 
 
 def told(seen: Report) -> str:
-    return "\n".join(finding.text.to("en") for finding in seen.findings)
+    return "\n".join(finding.text.render("en") for finding in seen.findings)
 
 
 @pytest.mark.parametrize("situation", SITUATIONS)
 def test_every_recorded_situation_gets_an_answer_in_both_languages(situation: str) -> None:
     seen = asked(RecordedNodes(situation))
-    assert seen.headline.to("en") != seen.headline.to("fr")
+    assert seen.headline.render("en") != seen.headline.render("fr")
     assert json.loads(json.dumps(seen.data)) == seen.data
 
 
 def test_a_healthy_cluster_is_good_news_without_findings() -> None:
     seen = asked(RecordedNodes("healthy-5", healthy_reads()))
-    assert (seen.level, seen.findings) == (Level.GOOD, ())
-    assert seen.headline.to("en") == "pve-lab has quorum: 5 of 5 votes. It survives 2 more failures"
+    assert (seen.level, seen.findings) == (Severity.GOOD, ())
+    assert seen.headline.render("en") == "pve-lab has quorum: 5 of 5 votes. It survives 2 more failures"
     assert seen.data["survives"] == 2
 
 
@@ -43,10 +43,10 @@ def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
         "one-node-down", {("pve05", "*"): Text(en="no route to host", fr="hôte injoignable")}, ("pve05",)
     )
     seen = asked(nodes)
-    assert seen.level is Level.WARNING
+    assert seen.level is Severity.WARNING
     state = seen.tables[0].rows[4][2]
     assert isinstance(state, Text)
-    assert (seen.tables[0].rows[4][0], state.to("en")) == ("pve05", "🟡 offline")
+    assert (seen.tables[0].rows[4][0], state.render("en")) == ("pve05", "🟡 offline")
     assert "pve05 gave no answer: no route to host" in told(seen)
     assert told(seen).count("no route to host") == 1
 
@@ -54,9 +54,9 @@ def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
 def test_no_quorum_is_bad_news() -> None:
     others = ("pve03", "pve04", "pve05")
     seen = asked(RecordedNodes("no-quorum", stopped(*others), others))
-    assert seen.level is Level.BAD
-    assert seen.headline.to("en") == "pve-lab has no quorum: 2 of 5 votes, 3 needed"
-    assert "/pve-cluster expected" in [text.to("en") for text in seen.next]
+    assert seen.level is Severity.BAD
+    assert seen.headline.render("en") == "pve-lab has no quorum: 2 of 5 votes, 3 needed"
+    assert "/pve-cluster expected" in [text.render("en") for text in seen.next]
 
 
 SILENT = Text(en="no route to host", fr="hôte injoignable")
@@ -70,8 +70,8 @@ def one_side_heard() -> RecordedNodes:
 
 def test_what_one_side_without_quorum_sees_is_not_told_as_the_clusters_state() -> None:
     seen = asked(one_side_heard())
-    assert seen.level is Level.UNKNOWN
-    assert seen.headline.to("en") == (
+    assert seen.level is Severity.UNKNOWN
+    assert seen.headline.render("en") == (
         "Seen from pve01, pve02 alone, pve-lab has no quorum: 2 of 5 votes, 3 needed. "
         "Whether there is quorum among pve03, pve04, pve05 is unknown"
     )
@@ -80,14 +80,14 @@ def test_what_one_side_without_quorum_sees_is_not_told_as_the_clusters_state() -
 
 def test_a_node_that_nobody_could_speak_of_is_unknown_and_not_offline() -> None:
     seen = asked(one_side_heard())
-    states = [row[2].to("en") for row in seen.tables[0].rows if isinstance(row[2], Text)]
+    states = [row[2].render("en") for row in seen.tables[0].rows if isinstance(row[2], Text)]
     assert states == ["🟢 online", "🟢 online", "❔ unknown", "❔ unknown", "❔ unknown"]
     assert "is offline" not in told(seen)
     assert "Without quorum on pve01, pve02: there /etc/pve is read-only" in told(seen)
 
 
 def test_nothing_is_said_to_come_from_other_nodes_where_none_could_say_it() -> None:
-    fixes = [finding.fix.to("en") for finding in asked(one_side_heard()).findings if finding.fix]
+    fixes = [finding.fix.render("en") for finding in asked(one_side_heard()).findings if finding.fix]
     assert not [fix for fix in fixes if "the other nodes say" in fix]
     down = RecordedNodes("one-node-down", {("pve05", "*"): SILENT}, ("pve05",))
     [offline] = [finding for finding in asked(down).findings if finding.code == "node.offline"]
@@ -100,11 +100,11 @@ def test_a_side_with_quorum_speaks_for_the_cluster_whoever_is_silent() -> None:
 
 
 def test_the_qdevices_state_is_told_in_words_and_by_node() -> None:
-    pairs = {label.to("en"): value for label, value in asked(RecordedNodes("two-node-qdevice-qnetd-down")).pairs}
+    pairs = {label.render("en"): value for label, value in asked(RecordedNodes("two-node-qdevice-qnetd-down")).pairs}
     said = pairs["QDevice as pve01, pve02 has it"]
     assert isinstance(said, Text)
-    assert said.to("en").startswith("A,NV,NMW: its daemon is alive, it gives no vote")
-    assert not [label for label, _ in asked(RecordedNodes("healthy-3")).pairs if "QDevice" in label.to("en")]
+    assert said.render("en").startswith("A,NV,NMW: its daemon is alive, it gives no vote")
+    assert not [label for label, _ in asked(RecordedNodes("healthy-3")).pairs if "QDevice" in label.render("en")]
 
 
 def test_a_qdevice_without_a_vote_is_shown_with_what_it_is_worth() -> None:
@@ -119,25 +119,25 @@ def test_a_node_cut_off_is_another_partition_and_not_a_power_failure() -> None:
     seen = asked(RecordedNodes("dual-link-both-links-down"))
     assert "pve02 runs corosync in another partition" in told(seen)
     assert "pve02 is offline" not in told(seen)
-    assert seen.level is Level.BAD
+    assert seen.level is Severity.BAD
 
 
 def test_a_stopped_corosync_is_told_from_a_missing_node() -> None:
     seen = asked(RecordedNodes("corosync-stopped"))
     assert "pve03 answers, but corosync does not run there" in told(seen)
-    assert seen.level is Level.BAD
+    assert seen.level is Severity.BAD
 
 
 def test_a_host_in_no_cluster_says_so() -> None:
     seen = asked(RecordedNodes("standalone", healthy_reads()))
-    assert (seen.level, seen.data["clustered"]) == (Level.NOTE, False)
+    assert (seen.level, seen.data["clustered"]) == (Severity.NOTE, False)
     assert [found.ask for found in seen.findings] == ["wizard"]
 
 
 def test_nobody_answering_is_unknown_and_not_a_failure() -> None:
     silent = Text(en="timed out", fr="délai dépassé")
     seen = asked(RecordedNodes("healthy-3", {(f"pve0{i}", "*"): silent for i in (1, 2, 3)}))
-    assert seen.level is Level.UNKNOWN
+    assert seen.level is Severity.UNKNOWN
     assert told(seen).count("timed out") == 3
     assert not [finding for finding in seen.findings if finding.fix]
 
@@ -167,7 +167,7 @@ def test_ha_is_armed_only_where_services_run() -> None:
     ha = json.dumps({"service_status": {"vm:100": {"node": "pve02", "state": "started"}}})
     seen = asked(RecordedNodes("healthy-3", {("pve01", "cat /etc/pve/ha/manager_status"): ha}))
     assert seen.data["ha_armed"] == ["pve02"]
-    shown = [text.to("en") for _, text in seen.pairs if isinstance(text, Text)]
+    shown = [text.render("en") for _, text in seen.pairs if isinstance(text, Text)]
     assert [text for text in shown if "without quorum these nodes reset themselves after 60 s" in text], (
         "not only read-only"
     )
@@ -178,12 +178,12 @@ def test_ha_is_armed_only_where_services_run() -> None:
     ("said", "nodes", "told_"),
     [
         (lrm_holding("pve02"), ["pve02"], "Armed on pve02 (1 service): without quorum these nodes reset themselves"),
-        (Output(NodeName("pve01"), 1, ""), [], "Not armed: no node resets itself"),
-        (same("timed out"), [], "unknown"),
+        (CommandResult(NodeName("pve01"), 1, ""), [], "Not armed: no node resets itself"),
+        (verbatim("timed out"), [], "unknown"),
     ],
 )
 def test_a_watchdog_that_is_held_beside_a_stopped_service_is_told(
-    said: str | Text | Output, nodes: list[str], told_: str
+    said: str | Text | CommandResult, nodes: list[str], told_: str
 ) -> None:
     ha = json.dumps({"service_status": {"vm:100": {"node": "pve02", "state": "stopped"}}})
     answers = {("pve01", "cat /etc/pve/ha/manager_status"): ha, ("pve01", " ".join(Lrms.ARGV)): said}
@@ -191,4 +191,4 @@ def test_a_watchdog_that_is_held_beside_a_stopped_service_is_told(
     assert seen.data["ha_armed"] == nodes
     shown = next(text for name, text in seen.pairs if name == HA)
     assert isinstance(shown, Text)
-    assert shown.to("en").startswith(told_)
+    assert shown.render("en").startswith(told_)

@@ -12,11 +12,11 @@ from typing import Any, TypeAlias
 import pytest
 from playwright.sync_api import Browser, Locator, Page, expect, sync_playwright
 
-from bot.act import Deed
+from bot.approvals.messages import InteractionType
 from bot.demo.slack.server import LocalSlack
-from tests.demo.asking import Card, cards
-from tests.demo.running import Demo, running_demo
-from tests.demo.slack.running import running_slack
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, cards
+from tests.demo.slack.helpers import running_slack
 
 expect.set_options(timeout=30_000)  # on a machine that does much else
 Windows: TypeAlias = Callable[..., Page]
@@ -60,8 +60,8 @@ def spent_demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 def withdraw(demo: Demo) -> None:
     """What alice asked for and nobody decided, so that the next card is the only one with buttons."""
     for card in (Card(demo, one["ts"]) for one in cards(demo)):
-        if Deed.CANCEL in card.buttons:
-            card.click("U0ALICE", Deed.CANCEL)
+        if InteractionType.CANCEL in card.buttons:
+            card.click("U0ALICE", InteractionType.CANCEL)
             card.becomes("cancelled by the requester")
 
 

@@ -6,79 +6,90 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Any
 
-from bot.action import Finding, Level, Report
-from bot.actions.build.outcome import EVEN
-from bot.actions.build.refusals import ALL_THERE
-from bot.actions.corosync.editing import SINCE, TEXT
-from bot.answer import Answer
-from bot.cluster.quorum_findings import OFFLINE, POWER
-from bot.command_line import parse
-from bot.incident import Incident, Line
-from bot.moments import Calendar
-from bot.names import ClusterName
-from bot.request import State
-from bot.sight import Trouble
-from bot.slack import bulletin, editing, forms
-from bot.slack.fields import Where
-from bot.slack.filling import filling
-from bot.slack.parts import Object
-from bot.slack.request_card import draw
-from bot.slack.wizard import pages
-from bot.text import Text
-from bot.units import SECOND_US
-from tests.asking import NOON_US, plan, request
-from tests.slack.test_filling import ACTIONS, WHERE, begun, every_incomplete
-from tests.slack.test_wizard_pages import draft
+from bot.actions.build.checks import ALREADY_COMPLETE, EVEN
+from bot.actions.corosync.edit import SINCE, TEXT
+from bot.approvals.request import State
+from bot.cluster.quorum.checks import OFFLINE, POWER
+from bot.commands.parser import parse
+from bot.commands.result import Response
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import Text
+from bot.core.names import ClusterName
+from bot.core.timeparse import Calendar
+from bot.core.units import SECOND_US
+from bot.services.monitoring.incidents import Incident, IncidentEntry
+from bot.services.monitoring.snapshot import HealthIssue
+from bot.slack.handlers import conf_editor
+from bot.slack.outbound import incidents
+from bot.slack.views import modals as views_modals
+from bot.slack.views.block_kit import Object
+from bot.slack.views.command_form import FormChoices, render_command_form
+from bot.slack.views.request_card import render_card
+from bot.slack.views.wizard import pages
+from tests.slack.handlers.test_command_form import ACTIONS, WHERE, begun, every_incomplete
+from tests.slack.views.test_wizard_pages import draft
+from tests.support.builders import NOON_US, make_plan, make_request
 
-HOW = Text(en="How do you know that these are off: pve02?", fr="Comment savez-vous qu'ils sont éteints : pve02 ?")
-ASKED = replace(plan(confirm="pve-prod", statement=HOW, steps=2), undo=HOW)
+QUESTION = Text(en="How do you know that these are off: pve02?", fr="Comment savez-vous qu'ils sont éteints : pve02 ?")
+PLAN = replace(make_plan(confirm="pve-prod", statement=QUESTION, steps=2), undo=QUESTION)
 
 
 def cards() -> Iterator[tuple[str, list[Object]]]:
     for state in State:
-        yield f"card-{state}", draw(request(made=ASKED, state=state), NOON_US, "en", has_glass=True).blocks
+        yield f"card-{state}", render_card(make_request(made=PLAN, state=state), NOON_US, "en", has_glass=True).blocks
     for name, over_us in (("incident", None), ("incident-over", NOON_US)):
         yield name, _incident(over_us)
 
 
 def _incident(over_us: int | None) -> list[Object]:
     began_us = NOON_US - 240 * SECOND_US
-    off = Trouble("off pve02", Level.BAD, OFFLINE.fill(node="pve02"), POWER.fill(node="pve02"))
-    lines = (Line(off, began_us, over_us), Line(Trouble("margin", Level.WARNING, HOW), began_us, over_us))
-    message: Any = bulletin.drawn("pve-prod", Incident(began_us, lines, ASKED.words), "en")
+    off = HealthIssue("off pve02", Severity.BAD, OFFLINE.format(node="pve02"), POWER.format(node="pve02"))
+    lines = (
+        IncidentEntry(off, began_us, over_us),
+        IncidentEntry(HealthIssue("margin", Severity.WARNING, QUESTION), began_us, over_us),
+    )
+    message: Any = incidents.render_incident("pve-prod", Incident(began_us, lines, PLAN.words), "en")
     blocks: list[Object] = message["blocks"]
     return blocks
 
 
 def modals() -> Iterator[tuple[str, Object]]:
-    for kind in forms.KINDS:
-        yield f"form-{kind}", forms.form(kind, request(made=ASKED), "C0OPS", "en")
-    yield "form-refused", forms.told(HOW, "en")
+    for kind in views_modals.KINDS:
+        yield f"form-{kind}", views_modals.render_request_modal(kind, make_request(made=PLAN), "C0OPS", "en")
+    yield "form-refused", views_modals.render_error_modal(QUESTION, "en")
     for typed in every_incomplete():
-        yield f"words-{typed.replace(' ', '-')}", filling(begun(typed), WHERE, "C0OPS", "en")
+        yield f"words-{typed.replace(' ', '-')}", render_command_form(begun(typed), WHERE, "C0OPS", "en")
     filters = replace(parse("audit", ACTIONS), args={})
-    yield "words-audit", filling(filters, Where(told=WHERE.clusters, calendar=Calendar.at(NOON_US)), "C0OPS", "en")
-    file = Report(Level.GOOD, HOW, data={TEXT: "totem {\n  version: 2\n}\n", SINCE: "0"})
-    yield "corosync-edit", editing._form(Answer("", report=file, cluster=ClusterName("pve-prod")), "C0OPS", "en")
+    yield (
+        "words-audit",
+        render_command_form(filters, FormChoices(told=WHERE.clusters, calendar=Calendar.at(NOON_US)), "C0OPS", "en"),
+    )
+    file = Report(Severity.GOOD, QUESTION, data={TEXT: "totem {\n  version: 2\n}\n", SINCE: "0"})
+    yield (
+        "corosync-edit",
+        conf_editor._render_editor(Response("", report=file, cluster=ClusterName("pve-prod")), "C0OPS", "en"),
+    )
     yield from _wizard()
 
 
 def _wizard() -> Iterator[tuple[str, Object]]:
     made = draft()
-    chosen = replace(made, links=made.best)
-    there = Finding(Level.NOTE, ALL_THERE.fill(name="pve-new", nodes="new01, new02"))
-    yield "wizard-looking", pages.looking("en")
-    yield "wizard-hosts", pages.of_hosts(made, "en")
-    yield "wizard-networks", pages.of_networks(made, "en")
-    yield "wizard-checklist", pages.of_checklist(chosen, _told(Finding(Level.WARNING, HOW)), "en")
-    yield "wizard-refused", pages.of_checklist(chosen, Answer("", refusal=HOW), "en")
+    chosen = replace(made, links=made.recommended_links)
+    there = Finding(Severity.NOTE, ALREADY_COMPLETE.format(name="pve-new", nodes="new01, new02"))
+    yield "wizard-looking", pages.render_loading("en")
+    yield "wizard-hosts", pages.render_hosts(made, "en")
+    yield "wizard-networks", pages.render_networks(made, "en")
+    yield "wizard-checklist", pages.render_checklist(chosen, _response(Finding(Severity.WARNING, QUESTION)), "en")
+    yield "wizard-refused", pages.render_checklist(chosen, Response("", refusal=QUESTION), "en")
     yield (
         "wizard-whole",
-        pages.of_checklist(
-            chosen, _told(there, Finding(Level.WARNING, EVEN.fill(votes=4, needed=3, survives=1, more=2))), "en"
+        pages.render_checklist(
+            chosen,
+            _response(there, Finding(Severity.WARNING, EVEN.format(votes=4, needed=3, survives=1, more=2))),
+            "en",
         ),
     )
 
 
-def _told(*findings: Finding) -> Answer:
-    return Answer("", report=Report(Level.GOOD, ASKED.words, findings=findings))
+def _response(*findings: Finding) -> Response:
+    return Response("", report=Report(Severity.GOOD, PLAN.words, findings=findings))

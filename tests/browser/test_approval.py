@@ -6,8 +6,8 @@ import pytest
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser.conftest import Picture, Windows, withdraw
-from tests.demo.asking import lose_quorum
-from tests.demo.running import Demo
+from tests.demo.demo_process import Demo
+from tests.demo.request_cards import lose_quorum
 
 RUN_MS = 120_000
 MOST_STEPS = 40

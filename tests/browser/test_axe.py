@@ -9,8 +9,8 @@ from playwright.sync_api import Page, expect
 
 from tests.browser.conftest import Windows, withdraw
 from tests.browser.test_page import DRAWN_MS, type_line
-from tests.demo.asking import Card, ask
-from tests.demo.running import Demo
+from tests.demo.demo_process import Demo
+from tests.demo.request_cards import Card, submit_request
 from tests.peers import node
 
 pytestmark = pytest.mark.peer
@@ -30,8 +30,8 @@ def serious(page: Page) -> list[str]:
 
 @pytest.fixture(scope="module")
 def card(demo: Demo) -> Iterator[Card]:
-    node.need("axe-core")
-    yield ask(demo, "remove pve04")
+    node.require_package("axe-core")
+    yield submit_request(demo, "remove pve04")
     withdraw(demo)
 
 

@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 from playwright.sync_api import Page, expect
 
-from bot.action import Finding, Level
+from bot.core.action import Finding, Severity
+from bot.core.i18n import verbatim
 from bot.demo.slack import modals
 from bot.demo.slack.server import LocalSlack
 from bot.demo.slack.workspace import Upload
-from bot.slack.parts import finding
-from bot.text import same
+from bot.slack.views.block_kit import finding
 from tests.browser.conftest import Windows, post
 
 
@@ -78,7 +78,7 @@ def test_a_picture_of_slack_is_seen_and_one_from_elsewhere_is_told_in_words(slac
 
 
 def test_each_reads_a_time_in_their_own_zone(slack: LocalSlack, windows: Windows) -> None:
-    (told,) = finding(Finding(Level.NOTE, same("It ends at 2026-07-01 22:30:05 UTC")), "en")
+    (told,) = finding(Finding(Severity.NOTE, verbatim("It ends at 2026-07-01 22:30:05 UTC")), "en")
     post(slack, told.block)
     for zone, seen in (("Asia/Tokyo", "7/2/2026 07:30:05 AM"), ("America/New_York", "7/1/2026 06:30:05 PM")):
         window = windows(slack.page_url, timezone_id=zone)

@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from tests.browser.test_page import type_line
-from tests.demo.running import running_demo
+from tests.demo.demo_process import running_demo
 
 
 def test_a_hung_node_is_pending_until_the_final_answer(tmp_path, windows, picture):

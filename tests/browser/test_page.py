@@ -6,7 +6,7 @@ import pytest
 from playwright.sync_api import Browser, Error, Page, expect
 
 from tests.browser.conftest import Picture
-from tests.demo.running import Demo
+from tests.demo.demo_process import Demo
 
 DRAWN_MS = 120_000  # by a process of its own, on a busy machine
 DAY, NIGHT = "rgb(255, 255, 255)", "rgb(23, 25, 28)"

@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from tests.browser.conftest import Windows
-from tests.demo.running import Demo
+from tests.demo.demo_process import Demo
 
 RUN_MS = 120_000
 

@@ -4,7 +4,7 @@ from playwright.sync_api import expect
 
 from tests.browser.conftest import Windows
 from tests.browser.test_page import type_line
-from tests.demo.running import Demo
+from tests.demo.demo_process import Demo
 
 RUN_MS = 120_000
 

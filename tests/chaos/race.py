@@ -6,28 +6,28 @@ import random
 from contextlib import ExitStack
 from multiprocessing.connection import Connection
 
-from bot.request import State
-from bot.store import ready_engine
-from bot.text import Refused
-from tests.dispatch.worker import Task, office_on
+from bot.approvals.request import State
+from bot.core.i18n import UserError
+from bot.store import open_checked_engine
+from tests.app.dispatch.worker import WorkerSpec, build_services
 
 
-def races(task: Task, said: Connection) -> None:
+def compete(task: WorkerSpec, said: Connection) -> None:
     """Take what is approved in any order, until nothing is left; no dispatcher keeps two from wanting the same."""
-    engine = ready_engine(task.url)
+    engine = open_checked_engine(task.url)
     with ExitStack() as last:
-        office = office_on(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
+        office = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
     # What is reached there are files: nothing is closed by leaving them.
     said.send("")
     while line := [one for one in office.docket.line() if one.state in {State.APPROVED, State.RUNNING}]:
         approved = [one.id for one in line if one.state is State.APPROVED]
         for id_ in random.sample(approved, len(approved)):
-            _tries(office.dispatcher.attempts.run, id_)  # type: ignore[attr-defined]  # of both dispatchers
+            _try_run(office.dispatcher.attempts.run, id_)  # type: ignore[attr-defined]  # of both dispatchers
     engine.dispose()
 
 
-def _tries(run: object, id_: str) -> None:
+def _try_run(run: object, id_: str) -> None:
     try:
         run(id_)  # type: ignore[operator]  # a function
-    except Refused:
+    except UserError:
         return  # the database is too busy; it is tried again

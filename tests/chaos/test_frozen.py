@@ -9,17 +9,17 @@ from urllib.request import urlopen
 
 import pytest
 
-from bot.event import Kind
-from bot.request import OPEN, State
-from bot.steady import now_us
+from bot.approvals.request import OPEN, State
+from bot.core.events import EventType
+from bot.services.clock import now_us
 from bot.store import SqlLedger
-from tests.chaos.ground import simulated
-from tests.chaos.kill import require_told
-from tests.chaos.served import LINE, NODES, shut_down, street
-from tests.cli.serving import started
-from tests.demo.asking import ask, messages
-from tests.demo.running import Site
-from tests.ssh.sshd import until
+from tests.chaos.kill_server import LINE, NODES, server_environment, shut_down
+from tests.chaos.kill_worker import assert_recorded_once
+from tests.chaos.target_cluster import simulated_target
+from tests.cli.server import start_server
+from tests.connectors.ssh.sshd import until
+from tests.demo.demo_process import Site
+from tests.demo.request_cards import messages, submit_request
 from tests.store.pgbouncer import pooled
 
 pytestmark = [pytest.mark.postgres, pytest.mark.parametrize("empty_url", ["postgres"], indirect=True)]
@@ -42,12 +42,12 @@ def is_frozen(bot):
 @contextmanager
 def two_bots(folder, url, point):
     """Whichever bot reaches *point* first freezes there."""
-    program = ("tests.chaos.freezing", point, str(folder / "frozen"))
+    program = ("tests.chaos.freezing_bot", point, str(folder / "frozen"))
     with (
-        simulated(folder) as ground,
-        street(folder, url, ground, "http") as world,
-        started(world.shell, *program) as first,
-        started(world.shell, *program) as second,
+        simulated_target(folder) as ground,
+        server_environment(folder, url, ground, "http") as world,
+        start_server(world.shell, *program) as first,
+        start_server(world.shell, *program) as second,
     ):
         world.hears(first)
         yield world, (first, second)
@@ -79,13 +79,13 @@ def survive_freeze(world, site, bots, waiting):
 
 def test_commands_are_answered_once_and_the_thawed_bot_works_again(tmp_path, url):
     site, users = Site(tmp_path), ("U0CAROL", "U0ALICE")
-    with two_bots(tmp_path, url, f"{Kind.COMMAND_ANSWERED}/batch") as (world, bots):
+    with two_bots(tmp_path, url, f"{EventType.COMMAND_ANSWERED}/batch") as (world, bots):
         send_status(site, "U0ALICE")
         frozen, healthy = survive_freeze(world, site, bots, users)
         frozen.process.send_signal(signal.SIGCONT)
         shut_down(healthy)
         until(lambda: readyz(frozen)[0] == 200)
-        assert len(SqlLedger(world.engine, now_us).page(kind=Kind.COMMAND_ANSWERED)) == len(users)
+        assert len(SqlLedger(world.engine, now_us).page(kind=EventType.COMMAND_ANSWERED)) == len(users)
         world.hears(frozen)
         approve_a_change(world, site)
         require_run_once(world)
@@ -94,7 +94,7 @@ def test_commands_are_answered_once_and_the_thawed_bot_works_again(tmp_path, url
 
 def test_a_run_is_taken_over_and_no_step_repeats_behind_pgbouncer(tmp_path, url):
     site = Site(tmp_path)
-    with pooled(url, "transaction") as pool, two_bots(tmp_path, pool, Kind.RUN_FINISHED) as (world, bots):
+    with pooled(url, "transaction") as pool, two_bots(tmp_path, pool, EventType.RUN_FINISHED) as (world, bots):
         approve_a_change(world, site)
         frozen, _ = survive_freeze(world, site, bots, ["U0CAROL"])
         require_run_once(world)
@@ -106,7 +106,7 @@ def test_a_run_is_taken_over_and_no_step_repeats_behind_pgbouncer(tmp_path, url)
 
 
 def approve_a_change(world, site):
-    card = ask(site, LINE)
+    card = submit_request(site, LINE)
     card.send(card.open_form("U0BOB"), "U0BOB", world.ground.cluster)
 
 
@@ -115,4 +115,4 @@ def require_run_once(world):
     request = world.request()
     assert request.state is State.SUCCEEDED, request.why
     assert world.ground.sent(request.id) == [f"{request.id}-{step}" for step in range(len(NODES))]
-    require_told(world.engine, request)
+    assert_recorded_once(world.engine, request)

@@ -6,21 +6,21 @@ from collections import Counter
 from collections.abc import Iterable
 from pathlib import Path
 
-from bot.docket import Edit
-from bot.request import Move, Moved, Progress, Request, State, Verdict, Vote
-from tests.chaos.race import races
-from tests.dispatch.office import BOB, office
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, Request, State, Transition, Trigger, Verdict, Vote
+from tests.app.dispatch.harness import BOB, dispatch_harness
+from tests.chaos.race import compete
 
 CLUSTERS = tuple("abcdefghij")
 PROCESSES, REQUESTS = 6, 200
 HOUR_US = 3_600_000_000
 
 
-def approved(now: Request, at_us: int) -> Edit:
+def approved(now: Request, at_us: int) -> RequestUpdate:
     """By Bob, as the bot writes it down."""
     times = {"approved_us": at_us, "not_before_us": at_us, "execute_by_us": at_us + HOUR_US}
     vote = Vote(Verdict.APPROVE, BOB, "bob", "bob", now.plan_hash, at_us, "button")
-    return Edit("T1/bob", Moved(Move.APPROVE, fields=times), vote=vote)
+    return RequestUpdate("T1/bob", Transition(Trigger.APPROVE, fields=times), vote=vote)
 
 
 def tickets(requests: Iterable[Request], *progress: Progress) -> set[str]:
@@ -29,11 +29,11 @@ def tickets(requests: Iterable[Request], *progress: Progress) -> set[str]:
 
 
 def test_six_processes_that_want_the_same_requests_run_no_step_twice(tmp_path: Path, url: str) -> None:
-    with office(tmp_path, url, CLUSTERS) as one:
+    with dispatch_harness(tmp_path, url, CLUSTERS) as one:
         ids = [one.asked(CLUSTERS[number % len(CLUSTERS)]) for number in range(REQUESTS)]
         for id_ in ids:
             one.docket.change(id_, approved)
-        for racer in [one.starts(races) for _ in range(PROCESSES)]:
+        for racer in [one.starts(compete) for _ in range(PROCESSES)]:
             assert racer.ends(600) == 0
         ended = [one.request(id_) for id_ in ids]
         nodes = [one.task.nodes(name) for name in CLUSTERS]

@@ -15,23 +15,23 @@ from dataclasses import dataclass, field, replace
 from itertools import pairwise
 from pathlib import Path
 
-from bot.act import Deed
-from bot.people import Account
-from bot.request import OPEN, Request, State
-from bot.text import Refused
-from tests.dispatch.nodes import Begun, FileNodes, Habits
-from tests.dispatch.office import ONE_OTHER, Office, Worker, office
-from tests.ssh.sshd import until
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import OPEN, Request, State
+from bot.core.i18n import UserError
+from bot.core.identity import Account
+from tests.app.dispatch.harness import ONE_OTHER, DispatchHarness, Worker, dispatch_harness
+from tests.app.dispatch.nodes import FileNodes, NodeBehavior, TicketRecord
+from tests.connectors.ssh.sshd import until
 
 CLUSTERS = ("a", "b", "c", "d", "short")
-HABITS = Habits(lasts_s=(0.03, 0.1, 0.3), delay_s=0.03)
+HABITS = NodeBehavior(lasts_s=(0.03, 0.1, 0.3), delay_s=0.03)
 SHORT = replace(ONE_OTHER, clusters=frozenset({"short"}), approve_within_s=1, execute_within_s=2)
 CAROL = Account("T1", "carol")
 DRAIN_S = 120
 
 
 @dataclass(frozen=True)
-class Plan:
+class TortureSettings:
     """*for_s*: how long. *crash*: makes the database crash, once, in the middle; None: it does not."""
 
     seed: int
@@ -42,8 +42,8 @@ class Plan:
 
 @dataclass
 class Torture:
-    plan: Plan
-    office: Office
+    plan: TortureSettings
+    office: DispatchHarness
     chance: random.Random
     asked: list[str] = field(default_factory=list)
     late: list[tuple[float, str]] = field(default_factory=list)
@@ -56,9 +56,9 @@ class Torture:
         end_s = time.monotonic() + self.plan.for_s
         crash_s = end_s - self.plan.for_s / 2
         while time.monotonic() < end_s:
-            with suppress(Refused):  # a database that is away
-                self._people()
-            self._violence(bots)
+            with suppress(UserError):  # a database that is away
+                self._simulate_users()
+            self._inject_fault(bots)
             if self.plan.crash and time.monotonic() > crash_s:
                 crash_s = float("inf")
                 self.plan.crash()
@@ -67,7 +67,7 @@ class Torture:
         for _, bot in self.waking:
             bot.send(signal.SIGCONT)
 
-    def _people(self) -> None:
+    def _simulate_users(self) -> None:
         """One asks, somebody clicks, perhaps twice and at once; and for some it is too late."""
         cluster = self.chance.choice(CLUSTERS)
         id_ = self.office.asked(cluster)
@@ -81,7 +81,7 @@ class Torture:
                 self.late.remove((due_s, one))
                 self._click(one, 1)
         if self.chance.random() < 0.05:
-            self.office.clicks(self.chance.choice(self.asked), Deed.STOP)
+            self.office.clicks(self.chance.choice(self.asked), InteractionType.STOP)
         self.settle()
 
     def _click(self, id_: str, times: int) -> None:
@@ -93,9 +93,9 @@ class Torture:
         self.office.minute_passes()
         for request in self.office.docket.find((State.INDETERMINATE,)):
             self.done["people said"] += 1
-            self.office.clicks(request.id, Deed.DID_NOT)
+            self.office.clicks(request.id, InteractionType.DID_NOT)
 
-    def _violence(self, bots: list[Worker]) -> None:
+    def _inject_fault(self, bots: list[Worker]) -> None:
         for due_s, bot in list(self.waking):
             if time.monotonic() > due_s:
                 self.waking.remove((due_s, bot))
@@ -130,24 +130,24 @@ class Torture:
 BOB = Account("T1", "bob")
 
 
-def tortured(plan: Plan, folder: Path, url: str) -> Counter[str]:
+def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
     """What was done and what became of it. Fail if anything is as it must never be."""
-    with office(folder, url, CLUSTERS, HABITS, ONE_OTHER, SHORT) as one:
+    with dispatch_harness(folder, url, CLUSTERS, HABITS, ONE_OTHER, SHORT) as one:
         torture = Torture(plan, one, random.Random(plan.seed))
         torture.run()
-        _drained(torture)
+        _drain(torture)
         requests = [one.request(id_) for id_ in torture.asked]
         for cluster in CLUSTERS:
-            _held(one.task.nodes(cluster), [request for request in requests if request.cluster == cluster])
+            _assert_invariants(one.task.nodes(cluster), [request for request in requests if request.cluster == cluster])
         assert one.is_whole()
         return torture.done + Counter(str(request.state) for request in requests)
 
 
-def _drained(torture: Torture) -> None:
+def _drain(torture: Torture) -> None:
     """Nothing stands: every click is answered, every request that was approved is at an end."""
 
     def is_drained() -> bool:
-        with suppress(Refused):
+        with suppress(UserError):
             torture.settle()
             pending = {id_ for id_ in torture.asked if torture.office.request(id_).state in OPEN - {State.PENDING}}
             return not pending and torture.office.waiting() == 0
@@ -156,7 +156,7 @@ def _drained(torture: Torture) -> None:
     until(is_drained, DRAIN_S)
 
 
-def _held(nodes: FileNodes, requests: list[Request]) -> None:
+def _assert_invariants(nodes: FileNodes, requests: list[Request]) -> None:
     sent, runs = Counter(nodes.sent()), nodes.runs()
     assert max(sent.values(), default=0) <= 1, "sent twice"
     by_id = {request.id: request for request in requests}
@@ -165,18 +165,18 @@ def _held(nodes: FileNodes, requests: list[Request]) -> None:
         request = by_id[ticket.rpartition("-")[0]]
         assert request.approved_us is not None, f"{ticket} ran without approval"
         if ticket.endswith("-0"):
-            _in_time(begun, request)
+            _assert_in_time(begun, request)
     for request in requests:
-        _not_lost(request, runs)
-    _one_at_a_time(nodes, runs)
+        _assert_not_lost(request, runs)
+    _assert_serial(nodes, runs)
 
 
-def _in_time(begun: Begun, request: Request) -> None:
+def _assert_in_time(begun: TicketRecord, request: Request) -> None:
     claimed = request.state not in {State.EXPIRED, State.DENIED, State.CANCELLED, State.SUPERSEDED}
     assert claimed, f"{request.id} is {request.state}, and ran"
 
 
-def _not_lost(request: Request, runs: dict[str, Begun]) -> None:
+def _assert_not_lost(request: Request, runs: dict[str, TicketRecord]) -> None:
     steps = [f"{request.id}-{step.number}" in runs for step in request.steps]
     if request.state is State.SUCCEEDED:
         assert all(steps), f"{request.id} is told to have run, and did not"
@@ -185,7 +185,7 @@ def _not_lost(request: Request, runs: dict[str, Begun]) -> None:
         assert request.state is not State.EXPIRED, f"{request.id} was approved, and nobody ran it"
 
 
-def _one_at_a_time(nodes: FileNodes, runs: dict[str, Begun]) -> None:
+def _assert_serial(nodes: FileNodes, runs: dict[str, TicketRecord]) -> None:
     in_order = sorted(runs.items(), key=lambda run: run[1].at_s)
     for (one, first), (other, second) in pairwise(in_order):
         is_same = one.rpartition("-")[0] == other.rpartition("-")[0]

@@ -13,16 +13,16 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from bot.actions import load_actions
+from bot.commands.node_reads import NodeRead, list_node_reads
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.needed import Needed, needed
-from tests.ssh.sshd import SSHD, Sshd, running_sshd
+from tests.connectors.ssh.sshd import SSHD, Sshd, running_sshd
 
 USER = "pvebot-test"
-NEEDED = needed(load_actions())
+NEEDED = list_node_reads(load_actions())
 SYSTEM = ("/usr/sbin", "/usr/bin", "/sbin", "/bin")
 
 
-def why_not() -> str | None:
+def skip_reason() -> str | None:
     """Why this machine cannot run it."""
     if SSHD is None:
         return "sshd is not installed (apt-get install openssh-server)"
@@ -80,7 +80,7 @@ def _programs(folder: Path) -> None:
     """What a simulated node answers, by programs that a shell finds."""
     simulated = SimulatedCluster()
     (folder / "bin").mkdir()
-    by_program: dict[str, list[Needed]] = {}
+    by_program: dict[str, list[NodeRead]] = {}
     for one in NEEDED:
         by_program.setdefault(one.argv[0], []).append(one)
     for program, all_ in by_program.items():
@@ -99,7 +99,7 @@ def _system(folder: Path, hidden: set[str]) -> None:
         (folder / name).symlink_to(path)
 
 
-def _case(folder: Path, simulated: SimulatedCluster, one: Needed) -> str:
+def _case(folder: Path, simulated: SimulatedCluster, one: NodeRead) -> str:
     said = simulated.run("pve01", one.argv)
     out, err = folder / f"{NEEDED.index(one)}.out", folder / f"{NEEDED.index(one)}.err"
     out.write_text(said.stdout)

@@ -14,8 +14,8 @@ from unittest.mock import patch
 import pytest
 
 from bot.cli import main
-from bot.steady import Steady
-from tests import program
+from bot.services.clock import SteadyClock
+from tests.support import program
 
 ROOT = Path(__file__).parent.parent.parent
 SLACK = '[slack]\nbot_token = "env:TEST_BOT_TOKEN"\napp_token = "env:TEST_APP_TOKEN"\n'
@@ -24,7 +24,7 @@ NODES = '[clusters.pve-prod]\nnodes = [{ name = "pve01", host = "127.0.0.1", por
 
 
 @dataclass(frozen=True)
-class Ran:
+class ShellResult:
     code: int
     stdout: str
     stderr: str
@@ -56,25 +56,25 @@ class Shell:
         self.config.write_text("\n".join(tables), encoding="utf-8")
         return self
 
-    def run(self, command: str, *words: str) -> Ran:
+    def run(self, command: str, *words: str) -> ShellResult:
         """`pve-cluster-bot COMMAND --config … WORDS`; COMMAND may be two words."""
         return self.plain(*command.split(), "--config", str(self.config), *words)
 
-    def plain(self, *words: str) -> Ran:
+    def plain(self, *words: str) -> ShellResult:
         if self.inside:
             argv = [*self.inside, sys.executable, "-m", "bot", *words]
             done = subprocess.run(argv, capture_output=True, text=True, env=self.env, timeout=60, check=False)
         else:
             done = program.run("bot", *words, env=self.env)
-        return Ran(done.returncode, done.stdout, done.stderr)
+        return ShellResult(done.returncode, done.stdout, done.stderr)
 
-    def here(self, capsys: pytest.CaptureFixture[str], command: str, *words: str) -> Ran:
+    def here(self, capsys: pytest.CaptureFixture[str], command: str, *words: str) -> ShellResult:
         """The same in this process: what starts quickly can be asked often. Its clock is its own, as that of a process."""
         capsys.readouterr()
-        with patch("bot.steady._steady", Steady()), pytest.raises(SystemExit) as ended:
+        with patch("bot.services.clock._clock", SteadyClock()), pytest.raises(SystemExit) as ended:
             main([*command.split(), "--config", str(self.config), *words])
         said = capsys.readouterr()
-        return Ran(int(ended.value.code or 0), said.out, said.err)
+        return ShellResult(int(ended.value.code or 0), said.out, said.err)
 
     @property
     def env(self) -> dict[str, str]:

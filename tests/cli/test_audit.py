@@ -9,19 +9,19 @@ from contextlib import suppress
 
 import pytest
 
-from bot.event import canonical, link
-from tests.cli.altering import behind_the_back
+from bot.core.events import canonical, chain_hash
 from tests.cli.shell import Shell
+from tests.cli.tampering import bypass_triggers
 
 pytestmark = pytest.mark.integration
 
 
 def forge(audited: Shell, actor: str) -> None:
     """Row 3 whole in itself, under a hash of its own: only the row after it does not fit."""
-    with behind_the_back(audited) as raw:
+    with bypass_triggers(audited) as raw:
         body, prev_hash = raw.execute("SELECT body, prev_hash FROM audit_event WHERE seq = 3").fetchone()
         forged = canonical({**json.loads(body), "actor": actor})
-        row = (actor, forged, link(prev_hash, forged))
+        row = (actor, forged, chain_hash(prev_hash, forged))
         raw.execute("UPDATE audit_event SET actor = ?, body = ?, hash = ? WHERE seq = 3", row)
 
 
@@ -36,7 +36,7 @@ def test_show_is_the_event_with_its_hash(audited: Shell, capsys: pytest.CaptureF
 def test_show_of_a_row_that_was_altered_says_so(
     audited: Shell, capsys: pytest.CaptureFixture[str], statement: str
 ) -> None:
-    with behind_the_back(audited) as raw:
+    with bypass_triggers(audited) as raw:
         raw.execute(f"UPDATE audit_event SET {statement} WHERE seq = 3")
     ran = audited.here(capsys, "audit show", "3")
     assert "Event 3 is not as it was written: " in ran.stderr
@@ -55,7 +55,7 @@ def test_show_of_the_row_after_a_forged_one_says_so(audited: Shell, capsys: pyte
 def test_list_shows_also_rows_that_hold_no_event(
     audited: Shell, capsys: pytest.CaptureFixture[str], command: tuple[str, ...]
 ) -> None:
-    with behind_the_back(audited) as raw:
+    with bypass_triggers(audited) as raw:
         raw.execute("UPDATE audit_event SET body = '{', at_us = 'long ago' WHERE seq = 3")
     ran = audited.here(capsys, *command)
     assert (ran.code, ran.stderr) == (0, "")

@@ -11,8 +11,8 @@ from pathlib import Path
 
 import pytest
 
-from bot.store.files import write
-from bot.text import Refused
+from bot.core.i18n import UserError
+from bot.store.ledger.export import write_atomically
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell
 
 pytestmark = pytest.mark.integration
@@ -81,14 +81,14 @@ def test_a_key_that_is_none_or_not_there_is_named(shell: Shell) -> None:
 def test_a_file_that_is_there_is_not_written_over(tmp_path: Path) -> None:
     path = tmp_path / "export.jsonl"
     path.write_text("mine")
-    with pytest.raises(Refused, match="already there"):
-        write(path, ["x"])
+    with pytest.raises(UserError, match="already there"):
+        write_atomically(path, ["x"])
     assert path.read_text() == "mine"
 
 
 def test_a_directory_that_is_not_there_is_named(tmp_path: Path) -> None:
-    with pytest.raises(Refused, match="No such file"):
-        write(tmp_path / "none" / "export.jsonl", ["x"])
+    with pytest.raises(UserError, match="No such file"):
+        write_atomically(tmp_path / "none" / "export.jsonl", ["x"])
 
 
 def test_in_a_directory_that_is_full_nothing_is_left_in_part(tmp_path: Path) -> None:

@@ -4,17 +4,17 @@ import json
 
 import pytest
 
-from bot.event import Event, Kind
-from bot.steady import now_us
+from bot.core.events import Event, EventType
+from bot.services.clock import now_us
 from bot.store import SqlLedger, open_engine
-from tests.cli.altering import behind_the_back
 from tests.cli.shell import Shell
+from tests.cli.tampering import bypass_triggers
 
 pytestmark = pytest.mark.integration
 
 REQUESTED = (
     Event(
-        Kind.REQUEST_CREATED,
+        EventType.REQUEST_CREATED,
         "T1/U1",
         "prod",
         "expected",
@@ -22,9 +22,17 @@ REQUESTED = (
         "pending",
         {"plan": '{"line": "expected 2"}', "reason": "the plug", "ticket": "OPS-7"},
     ),
-    Event(Kind.VOTE_RECORDED, "T1/U2", "prod", "expected", "abcdefgh23", "approve", {"statement": "I pulled the plug"}),
     Event(
-        Kind.RUN_STARTED,
+        EventType.VOTE_RECORDED,
+        "T1/U2",
+        "prod",
+        "expected",
+        "abcdefgh23",
+        "approve",
+        {"statement": "I pulled the plug"},
+    ),
+    Event(
+        EventType.RUN_STARTED,
         "bot",
         "prod",
         "expected",
@@ -33,7 +41,13 @@ REQUESTED = (
         {"node": "pve01", "argv": ["pvecm", "a b"]},
     ),
     Event(
-        Kind.RUN_FINISHED, "bot", "prod", "expected", "abcdefgh23", "done", {"node": "pve01", "argv": ["x"], "exit": 0}
+        EventType.RUN_FINISHED,
+        "bot",
+        "prod",
+        "expected",
+        "abcdefgh23",
+        "done",
+        {"node": "pve01", "argv": ["x"], "exit": 0},
     ),
 )
 
@@ -59,7 +73,7 @@ def test_show_of_a_request_is_its_story(with_a_request: Shell, capsys: pytest.Ca
 def test_show_of_a_request_whose_story_was_altered_says_so(
     with_a_request: Shell, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with behind_the_back(with_a_request) as raw:
+    with bypass_triggers(with_a_request) as raw:
         raw.execute("UPDATE audit_event SET actor = 'T1/U9' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
     assert (ran.code, ran.json["ok"]) == (1, False)
@@ -116,7 +130,7 @@ def test_show_takes_the_same_filters_and_tells_those_events_whole(
 def test_show_by_filters_says_which_event_was_altered(
     with_a_request: Shell, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    with behind_the_back(with_a_request) as raw:
+    with bypass_triggers(with_a_request) as raw:
         raw.execute("UPDATE audit_event SET outcome = 'deny' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "what:vote")
     assert (ran.code, ran.stderr.startswith("Event 6 is not as it was written: ")) == (1, True)

@@ -9,11 +9,11 @@ from pathlib import Path
 
 import pytest
 
-from bot.checkpoint import Signer
 from bot.cli import main
-from bot.names import Secret
-from tests.cli.altering import behind_the_back
+from bot.core.names import Secret
+from bot.ledger.checkpoint import Signer
 from tests.cli.shell import NODES, SLACK, TOKENS, Shell
+from tests.cli.tampering import bypass_triggers
 from tests.cli.test_audit_export import AUDIT, KEY
 
 pytestmark = pytest.mark.integration
@@ -60,7 +60,7 @@ def test_a_whole_ledger_ends_with_0(shell: Shell, capsys: pytest.CaptureFixture[
 
 
 def test_one_byte_ends_with_1_and_the_row_is_named(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
-    with behind_the_back(shell) as raw:
+    with bypass_triggers(shell) as raw:
         raw.execute("UPDATE audit_event SET body = replace(body, 'list', 'lisp') WHERE seq = 2")
     ran = shell.here(capsys, "audit verify", "--json")
     assert (ran.code, ran.json["ok"], ran.json["problem"]) == (1, False, "body altered at 2")
@@ -139,7 +139,7 @@ def test_only_an_owner_takes_it_on(shell: Shell, capsys: pytest.CaptureFixture[s
 
 def test_what_was_changed_is_no_backup(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     put_back(shell, capsys)
-    with behind_the_back(shell) as raw:
+    with bypass_triggers(shell) as raw:
         raw.execute("UPDATE audit_event SET actor = 'x' WHERE seq = 2")
     ran = shell.run("audit recover")
     assert (ran.code, "columns differ from the body at 2" in ran.stderr) == (1, True)

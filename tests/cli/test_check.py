@@ -9,13 +9,13 @@ from pathlib import Path
 import pytest
 from sqlalchemy import Engine
 
-from bot.event import Event, Kind
-from bot.request import Move
-from bot.steady import now_us
-from bot.store import SqlDocket, SqlLedger, open_engine
-from tests.cli.shell import NODES, SLACK, Ran, Shell
-from tests.ssh.sshd import SSHD, Sshd, free_port, new_key, raw_server, running_sshd
-from tests.store.filed import filed, moved, spoilt
+from bot.approvals.request import Trigger
+from bot.core.events import Event, EventType
+from bot.services.clock import now_us
+from bot.store import SqlLedger, SqlRequestRepository, open_engine
+from tests.cli.shell import NODES, SLACK, Shell, ShellResult
+from tests.connectors.ssh.sshd import SSHD, Sshd, free_port, new_key, raw_server, running_sshd
+from tests.store.sample_requests import apply_triggers, corrupt_request, store_request
 
 pytestmark = pytest.mark.integration
 
@@ -31,7 +31,7 @@ def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
     return Shell(tmp_path, TOKENS)
 
 
-def texts(ran: Ran, part: str) -> list[str]:
+def texts(ran: ShellResult, part: str) -> list[str]:
     return [one["text"] for one in ran.bad if one["part"] == part]
 
 
@@ -104,10 +104,10 @@ def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_ov
     shell.configure(SLACK, NODES).run("db upgrade")
     with open_sqlite(shell) as engine:
         for id_ in ("r1", "r2"):
-            filed(engine, id_)
-        moved(SqlDocket(engine, now_us), "r2", Move.DENY)
+            store_request(engine, id_)
+        apply_triggers(SqlRequestRepository(engine, now_us), "r2", Trigger.DENY)
         for id_ in ("r1", "r2"):
-            spoilt(engine, id_, demand='{"slots":[],"from_tomorrow":1}')
+            corrupt_request(engine, id_, demand='{"slots":[],"from_tomorrow":1}')
     ran = shell.here(capsys, "check", "--ssh", "--json")
     told = [one for one in json.loads(ran.stdout)["findings"] if one["part"] == "requests"]
     assert {one["text"].split(",")[0]: one["level"] for one in told} == {"Request r1": "bad", "Request r2": "warning"}
@@ -117,7 +117,7 @@ def test_a_request_that_cannot_be_read_is_named_and_is_no_disaster_once_it_is_ov
 def test_a_clock_behind_the_ledger_is_told_with_how_far(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     shell.configure(SLACK, NODES).run("db upgrade")
     with open_sqlite(shell) as engine:
-        SqlLedger(engine, lambda: now_us() + 3_600_000_000).record(Event(Kind.BOT_STARTED, "bot"))
+        SqlLedger(engine, lambda: now_us() + 3_600_000_000).record(Event(EventType.BOT_STARTED, "bot"))
     ran = shell.here(capsys, "check", "--ssh", "--json")
     (told,) = (one for one in json.loads(ran.stdout)["findings"] if one["part"] == "clock")
     assert (told["level"], "behind the last event of the ledger" in told["text"]) == ("warning", True)

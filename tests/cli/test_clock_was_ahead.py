@@ -4,22 +4,22 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from bot.event import Event, Kind
-from bot.steady import machine_us
+from bot.core.events import Event, EventType
+from bot.services.clock import system_time_us
 from bot.store import SqlLedger, open_engine
-from tests.cli.serving import around, serving
+from tests.cli.server import local_environment, serving
 from tests.cli.shell import Shell
 
 HOURS_US = 2 * 3_600_000_000
 
 
 def test_slack_is_heard_and_no_node_is_said_to_have_a_wrong_clock(tmp_path: Path) -> None:
-    with around(tmp_path) as outside:
+    with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets)
         shell.configure(outside.slack_table("http"), '[database]\nurl = "sqlite:///bot.db"', outside.tables)
         assert shell.run("db upgrade").code == 0
         engine = open_engine(f"sqlite:///{tmp_path}/bot.db")
-        SqlLedger(engine, lambda: machine_us() + HOURS_US).record(Event(Kind.BOT_STARTED, "bot"))
+        SqlLedger(engine, lambda: system_time_us() + HOURS_US).record(Event(EventType.BOT_STARTED, "bot"))
         engine.dispose()
         with serving(shell) as port:
             outside.slack.connect_http(f"http://127.0.0.1:{port}/slack/events")

@@ -11,11 +11,11 @@ from pathlib import Path
 import pytest
 
 from bot.actions import load_actions
+from bot.commands.help import with_help
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.demo.nodes import SimulatedNodes
-from bot.help import with_help
 from tests.cli.shell import NODES, ROOT, SLACK, Shell
-from tests.ssh.sshd import free_port
+from tests.connectors.ssh.sshd import free_port
 
 pytestmark = pytest.mark.integration
 

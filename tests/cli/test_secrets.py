@@ -7,9 +7,9 @@ from pathlib import Path
 import pytest
 
 from bot.demo.nodes import KEY
-from tests.cli.serving import Around, around, serving
+from tests.cli.server import Environment, local_environment, serving
 from tests.cli.shell import SLACK, Shell
-from tests.ssh.sshd import free_port
+from tests.connectors.ssh.sshd import free_port
 
 pytestmark = pytest.mark.integration
 
@@ -32,24 +32,24 @@ COMMANDS = (
 
 
 @pytest.fixture
-def outside(tmp_path: Path) -> Iterator[Around]:
-    with around(tmp_path) as running:
+def outside(tmp_path: Path) -> Iterator[Environment]:
+    with local_environment(tmp_path) as running:
         yield running
 
 
-def shell_of(folder: Path, around: Around, **other: str) -> Shell:
+def shell_of(folder: Path, around: Environment, **other: str) -> Shell:
     planted = {name: value.format(port=free_port()) for name, value in PLANTED.items()}
     return Shell(folder, {**around.secrets, **planted, **other})
 
 
-def secrets(folder: Path, around: Around) -> Mapping[str, str]:
+def secrets(folder: Path, around: Environment) -> Mapping[str, str]:
     """Everything that must not be repeated, by what it is."""
     key = "".join((folder / KEY).read_text().splitlines()[1:-1])
     found = {**around.secrets, "the SSH key": key[100:140]}
     return found | {marker: marker for marker in MARKERS}
 
 
-def leaks(said: str, folder: Path, around: Around) -> list[str]:
+def leaks(said: str, folder: Path, around: Environment) -> list[str]:
     assert said
     return [name for name, secret in secrets(folder, around).items() if secret in said]
 
@@ -75,7 +75,7 @@ def served(port: int) -> str:
 
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
-def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Around, transport: str) -> None:
+def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Environment, transport: str) -> None:
     shell = shell_of(tmp_path, outside)
     shell.configure(outside.slack_table(transport), '[database]\nurl = "sqlite:///bot.db"', outside.tables, API)
     assert shell.run("db upgrade").code == 0
@@ -99,20 +99,22 @@ def test_a_bot_in_trouble_repeats_no_secret(tmp_path: Path, outside: Around, tra
     "database",
     ['url = "env:SERVER_URL"', 'url = "env:NO_URL"', 'url = "postgresql://bot:marker-password@127.0.0.1:1/bot"'],
 )
-def test_a_database_that_cannot_be_used_gives_no_password_away(tmp_path: Path, outside: Around, database: str) -> None:
+def test_a_database_that_cannot_be_used_gives_no_password_away(
+    tmp_path: Path, outside: Environment, database: str
+) -> None:
     shell = shell_of(tmp_path, outside)
     shell.configure(outside.slack_table(), f"[database]\n{database}", outside.tables, API)
     assert leaks(commands(shell), tmp_path, outside) == []
 
 
-def test_a_secret_written_where_it_does_not_belong_is_not_repeated(tmp_path: Path, outside: Around) -> None:
+def test_a_secret_written_where_it_does_not_belong_is_not_repeated(tmp_path: Path, outside: Environment) -> None:
     misplaced = SLACK.replace("env:TEST_BOT_TOKEN", "marker-unrelated").replace("env:TEST_APP", "env:marker-password:")
     wrong = API.replace("env:API_TOKEN", "marker-api-token").replace("bot@pve!bot", "bot@pve!bot=marker-api-token")
     shell = shell_of(tmp_path, outside).configure(misplaced, outside.tables, wrong, '[ssh]\nport = "marker-password"')
     assert leaks(commands(shell), tmp_path, outside) == []
 
 
-def test_tokens_that_slack_refuses_are_not_repeated(tmp_path: Path, outside: Around) -> None:
+def test_tokens_that_slack_refuses_are_not_repeated(tmp_path: Path, outside: Environment) -> None:
     shell = shell_of(tmp_path, outside, BOT_TOKEN="xoxb-marker-unrelated", APP_TOKEN="xapp-marker-password")
     shell.configure(outside.slack_table(), '[database]\nurl = "sqlite:///bot.db"', outside.tables)
     shell.run("db upgrade")

@@ -4,14 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from tests.cli.serving import around, serving
+from tests.cli.server import local_environment, serving
 from tests.cli.shell import Shell
 
 LINES = ("join pve04 --password hunter2", 'remove pve04 --reason "the password: hunter2"')
 
 
 def test_neither_of_a_line_nor_of_a_reason(tmp_path: Path) -> None:
-    with around(tmp_path) as outside:
+    with local_environment(tmp_path) as outside:
         shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables)
         assert shell.run("db upgrade").code == 0
         with serving(shell):

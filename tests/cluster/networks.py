@@ -7,21 +7,21 @@ from dataclasses import dataclass, field
 from ipaddress import ip_interface
 from typing import TypeVar
 
-from bot.action import EachNode
-from bot.cluster.addresses import Addresses, Interface
-from bot.cluster.paths import Door, Echo, Paths, Ping, Port
-from bot.cluster.wanted_links import WantedLinks
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.host.addresses import Addresses, Interface
+from bot.cluster.host.reachability import Paths, Ping, PingResult, Port, PortState
+from bot.cluster.links.planned import PlannedLinks
+from bot.core.action import PerNode
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 T = TypeVar("T")
 PVE01, PVE02 = NodeName("pve01"), NodeName("pve02")
-NEAR = Echo(3, 3, 0.2)
-LOST = Echo(3, 0)
+FAST = PingResult(3, 3, 0.2)
+LOST = PingResult(3, 0)
 
 
-def each(by_node: Mapping[NodeName, T], silent: Mapping[NodeName, Text] | None = None) -> EachNode[T]:
-    return EachNode(by_node, silent or {})
+def per_node(by_node: Mapping[NodeName, T], silent: Mapping[NodeName, Text] | None = None) -> PerNode[T]:
+    return PerNode(by_node, silent or {})
 
 
 def addresses(host: int, mtu: Mapping[str, int] | None = None, state: str = "UP") -> Addresses:
@@ -35,36 +35,36 @@ def addresses(host: int, mtu: Mapping[str, int] | None = None, state: str = "UP"
 
 
 @dataclass(frozen=True)
-class Seen:
+class NetworkScenario:
     """*echoes*, *doors*: what is otherwise than near and open, by who asks."""
 
     links: Mapping[int, str] = field(default_factory=lambda: {0: "10.0.1.11", 1: "10.0.2.11"})
     theirs: Mapping[int, str] = field(default_factory=lambda: {0: "10.0.1.12", 1: "10.0.2.12"})
-    echoes: Mapping[tuple[str, Ping], Echo] = field(default_factory=dict)
-    doors: Mapping[tuple[str, Port], Door] = field(default_factory=dict)
+    echoes: Mapping[tuple[str, Ping], PingResult] = field(default_factory=dict)
+    doors: Mapping[tuple[str, Port], PortState] = field(default_factory=dict)
     own: Addresses = field(default_factory=lambda: addresses(11))
     other: Addresses = field(default_factory=lambda: addresses(12))
     priorities: Mapping[int, int] = field(default_factory=dict)
 
     @property
-    def wanted(self) -> WantedLinks:
+    def wanted(self) -> PlannedLinks:
         contacts = {PVE01: "10.0.0.11", PVE02: "10.0.0.12"}
-        return WantedLinks(PVE01, self.links, {PVE02: self.theirs}, contacts, self.priorities)
+        return PlannedLinks(PVE01, self.links, {PVE02: self.theirs}, contacts, self.priorities)
 
     @property
-    def addresses(self) -> EachNode[Addresses]:
-        return each({PVE01: self.own, PVE02: self.other})
+    def addresses(self) -> PerNode[Addresses]:
+        return per_node({PVE01: self.own, PVE02: self.other})
 
     @property
-    def paths(self) -> EachNode[Paths]:
+    def paths(self) -> PerNode[Paths]:
         ends = {PVE01: self.theirs, PVE02: self.links}
         contact = {PVE01: "10.0.0.12", PVE02: "10.0.0.11"}
-        return each({node: self._paths(node, tuple(ends[node].values()), contact[node]) for node in ends})
+        return per_node({node: self._paths(node, tuple(ends[node].values()), contact[node]) for node in ends})
 
     def _paths(self, node: NodeName, targets: tuple[str, ...], contact: str) -> Paths:
         pings = [Ping(ip, size) for ip in targets for size in (56, 1472)]
         ports = [Port(contact, number) for number in (22, 8006)]
         return Paths(
-            {ping: self.echoes.get((node, ping), NEAR) for ping in pings},
-            {port: self.doors.get((node, port), Door.OPEN) for port in ports},
+            {ping: self.echoes.get((node, ping), FAST) for ping in pings},
+            {port: self.doors.get((node, port), PortState.OPEN) for port in ports},
         )

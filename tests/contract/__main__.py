@@ -5,11 +5,11 @@ from __future__ import annotations
 import json
 import time
 
-from bot.demo.cluster.situation import Layout
-from bot.look import Nodes
-from tests.contract import worlds
-from tests.contract.agreed import ANSWERS, Plain, ask
-from tests.contract.situations import CASES, Case
+from bot.commands.gather import NodeReader
+from bot.demo.cluster.model.state import Layout
+from tests.contract import backends
+from tests.contract.normalize import ANSWERS, Plain, collect_answers
+from tests.contract.scenarios import CASES, Case
 from tests.lab.lab import Lab
 
 STEADY_S = 10
@@ -20,8 +20,8 @@ def main() -> None:
     layouts = dict.fromkeys(case.simulated.layout for case in CASES.values())
     for number, layout in enumerate(layouts):
         with Lab(f"record-{number}") as lab:
-            worlds.boot(lab, layout)
-            recorded |= {name: _recorded(lab, case) for name, case in _cases(layout).items()}
+            backends.boot(lab, layout)
+            recorded |= {name: _record(lab, case) for name, case in _cases(layout).items()}
     ANSWERS.parent.mkdir(exist_ok=True)
     ANSWERS.write_text(json.dumps(recorded, indent=1, sort_keys=True) + "\n")
 
@@ -30,19 +30,19 @@ def _cases(layout: Layout) -> dict[str, Case]:
     return {name: case for name, case in CASES.items() if case.simulated.layout == layout}
 
 
-def _recorded(lab: Lab, case: Case) -> Plain:
+def _record(lab: Lab, case: Case) -> Plain:
     case.enter(lab)
-    with worlds.real(lab) as nodes:
-        found = _steady(nodes)
+    with backends.real(lab) as nodes:
+        found = _wait_until_stable(nodes)
     case.leave(lab)
     return found
 
 
-def _steady(nodes: Nodes) -> Plain:
+def _wait_until_stable(nodes: NodeReader) -> Plain:
     """What they say once they have said the same for some seconds."""
-    before, since = ask(nodes), time.monotonic()
+    before, since = collect_answers(nodes), time.monotonic()
     while time.monotonic() - since < STEADY_S:
-        now = ask(nodes)
+        now = collect_answers(nodes)
         if now != before:
             before, since = now, time.monotonic()
         time.sleep(1)

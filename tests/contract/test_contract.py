@@ -8,13 +8,13 @@ from dataclasses import dataclass
 
 import pytest
 
-from bot.demo.cluster.situation import Layout
-from bot.look import Nodes
-from tests.contract import worlds
-from tests.contract.agreed import ANSWERS, Plain, ask, facts, load
-from tests.contract.situations import CASES, PAIR, THREE
+from bot.commands.gather import NodeReader
+from bot.demo.cluster.model.state import Layout
+from tests.contract import backends
+from tests.contract.normalize import ANSWERS, Plain, collect_answers, find_facts, load
+from tests.contract.scenarios import CASES, PAIR, THREE
 from tests.lab.lab import Lab
-from tests.lab.requirements import why_not
+from tests.lab.requirements import unavailable_reason
 
 RECORDED = load(ANSWERS)
 SETTLE_S = 30  # qnetd counts its clients' silence for some seconds, and a log is written behind
@@ -31,11 +31,11 @@ class Answers:
 @pytest.fixture(scope="module")
 def labs() -> Iterator[dict[Layout, Lab]]:
     """Each layout booted once; a situation brings its lab into a state and back."""
-    if reason := why_not():
+    if reason := unavailable_reason():
         pytest.skip(f"the lab cannot run here: {reason}")
     with Lab("contract-three") as three, Lab("contract-pair") as pair:
-        worlds.boot(three, THREE)
-        worlds.boot(pair, PAIR)
+        backends.boot(three, THREE)
+        backends.boot(pair, PAIR)
         yield {THREE: three, PAIR: pair}
 
 
@@ -51,27 +51,27 @@ def answers(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
     name, world = request.param
     case = CASES[name]
     if world == "simulated":
-        with worlds.simulated(case.simulated, tmp_path_factory.mktemp("simulated")) as nodes:
-            yield Answers(name, ask(nodes))
+        with backends.simulated(case.simulated, tmp_path_factory.mktemp("simulated")) as nodes:
+            yield Answers(name, collect_answers(nodes))
         return
     lab = request.getfixturevalue("labs")[case.simulated.layout]
     case.enter(lab)
     try:
-        with worlds.real(lab) as nodes:
+        with backends.real(lab) as nodes:
             yield Answers(name, _settled(nodes, RECORDED[name]))
     finally:
         case.leave(lab)
 
 
-def _settled(nodes: Nodes, expected: Plain) -> dict[str, dict[str, Plain]]:
+def _settled(nodes: NodeReader, expected: Plain) -> dict[str, dict[str, Plain]]:
     """As soon as it is what is expected, else what it still is after a while."""
     end = time.monotonic() + SETTLE_S
-    while (said := ask(nodes)) != expected and time.monotonic() < end:
+    while (said := collect_answers(nodes)) != expected and time.monotonic() < end:
         pass
     return said
 
 
-@pytest.mark.parametrize("fact", facts())
+@pytest.mark.parametrize("fact", find_facts())
 def test_every_node_answers_as_recorded(answers: Answers, fact: str) -> None:
     assert answers.said[fact] == RECORDED[answers.case][fact]
 
@@ -79,5 +79,5 @@ def test_every_node_answers_as_recorded(answers: Answers, fact: str) -> None:
 @pytest.mark.parametrize("case", CASES)
 def test_the_recording_has_every_fact_of_every_node(case: str) -> None:
     recorded = RECORDED[case]
-    assert set(recorded) == set(facts())
+    assert set(recorded) == set(find_facts())
     assert {frozenset(nodes) for nodes in recorded.values()} == {frozenset(CASES[case].simulated.layout.nodes)}

@@ -10,13 +10,24 @@ from urllib.error import HTTPError
 
 import pytest
 
+from bot.core.events import Event, EventType
 from bot.demo.slack.people import PEOPLE
-from bot.event import Event, Kind
-from bot.steady import now_us
+from bot.services.clock import now_us
 from bot.store import SqlLedger, open_engine
-from tests.asking import MINUTE_US
-from tests.demo.asking import Card, ask, cards, is_public, kinds, lose_quorum, messages, tickets, told, until
-from tests.demo.running import Demo, Site, running_demo
+from tests.demo.demo_process import Demo, Site, running_demo
+from tests.demo.request_cards import (
+    Card,
+    cards,
+    event_kinds,
+    is_public,
+    last_ephemeral,
+    lose_quorum,
+    messages,
+    submit_request,
+    tickets,
+    until,
+)
+from tests.support.builders import MINUTE_US
 
 pytestmark = pytest.mark.integration
 
@@ -49,7 +60,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 def card(demo: Demo) -> Iterator[Card]:
     """Alice has asked on a cluster that has no quorum. Afterwards nothing of hers waits: the same is not asked twice."""
     lose_quorum(demo)
-    asked = ask(demo)
+    asked = submit_request(demo)
     yield asked
     if "form/approve" in asked.buttons:
         asked.click("U0ALICE", "cancel")
@@ -67,7 +78,7 @@ def cooling_down(folder: Path) -> Iterator[Demo]:
 def cooled_down(demo: Demo) -> None:
     """As if that minute had passed: requests live by a clock that is never behind the ledger."""
     engine = open_engine(f"sqlite:///{demo.folder}/bot.db")
-    SqlLedger(engine, lambda: now_us() + MINUTE_US).record(Event(Kind.AUDIT_READ, "os/root"))
+    SqlLedger(engine, lambda: now_us() + MINUTE_US).record(Event(EventType.AUDIT_READ, "os/root"))
     engine.dispose()
 
 
@@ -75,14 +86,14 @@ def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_a
     said = any_demo.types("expected 3")
     assert "corosync refuses 3: it is below the 4 votes that are present" in said
     assert not [one for one in messages(any_demo) if is_public(one)]
-    assert "request.refused" in kinds(any_demo)
-    assert "request.created" not in kinds(any_demo)
+    assert "request.refused" in event_kinds(any_demo)
+    assert "request.created" not in event_kinds(any_demo)
 
 
 def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> None:
     lose_quorum(any_demo)
     assert "expected 2" in any_demo.types("expected").splitlines()[0]
-    card = ask(any_demo)
+    card = submit_request(any_demo)
     assert "waiting for approval" in card.text
     card.click("U0ALICE", "form/approve")
     assert "Someone else must approve" in until(lambda: _refusal(any_demo, "U0ALICE"))
@@ -94,7 +105,7 @@ def test_alice_asks_bob_approves_and_the_cluster_has_quorum(any_demo: Demo) -> N
     assert "Pulled\nall the plugs" in done
     assert not card.buttons
     assert "has quorum: 2 of 2 votes." in any_demo.types("status")
-    assert [kind for kind in kinds(any_demo) if kind in STORY] == STORY
+    assert [kind for kind in event_kinds(any_demo) if kind in STORY] == STORY
 
 
 def test_the_report_hangs_in_the_thread_and_the_ledger_is_whole(card: Card) -> None:
@@ -131,30 +142,30 @@ def test_a_double_click_cancels_once(card: Card) -> None:
         with suppress(HTTPError):  # the button is gone by then
             card.click("U0ALICE", "cancel")
 
-    before = kinds(card.demo).count("request.cancelled")
+    before = event_kinds(card.demo).count("request.cancelled")
     with ThreadPoolExecutor(2) as fingers:
         list(fingers.map(press, range(2)))
     card.becomes("cancelled by the requester")
-    assert kinds(card.demo).count("request.cancelled") == before + 1
+    assert event_kinds(card.demo).count("request.cancelled") == before + 1
 
 
 def test_two_who_approve_at_once_run_it_once(card: Card) -> None:
-    before = kinds(card.demo).count("run.started")
+    before = event_kinds(card.demo).count("run.started")
     forms = {user: card.open_form(user) for user in ("U0BOB", "U0CAROL")}
     for user, form in forms.items():
         assert card.send(form, user)["errors"] == {}
     card.becomes("done")
-    assert kinds(card.demo).count("run.started") == before + 1
+    assert event_kinds(card.demo).count("run.started") == before + 1
 
 
 def test_what_is_approved_can_be_stopped_and_then_never_runs(tmp_path: Path) -> None:
     with cooling_down(tmp_path) as demo:
         lose_quorum(demo)
-        card = ask(demo)
+        card = submit_request(demo)
         card.approve("U0BOB")
         until(lambda: "stop" in card.buttons or None, lambda: card.text)
         card.click("U0CAROL", "stop")
-        until(lambda: "request.denied" in kinds(demo) or None, lambda: card.text)
+        until(lambda: "request.denied" in event_kinds(demo) or None, lambda: card.text)
         until(lambda: None if "stop" in card.buttons else True, lambda: card.text)
         cooled_down(demo)
         assert "has no quorum" in demo.types("status")
@@ -173,7 +184,7 @@ def test_guests_strangers_and_former_members_do_not_count(card: Card, user: str,
 def test_an_approval_survives_a_kill_and_runs_exactly_once(tmp_path: Path) -> None:
     with cooling_down(tmp_path) as first:
         lose_quorum(first)
-        card = ask(first)
+        card = submit_request(first)
         card.approve("U0BOB")
         until(lambda: "stop" in card.buttons or None, lambda: card.text)
         assert tickets(first) == {}
@@ -181,7 +192,7 @@ def test_an_approval_survives_a_kill_and_runs_exactly_once(tmp_path: Path) -> No
     cooled_down(first)
     with running_demo(tmp_path) as second:
         Card(second, card.ts).becomes("done")
-        assert kinds(second).count("run.started") == 1
+        assert event_kinds(second).count("run.started") == 1
         assert [ticket["result"] for ticket in tickets(second).values()] == ["success exited 0"]
         assert len(cards(second)) == 1
 
@@ -189,19 +200,19 @@ def test_an_approval_survives_a_kill_and_runs_exactly_once(tmp_path: Path) -> No
 def test_a_bot_killed_while_a_change_runs_is_there_again_and_finds_what_became_of_it(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
         lose_quorum(demo)
-        card = ask(demo)
+        card = submit_request(demo)
         card.approve("U0BOB")
         until(lambda: tickets(demo) or None, lambda: card.text)
         demo.sim("fault", name="bot_killed", on=True)
         card.becomes("done")
-        found = kinds(demo)
+        found = event_kinds(demo)
         assert (found.count("bot.started"), found.count("bot.stopped"), found.count("run.started")) == (2, 0, 1)
 
 
 def test_a_card_from_before_a_kill_can_still_be_approved(tmp_path: Path) -> None:
     with running_demo(tmp_path) as first:
         lose_quorum(first)
-        card = ask(first)
+        card = submit_request(first)
         first.kill()
     with running_demo(tmp_path) as second:
         old = Card(second, card.ts)
@@ -210,7 +221,7 @@ def test_a_card_from_before_a_kill_can_still_be_approved(tmp_path: Path) -> None
 
 
 def _refusal(demo: Demo, user: str) -> str | None:
-    said = told(demo, user)
+    said = last_ephemeral(demo, user)
     return said if "must approve" in said else None
 
 

@@ -11,10 +11,10 @@ from pathlib import Path
 
 import pytest
 
-from bot.store.engine import open_engine
-from tests.demo.asking import Card, ask, lose_quorum, until
-from tests.demo.running import Demo, running_demo
-from tests.store.test_ledger import without_guards
+from bot.store.db.engine import open_engine
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, lose_quorum, submit_request, until
+from tests.store.ledger.test_chain import without_guards
 
 ENGLISH = ("alice asked for it", "bob approved it in the form", "Step 1 was done on pve01", "All of it was done")
 FRENCH = (
@@ -35,7 +35,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 def done(demo: Demo) -> str:
     """The number of a request that alice made and bob approved."""
     lose_quorum(demo)
-    card: Card = ask(demo)
+    card: Card = submit_request(demo)
     card.approve("U0BOB")
     card.becomes("done")
     events = demo.ask("audit", "list", "--json", "what:vote")["events"]

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask, until
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -23,7 +23,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def approved(demo: Demo) -> Card:
     """A long plan is approved in a form that shows all of it."""
-    card = ask(demo, LINE, channel=NEW)
+    card = submit_request(demo, LINE, channel=NEW)
     if "approve" in card.buttons:
         card.click("U0BOB", "approve")
     else:

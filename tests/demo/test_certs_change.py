@@ -5,16 +5,16 @@ from __future__ import annotations
 import time
 from functools import partial
 
-from bot.action import Level, Report
 from bot.actions import load_actions
-from bot.command_line import parse
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
+from bot.core.action import Report, Severity
+from bot.core.names import Secret
+from bot.core.step_ticket import StepOutcome, StepTicket
+from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Situation
-from bot.look import Look
-from bot.names import Secret
-from bot.run import Fate, Ticket
-from tests.actions.live_cluster import THREE, Live
-from tests.demo.tickets import ran
+from tests.demo.tickets import run_ticket
+from tests.support.healthy_cluster import THREE, HealthyNodes
 
 SOON_S = 3600
 LINES = (
@@ -31,23 +31,23 @@ LINES = (
 
 def change(cluster: SimulatedCluster, line: str) -> Report:
     command = parse(line, load_actions())
-    verb, args, nodes = command.verb, command.args, Live(cluster)
+    verb, args, nodes = command.verb, command.args, HealthyNodes(cluster)
     assert verb.change is not None
-    look = partial(Look(nodes, on=verb.on(args)).gather, verb.facts, partial(verb.further, args))
+    look = partial(FactCollector(nodes, on=verb.on(args)).gather, verb.facts, partial(verb.further, args))
     before = look()
-    assert [found.text.to("en") for found in verb.change.check(args, before) if found.blocks] == []
+    assert [found.text.render("en") for found in verb.change.check(args, before) if found.blocks] == []
     for number, step in enumerate(verb.change.plan(args, before)):
         id_ = f"{LINES.index(line)}-{number}"
         secret = Secret("CF_Token=none\n") if step.secret else None
         last = int(time.time()) + SOON_S
-        ticket = Ticket(id_, step.on, step.argv, step.guard, step.timeout_s, "", last, secret)
-        assert ran(cluster, ticket).fate is Fate.SUCCEEDED, step
+        ticket = StepTicket(id_, step.on, step.argv, step.guard, step.timeout_s, "", last, secret)
+        assert run_ticket(cluster, ticket).fate is StepOutcome.SUCCEEDED, step
     report: Report = verb.report(args, before, look())
     return report
 
 
 def test_what_is_asked_for_is_done_and_seen() -> None:
     """One after the other: each rests on what those before it have made."""
-    cluster = SimulatedCluster(Situation(THREE), pace=0.01)
+    cluster = SimulatedCluster(ClusterState(THREE), pace=0.01)
     for line in LINES:
-        assert change(cluster, line).level is Level.GOOD, line
+        assert change(cluster, line).level is Severity.GOOD, line

@@ -8,8 +8,8 @@ from typing import Any
 
 import pytest
 
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, Service
 from bot.demo.cluster.simulated import SimulatedCluster, pve_prod
-from bot.demo.cluster.situation import QNETD, Layout, Power, Service, Situation
 
 DATA = Path(__file__).parent.parent / "data" / "corosync"
 RECORDED = {
@@ -24,31 +24,31 @@ FIVE = Layout("pve-lab", tuple(f"pve0{n}" for n in range(1, 6)), links=1, has_qd
 LAB = Layout("lab", DUAL.nodes, links=2, has_qdevice=False, prefix="10.88")
 LAB_TWO = Layout("lab", TWO.nodes, links=2, version=4, prefix="10.88", qnetd="10.88.1.20")
 CASES = {
-    ("3.1.7", "healthy-3"): Situation(THREE),
-    ("3.1.7", "healthy-5"): Situation(FIVE),
-    ("3.1.7", "one-node-down"): Situation(FIVE).with_power("pve05", Power.OFF),
-    ("3.1.7", "no-quorum"): Situation(FIVE)
+    ("3.1.7", "healthy-3"): ClusterState(THREE),
+    ("3.1.7", "healthy-5"): ClusterState(FIVE),
+    ("3.1.7", "one-node-down"): ClusterState(FIVE).with_power("pve05", Power.OFF),
+    ("3.1.7", "no-quorum"): ClusterState(FIVE)
     .with_power("pve03", Power.OFF)
     .with_power("pve04", Power.OFF)
     .with_power("pve05", Power.OFF),
-    ("3.1.7", "corosync-stopped"): Situation(THREE).with_service("pve03", Service.COROSYNC, runs=False),
-    ("3.1.7", "dual-link-healthy"): Situation(DUAL),
-    ("3.1.7", "dual-link-one-link-down"): Situation(DUAL).with_link("pve02", 0, up=False),
-    ("3.1.7", "dual-link-both-links-down"): Situation(DUAL)
+    ("3.1.7", "corosync-stopped"): ClusterState(THREE).with_service("pve03", Service.COROSYNC, runs=False),
+    ("3.1.7", "dual-link-healthy"): ClusterState(DUAL),
+    ("3.1.7", "dual-link-one-link-down"): ClusterState(DUAL).with_link("pve02", 0, up=False),
+    ("3.1.7", "dual-link-both-links-down"): ClusterState(DUAL)
     .with_link("pve02", 0, up=False)
     .with_link("pve02", 1, up=False),
-    ("3.1.7", "two-node-qdevice-healthy"): Situation(TWO),
-    ("3.1.7", "two-node-qdevice-qnetd-down"): Situation(TWO).with_power(QNETD, Power.OFF),
-    ("3.1.7", "two-node-qdevice-node-down"): Situation(TWO).with_power("pve02", Power.OFF),
-    ("3.1.7", "two-node-qdevice-node-and-qnetd-down"): Situation(TWO)
+    ("3.1.7", "two-node-qdevice-healthy"): ClusterState(TWO),
+    ("3.1.7", "two-node-qdevice-qnetd-down"): ClusterState(TWO).with_power(QNETD, Power.OFF),
+    ("3.1.7", "two-node-qdevice-node-down"): ClusterState(TWO).with_power("pve02", Power.OFF),
+    ("3.1.7", "two-node-qdevice-node-and-qnetd-down"): ClusterState(TWO)
     .with_power("pve02", Power.OFF)
     .with_power(QNETD, Power.OFF),
-    ("3.1.7", "two-node-qdevice-one-node-without-qdevice-daemon"): Situation(TWO).with_service(
+    ("3.1.7", "two-node-qdevice-one-node-without-qdevice-daemon"): ClusterState(TWO).with_service(
         "pve02", Service.QDEVICE, runs=False
     ),
-    ("3.1.9", "a-link-cut"): Situation(LAB).with_link("pve02", 1, up=False),
-    ("3.1.9", "a-qdevice"): Situation(LAB_TWO),
-    ("3.1.9", "no-qdevice"): Situation(LAB),
+    ("3.1.9", "a-link-cut"): ClusterState(LAB).with_link("pve02", 1, up=False),
+    ("3.1.9", "a-qdevice"): ClusterState(LAB_TWO),
+    ("3.1.9", "no-qdevice"): ClusterState(LAB),
 }
 
 
@@ -83,27 +83,27 @@ def test_the_first_screen_is_the_one_of_the_reference() -> None:
 
 
 def test_the_vote_of_the_qdevice_goes_to_the_larger_side_and_on_a_tie_to_the_lowest_id() -> None:
-    apart = Situation(Layout(links=1)).with_link("pve01", 0, up=False)
+    apart = ClusterState(Layout(links=1)).with_link("pve01", 0, up=False)
     assert not apart.qdevice_votes_for("pve01")
     assert apart.qdevice_votes_for("pve02")
-    halves = Situation(TWO).with_link("pve02", 0, up=False)
+    halves = ClusterState(TWO).with_link("pve02", 0, up=False)
     assert halves.qdevice_votes_for("pve01")
     assert not halves.is_quorate("pve02")
 
 
 def test_one_cut_link_of_two_takes_nobody_out() -> None:
-    assert Situation(DUAL).with_link("pve03", 1, up=False).members("pve03") == DUAL.nodes
+    assert ClusterState(DUAL).with_link("pve03", 1, up=False).members("pve03") == DUAL.nodes
 
 
 def test_a_node_with_all_links_cut_is_alone() -> None:
-    alone = Situation(DUAL).with_link("pve03", 0, up=False).with_link("pve03", 1, up=False)
+    alone = ClusterState(DUAL).with_link("pve03", 0, up=False).with_link("pve03", 1, up=False)
     assert alone.members("pve03") == ("pve03",)
     assert not alone.is_quorate("pve03")
     assert alone.is_quorate("pve01")
 
 
 def test_a_node_that_hangs_is_no_member() -> None:
-    assert "pve02" not in Situation(THREE).with_power("pve02", Power.HANG).members("pve01")
+    assert "pve02" not in ClusterState(THREE).with_power("pve02", Power.HANG).members("pve01")
 
 
 @pytest.mark.parametrize(("host", "power"), [("pve09", "on"), ("pve01", "maybe")])

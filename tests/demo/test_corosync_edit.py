@@ -5,8 +5,8 @@ from typing import Any
 
 import pytest
 
-from tests.demo.asking import Card, cards, messages, until, words_of
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, blocks_text, cards, messages, until
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +29,7 @@ def test_the_file_is_edited_in_a_form_and_put_in_place_once_somebody_else_approv
     before = {one["ts"] for one in cards(demo)}
     edited = conf.replace("link_mode: passive\n", "link_mode: passive\n  token: 6000\n")
     demo.sim("submit", user="U0ALICE", view_id=view["id"], values={"conf": edited, "reason": "slow links"})
-    why = lambda: "\n".join(words_of(one["blocks"]) for one in messages(demo)[-3:])  # noqa: E731 - one use
+    why = lambda: "\n".join(blocks_text(one["blocks"]) for one in messages(demo)[-3:])  # noqa: E731 - one use
     card = Card(demo, until(lambda: next((c["ts"] for c in cards(demo) if c["ts"] not in before), None), why))
     assert "Replace corosync.conf by the edited one" in card.text
     assert "+  token: 6000" in card.text

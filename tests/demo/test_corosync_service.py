@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -17,7 +17,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def approved(demo: Demo, line: str) -> Card:
-    card = ask(demo, line)
+    card = submit_request(demo, line)
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")
     return card

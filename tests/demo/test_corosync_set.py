@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import ask
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -24,7 +24,7 @@ def test_while_a_node_is_off_nothing_is_changed(demo: Demo) -> None:
 
 def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")
-    card = ask(demo, "corosync set totem.token=5000")
+    card = submit_request(demo, "corosync set totem.token=5000")
     assert "+  token: 5000" in card.text
     assert "token 3250 → 5250 ms" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
@@ -36,7 +36,7 @@ def test_the_token_is_changed_on_all_nodes(demo: Demo) -> None:
 
 def test_every_node_is_had_to_load_its_file(demo: Demo) -> None:
     """Typed as in the shell."""
-    card = ask(demo, "corosync-cfgtool -R")
+    card = submit_request(demo, "corosync-cfgtool -R")
     assert "it shows no rings" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")

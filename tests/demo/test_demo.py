@@ -14,7 +14,7 @@ from urllib.error import HTTPError
 import pytest
 
 from bot.demo.nodes import LAG_S
-from tests.demo.running import START_S, Demo, running_demo
+from tests.demo.demo_process import START_S, Demo, running_demo
 
 pytestmark = pytest.mark.integration
 

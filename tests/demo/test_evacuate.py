@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask, until
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -17,7 +17,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def approved(demo: Demo, line: str) -> Card:
-    card = ask(demo, line)
+    card = submit_request(demo, line)
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     return card
 
@@ -37,7 +37,7 @@ def test_stop_ends_it_between_two_guests(demo: Demo) -> None:
 
 
 def test_the_same_command_moves_the_rest(demo: Demo) -> None:
-    card = ask(demo, "evacuate pve03 --to pve02")
+    card = submit_request(demo, "evacuate pve03 --to pve02")
     assert "Containers cannot move while they run" in card.text
     assert "302 lxc302" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")

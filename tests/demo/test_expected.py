@@ -2,17 +2,17 @@
 
 import pytest
 
-from bot.demo.cluster.expected import accepts, force, settled
-from bot.demo.cluster.shared import write
-from bot.demo.cluster.situation import QNETD, Layout, Power, Situation
+from bot.demo.cluster.model.pmxcfs import write
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power
+from bot.demo.cluster.model.votes import accepts, converge, force
 
 THREE = Layout("pve-lab", ("pve01", "pve02", "pve03"), links=1, has_qdevice=False)
 TWO_AND_QDEVICE = Layout("pve-lab", ("pve01", "pve02"), links=1)
 FIVE = Layout("pve-lab", tuple(f"pve0{n}" for n in range(1, 6)), links=1, has_qdevice=False)
 
 
-def without(layout: Layout, *off: str) -> Situation:
-    now = Situation(layout)
+def without(layout: Layout, *off: str) -> ClusterState:
+    now = ClusterState(layout)
     for host in off:
         now = now.with_power(host, Power.OFF)
     return now
@@ -28,7 +28,7 @@ def without(layout: Layout, *off: str) -> Situation:
         (without(FIVE, "pve03", "pve04", "pve05"), {2, 3, 4, 5, 6, 7}),
     ],
 )
-def test_it_accepts_what_real_corosync_accepted(now: Situation, accepted: set[int]) -> None:
+def test_it_accepts_what_real_corosync_accepted(now: ClusterState, accepted: set[int]) -> None:
     assert {n for n in range(8) if accepts(now, "pve01", n)} == accepted
 
 
@@ -41,7 +41,7 @@ def test_the_number_climbs_as_nodes_return_and_is_the_files_again_at_the_end() -
     now = force(without(THREE, "pve02", "pve03"), "pve01", 1)
     seen = [now.expected("pve01")]
     for node in ("pve02", "pve03"):
-        now = settled(now.with_power(node, Power.ON))
+        now = converge(now.with_power(node, Power.ON))
         seen.append(now.expected(node))
     assert seen == [1, 2, 3]
     assert not now.forced
@@ -50,17 +50,17 @@ def test_the_number_climbs_as_nodes_return_and_is_the_files_again_at_the_end() -
 def test_the_vote_of_a_qdevice_is_expected_also_while_it_is_away() -> None:
     now = force(without(TWO_AND_QDEVICE, "pve02", QNETD), "pve01", 1)
     assert (now.expected("pve01"), now.is_quorate("pve01")) == (2, False)
-    assert settled(now.with_power(QNETD, Power.ON)).is_quorate("pve01")
+    assert converge(now.with_power(QNETD, Power.ON)).is_quorate("pve01")
 
 
 def test_a_new_list_counts_the_nodes_and_only_then_the_qdevice() -> None:
     now = without(Layout("pve-lab", ("pve01", "pve02", "pve03", "pve04"), links=1), "pve03", "pve04")
     assert now.expected("pve01") == 5
-    assert settled(write(now, "pve01", conf=now.member_conf("pve01").without("pve04"))).expected("pve01") == 3
+    assert converge(write(now, "pve01", conf=now.member_conf("pve01").without("pve04"))).expected("pve01") == 3
 
 
 def test_the_number_is_forgotten_when_corosync_ends() -> None:
     now = force(without(THREE, "pve02", "pve03"), "pve01", 1)
     for power in (Power.OFF, Power.ON):
-        now = settled(now.with_power("pve01", power))
+        now = converge(now.with_power("pve01", power))
     assert not now.is_quorate("pve01")

@@ -7,19 +7,19 @@ from functools import partial
 
 import pytest
 
-from bot.action import NoArgs, Step
-from bot.actions.ha import adding, arming, disarming, removing, setting
-from bot.actions.ha.facts import Adding, Disarming, Facts, OfService, Setting
-from bot.actions.ha.typed import Sid, State
-from bot.cluster.guest_file import GuestFile
-from bot.cluster.ha import Ha
-from bot.cluster.ha_resources import HaResources
+from bot.actions.ha import add, arm, disarm, remove, set_state
+from bot.actions.ha.args import RequestedState, ServiceId
+from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.status import Ha
+from bot.cluster.pve.guest_config import GuestFile
+from bot.core.action import NoArgs, Step
+from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Situation
-from tests.actions.live_cluster import THREE, Live, look
-from tests.demo.asking import Card, ask
+from tests.demo.demo_process import Demo, running_demo
 from tests.demo.hosts import Hosts
-from tests.demo.running import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
 
 pytestmark = pytest.mark.integration
 
@@ -28,7 +28,7 @@ WELL = "success exited 0"
 
 @pytest.fixture
 def hosts() -> Hosts:
-    return Hosts(SimulatedCluster(Situation(THREE), pace=0.01))
+    return Hosts(SimulatedCluster(ClusterState(THREE), pace=0.01))
 
 
 def told(hosts: Hosts) -> dict[str, str]:
@@ -72,24 +72,24 @@ def test_disarmed_is_disarmed_everywhere_until_it_is_armed(hosts: Hosts) -> None
 
 
 def seen(hosts: Hosts) -> Facts:
-    found: Facts = look("ha add 100", Live(hosts.cluster))
+    found: Facts = gather_facts("ha add 100", HealthyNodes(hosts.cluster))
     return found
 
 
 def guarded(hosts: Hosts, script: str) -> str:
     """What it objects to on pve01, "" for nothing."""
-    said = hosts.cluster._judge("pve01", script, 10.0)
+    said = hosts.cluster._run_guard("pve01", script, 10.0)
     return said.stderr if said.exit else ""
 
 
 def test_the_plans_run_and_their_guards_hold(hosts: Hosts) -> None:
-    sid = Sid("100")
+    sid = ServiceId("100")
     plans: list[Callable[[Facts], tuple[Step, ...]]] = [
-        partial(adding.plan, Adding(sid)),
-        partial(setting.plan, Setting(sid, state=State("stopped"))),
-        partial(disarming.plan, Disarming()),
-        partial(arming.plan, NoArgs()),
-        partial(removing.plan, OfService(sid)),
+        partial(add.plan, AddArgs(sid)),
+        partial(set_state.plan, SetArgs(sid, state=RequestedState("stopped"))),
+        partial(disarm.plan, DisarmArgs()),
+        partial(arm.plan, NoArgs()),
+        partial(remove.plan, RemoveArgs(sid)),
     ]
     for plan in plans:
         before = seen(hosts)
@@ -102,7 +102,7 @@ def test_the_plans_run_and_their_guards_hold(hosts: Hosts) -> None:
 
 
 def test_a_guest_that_moved_meanwhile_is_not_added(hosts: Hosts) -> None:
-    [step] = adding.plan(Adding(Sid("100")), seen(hosts))
+    [step] = add.plan(AddArgs(ServiceId("100")), seen(hosts))
     assert hosts.run("pve01", "qm migrate 100 pve02 --online").result == WELL
     assert guarded(hosts, step.guard) == "guest 100 is not on pve01\n"
 
@@ -115,7 +115,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def approved(demo: Demo, line: str) -> Card:
     """Asked by alice, approved by bob, done."""
-    card = ask(demo, line)
+    card = submit_request(demo, line)
     card.click("U0BOB", "approve")
     card.becomes("done")
     return card
@@ -123,7 +123,7 @@ def approved(demo: Demo, line: str) -> Card:
 
 def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
     assert "HA looks after nothing" in demo.types("ha")
-    card = ask(demo, "ha add 100")
+    card = submit_request(demo, "ha add 100")
     assert "This arms the first HA watchdog" in card.text
     card.click("U0ALICE", "approve")
     assert "done" not in card.text
@@ -139,7 +139,7 @@ def test_a_second_person_has_a_guest_kept_and_let_go_again(demo: Demo) -> None:
 
 
 def test_the_disks_of_its_guests_are_on_shared_storage() -> None:
-    found: Facts = look("ha add 100", Live())
+    found: Facts = gather_facts("ha add 100", HealthyNodes())
     assert found.file.any == GuestFile(exists=True, storages=("nfs",))
     assert found.resources.any is not None
     assert found.resources.any.rooms["pve01", "nfs"].is_shared  # type: ignore[index]  # names are words

@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -25,14 +25,14 @@ def done(card: Card, by: str = "U0BOB") -> None:
 
 
 def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
-    card = ask(demo, ADD)
+    card = submit_request(demo, ADD)
     assert "+    ring2_addr: 10.0.0.11" in card.text
     done(card)
     assert "is in force on all nodes" in card.text
     assert "Link 2" in demo.types("links")
-    done(ask(demo, "links priority 2=10"), "U0ALICE")
+    done(submit_request(demo, "links priority 2=10"), "U0ALICE")
     assert "priority 10" in demo.types("links")
-    done(ask(demo, "links remove 2"))
+    done(submit_request(demo, "links remove 2"))
     assert "Link 2" not in demo.types("links")
 
 

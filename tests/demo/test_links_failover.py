@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import ask
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -18,7 +18,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def test_the_failover_is_proved_and_the_link_is_back(demo: Demo) -> None:
     demo.sim("node", node="pve04", power="on")
-    card = ask(demo, "links test 0 --node pve02 --seconds 6")
+    card = submit_request(demo, "links test 0 --node pve02 --seconds 6")
     assert "Only UDP port 5405 between 10.0.1.12 (pve02)" in card.text
     card.click("U0BOB", "approve") if "approve" in card.buttons else card.send(card.open_form("U0BOB"), "U0BOB")
     card.becomes("done")

@@ -9,16 +9,15 @@ import pytest
 
 from bot.actions.maintenance import enter, leave
 from bot.actions.maintenance.facts import Args, Facts
-from bot.cluster.ha import Ha
-from bot.cluster.ha_log import HaLog
-from bot.cluster.lrm import Lrms
+from bot.cluster.ha.log import HaLog
+from bot.cluster.ha.status import Ha, Lrms
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Situation
-from bot.names import NodeName
-from tests.actions.live_cluster import THREE, Live, look
-from tests.demo.asking import ask
+from tests.demo.demo_process import Demo, running_demo
 from tests.demo.hosts import Hosts
-from tests.demo.running import Demo, running_demo
+from tests.demo.request_cards import submit_request
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
 
 pytestmark = pytest.mark.integration
 
@@ -31,7 +30,7 @@ ARGS = Args(NodeName("pve03"))
 
 @pytest.fixture
 def hosts() -> Hosts:
-    return Hosts(SimulatedCluster(Situation(LAYOUT), pace=0.01))
+    return Hosts(SimulatedCluster(ClusterState(LAYOUT), pace=0.01))
 
 
 def tell(hosts: Hosts, verb: str) -> None:
@@ -53,7 +52,7 @@ def test_what_runs_leaves_the_node_and_comes_back_and_the_rest_stays(hosts: Host
     lrms: Lrms = hosts.fact(Lrms, "pve01")
     assert [lrms.in_maintenance(node) for node in THREE.nodes] == [False, False, True]
     log: HaLog = hosts.fact(HaLog, "pve01")
-    assert log.since_us("pve03") is not None
+    assert log.maintenance_since_us("pve03") is not None
     tell(hosts, "disable")
     assert places(hosts) == {"vm:300": "pve03", "vm:301": "pve03", "ct:302": "pve03"}
     assert hosts.fact(Ha, "pve01").homes == {}
@@ -69,18 +68,18 @@ def test_without_quorum_or_for_a_stranger_nothing_is_taken(hosts: Hosts) -> None
 
 
 def seen(hosts: Hosts, line: str = "maintenance enter pve03") -> Facts:
-    found: Facts = look(line, Live(hosts.cluster))
+    found: Facts = gather_facts(line, HealthyNodes(hosts.cluster))
     return found
 
 
 def test_the_plan_runs_and_its_guards_hold(hosts: Hosts) -> None:
     before = seen(hosts)
-    assert before.moving(NodeName("pve03")) == ("ct:302", "vm:300")
+    assert before.movable_services(NodeName("pve03")) == ("ct:302", "vm:300")
     for step in enter.plan(ARGS, before):
         assert guarded(hosts, step.guard) == ""
         assert hosts.run_words(str(step.on), step.argv).result == WELL
     after = seen(hosts, "maintenance leave pve03")
-    assert after.at_home(NodeName("pve03")) == ("ct:302", "vm:300")
+    assert after.returning_services(NodeName("pve03")) == ("ct:302", "vm:300")
     assert "nodes in maintenance of this name: 1; approved: 0" in guarded(hosts, enter.plan(ARGS, before)[0].guard)
     for step in leave.plan(ARGS, after):
         assert guarded(hosts, step.guard) == ""
@@ -90,7 +89,7 @@ def test_the_plan_runs_and_its_guards_hold(hosts: Hosts) -> None:
 
 def guarded(hosts: Hosts, script: str) -> str:
     """What it objects to on pve01, "" for nothing."""
-    said = hosts.cluster._judge("pve01", script, 10.0)
+    said = hosts.cluster._run_guard("pve01", script, 10.0)
     return said.stderr if said.exit else ""
 
 
@@ -107,7 +106,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -> None:
     assert "No node is in maintenance" in demo.types("maintenance")
-    card = ask(demo, "maintenance enter pve03")
+    card = submit_request(demo, "maintenance enter pve03")
     assert "HA has no services here at all" in card.text
     assert "If pve03 is then switched off" in card.text
     card.click("U0ALICE", "approve")
@@ -115,7 +114,7 @@ def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -
     said = demo.types("maintenance status")
     assert "pve03 is in maintenance since" in said
     assert "in maintenance already" in demo.types("maintenance enter pve03")
-    end = ask(demo, "maintenance leave pve03")
+    end = submit_request(demo, "maintenance leave pve03")
     end.click("U0ALICE", "approve")
     end.becomes("done")
     assert "No node is in maintenance" in demo.types("maintenance")

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.demo.asking import ask, until
-from tests.demo.running import running_demo
+from tests.demo.demo_process import running_demo
+from tests.demo.request_cards import submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -19,7 +19,7 @@ PRINTED = "Writing corosync config to /etc/pve/corosync.conf"
 
 def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
-        card = ask(demo, "create pve-new --node new01", channel=NEW)
+        card = submit_request(demo, "create pve-new --node new01", channel=NEW)
         card.click("U0BOB", "approve")
         assert PRINTED in card.becomes("done")
         events = demo.ask("audit", "list", "what:run.finished", "--json")["events"]

@@ -11,12 +11,12 @@ from typing import Any
 
 import pytest
 
-from bot.cluster.members import Members
-from bot.demo.cluster import shared
-from bot.demo.cluster.conf import Member
-from bot.demo.cluster.pve import key_of
+from bot.cluster.pve.members import Members
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.conf import ConfMember
+from bot.demo.cluster.model.pve import root_key_comment
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import Layout, Power, Situation
 from tests.demo.hosts import Hosts
 
 RECORDED: dict[str, Any] = json.loads(
@@ -27,17 +27,17 @@ HOSTS = Layout("lab", NODES, prefix="10.88", has_qdevice=False, standalone=True,
 MEMBER = "10.88.1.11"
 
 
-def situation(*members: str, full: frozenset[str] = frozenset()) -> Situation:
+def situation(*members: str, full: frozenset[str] = frozenset()) -> ClusterState:
     """*members* are a cluster, by hand; *full*: who has guests."""
     layout = replace(HOSTS, empty=HOSTS.empty - full)
-    now = Situation(layout)
-    listed = [Member(node, layout.number(node), _links(layout, node)) for node in members]
+    now = ClusterState(layout)
+    listed = [ConfMember(node, layout.number(node), _links(layout, node)) for node in members]
     if not listed:
         return now
-    together = replace(HOSTS, standalone=False).begins_as(members[0])
+    together = replace(HOSTS, standalone=False).initial_pve(members[0])
     assert together.conf is not None
     conf = replace(together.conf, members=tuple(listed))
-    alike = replace(together, conf=conf, nodes=members, keys=tuple(map(key_of, members)))
+    alike = replace(together, conf=conf, nodes=members, keys=tuple(map(root_key_comment, members)))
     return replace(now, pve=tuple((node, alike) for node in members))
 
 
@@ -45,22 +45,22 @@ def _links(layout: Layout, node: str) -> tuple[tuple[int, str], ...]:
     return tuple((link, layout.address(node, link)) for link in (0, 1))
 
 
-def known(now: Situation, node: str) -> Situation:
+def known(now: ClusterState, node: str) -> ClusterState:
     return replace(now, known=((node, (MEMBER,)),))
 
 
-def trusted(now: Situation, node: str) -> Situation:
-    return known(shared.write(now, "pve01", keys=(*now.pve_of("pve01").keys, key_of(node))), node)
+def trusted(now: ClusterState, node: str) -> ClusterState:
+    return known(pmxcfs.write(now, "pve01", keys=(*now.pve_of("pve01").keys, root_key_comment(node))), node)
 
 
-def listed_only(now: Situation, node: str) -> Situation:
+def listed_only(now: ClusterState, node: str) -> ClusterState:
     """The cluster has it in its list; it never came."""
-    conf = now.member_conf("pve01").with_member(Member(node, HOSTS.number(node), _links(HOSTS, node)))
-    return shared.write(now, "pve01", conf=conf)
+    conf = now.member_conf("pve01").with_member(ConfMember(node, HOSTS.number(node), _links(HOSTS, node)))
+    return pmxcfs.write(now, "pve01", conf=conf)
 
 
 ONE, TWO, THREE = situation("pve01"), situation("pve01", "pve02"), situation(*NODES)
-CASES: dict[str, Callable[[], Situation]] = {
+CASES: dict[str, Callable[[], ClusterState]] = {
     "delnode_standalone": situation,
     "create_bad_underscore": situation,
     "create_bad_long": situation,

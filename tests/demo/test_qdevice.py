@@ -9,26 +9,24 @@ from typing import Any
 
 import pytest
 
-from bot.actions.qdevice import undo
-from bot.cluster.apt import INSTALL, AptTrial, install, remove
-from bot.cluster.qdevice import QdeviceDaemon
-from bot.cluster.qdevice_store import QdeviceStore
-from bot.cluster.qnetd import Qnetd, QnetdCertificates
-from bot.cluster.quorum import Quorum
-from bot.demo.cluster.qnetd import Outside
+from bot.actions.qdevice import common
+from bot.cluster.host.apt import INSTALL, AptTrial, install_argv, remove_argv
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore
+from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, QnetdHostState, Service
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.demo.cluster.situation import QNETD, Layout, Power, Service, Situation
 from tests.demo.hosts import Hosts
 
 RECORDED: dict[str, Any] = json.loads(
     (Path(__file__).parent.parent / "data/pvecm/qdevice-9.1.6.json").read_text(encoding="utf-8")
 )
 PAIR = Layout("lab", ("pve01", "pve02"), has_qdevice=False, prefix="10.88", qnetd="10.88.1.20", version=3)
-TWO, WITH = Situation(PAIR), Situation(replace(PAIR, has_qdevice=True))
+TWO, WITH = ClusterState(PAIR), ClusterState(replace(PAIR, has_qdevice=True))
 SETUP = ("pvecm", "qdevice", "setup", PAIR.qnetd)
 
 
-def after(now: Situation, *argv: str) -> tuple[Any, Hosts]:
+def after(now: ClusterState, *argv: str) -> tuple[Any, Hosts]:
     hosts = Hosts(SimulatedCluster(now, pace=0.01))
     return hosts.run_words("pve01", argv), hosts
 
@@ -47,7 +45,7 @@ def after(now: Situation, *argv: str) -> tuple[Any, Hosts]:
         ("qdevice_remove_again", TWO, ("pvecm", "qdevice", "remove")),
     ],
 )
-def test_it_says_what_the_real_one_said(name: str, now: Situation, argv: tuple[str, ...]) -> None:
+def test_it_says_what_the_real_one_said(name: str, now: ClusterState, argv: tuple[str, ...]) -> None:
     recorded = RECORDED[name]
     trace, _ = after(now, *argv)
     assert trace.out == recorded["stdout"]
@@ -61,7 +59,7 @@ def test_a_broken_setup_is_in_the_way_until_it_is_forced_or_undone() -> None:
     assert trace.err == RECORDED["setup_again"]["stderr"].splitlines(keepends=True)[-1]
     _, hosts = after(broken, *SETUP, "--force")
     assert hosts.cluster.situation.member_conf("pve02").has_qdevice
-    _, hosts = after(broken, "sh", "-c", undo.SCRIPT, undo.NAME)
+    _, hosts = after(broken, "sh", "-c", common.CLEANUP_SCRIPT, common.CLEANUP_NAME)
     assert not hosts.cluster.situation.traces
 
 
@@ -78,7 +76,7 @@ def test_the_vote_comes_and_goes_on_all_nodes() -> None:
 
 
 def test_an_odd_cluster_gets_lms_and_as_many_votes_as_others_but_one() -> None:
-    three = Situation(replace(PAIR, nodes=("pve01", "pve02", "pve03")))
+    three = ClusterState(replace(PAIR, nodes=("pve01", "pve02", "pve03")))
     trace, _ = after(three, *SETUP)
     assert trace.err == "Clusters with an odd node count are not officially supported!\n"
     _, hosts = after(three, *SETUP, "--force")
@@ -90,7 +88,7 @@ def test_an_odd_cluster_gets_lms_and_as_many_votes_as_others_but_one() -> None:
 # The host outside
 
 
-def outside(now: Situation, *argv: str) -> tuple[Any, Hosts]:
+def outside(now: ClusterState, *argv: str) -> tuple[Any, Hosts]:
     hosts = Hosts(SimulatedCluster(now, pace=0.01))
     return hosts.run_words(QNETD, argv), hosts
 
@@ -104,17 +102,17 @@ def test_qnetd_lists_the_clusters_whose_nodes_live_and_signs_for_good() -> None:
 
 
 def test_packages_come_and_go_by_apt_as_it_said_before() -> None:
-    lacking = replace(TWO, lacking=frozenset({"pve02"}), outside=Outside(has_qnetd=False))
+    lacking = replace(TWO, lacking=frozenset({"pve02"}), outside=QnetdHostState(has_qnetd=False))
     hosts = Hosts(SimulatedCluster(lacking, pace=0.01))
     for node, package in (("pve02", "corosync-qdevice"), (QNETD, "corosync-qnetd")):
         trial = AptTrial.argv(*INSTALL, package)
         assert hosts.said(AptTrial, node, trial).fresh == (f"{package} 3.0.3-1",)
-        hosts.run_words(node, install(package))
+        hosts.run_words(node, install_argv(package))
         assert hosts.said(AptTrial, node, trial).fresh == ()
     assert hosts.fact(QdeviceDaemon, "pve02").installed
     hosts.run_words(QNETD, ("systemctl", "disable", "--now", "corosync-qnetd"))
     assert not hosts.said(Qnetd, QNETD, Qnetd.argv()).running
-    hosts.run_words(QNETD, remove("corosync-qnetd"))
+    hosts.run_words(QNETD, remove_argv("corosync-qnetd"))
     assert not hosts.said(Qnetd, QNETD, Qnetd.argv()).installed
 
 

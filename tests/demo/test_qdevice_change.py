@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -25,7 +25,7 @@ def done(card: Card) -> None:
 
 
 def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
-    card = ask(demo, "qdevice remove --server")
+    card = submit_request(demo, "qdevice remove --server")
     assert "Remove corosync-qnetd from qnetd" in card.text
     done(card)
     assert "has no QDevice any more" in card.text
@@ -33,7 +33,7 @@ def test_qnetd_goes_with_the_device_and_comes_back(demo: Demo) -> None:
     refused = demo.types("qdevice setup 10.0.1.100")
     assert "does not reach TCP port 5403" in refused
     assert "--prepare" in refused
-    card = ask(demo, "qdevice setup 10.0.1.100 --prepare")
+    card = submit_request(demo, "qdevice setup 10.0.1.100 --prepare")
     assert "Install corosync-qnetd on qnetd" in card.text
     done(card)
     assert "5 of 5 votes" in demo.types("status")

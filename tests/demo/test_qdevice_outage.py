@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from tests.demo.asking import ask
-from tests.demo.running import running_demo
+from tests.demo.demo_process import running_demo
+from tests.demo.request_cards import submit_request
 
 pytestmark = pytest.mark.integration
 
@@ -16,7 +16,7 @@ def test_expected_1_and_restore_complete_under_approval(tmp_path: Path) -> None:
     with running_demo(tmp_path) as demo:
         for host in ("qnetd", "pve02", "pve03"):
             demo.sim("node", node=host, power="off")
-        card = ask(demo, "expected 1")
+        card = submit_request(demo, "expected 1")
         card.approve("U0BOB", statement="The other rack has no power")
         card.becomes("done")
         card.tells("Quorum: 1 vote of 1 expected")
@@ -24,7 +24,7 @@ def test_expected_1_and_restore_complete_under_approval(tmp_path: Path) -> None:
 
         for host in ("qnetd", "pve02", "pve03", "pve04"):
             demo.sim("node", node=host, power="on")
-        card = ask(demo, "qdevice restore")
+        card = submit_request(demo, "qdevice restore")
         card.click("U0BOB", "approve") if "approve" in card.buttons else card.approve("U0BOB")
         card.tells("The QDevice votes again: 5 of 5 votes")
         events = demo.ask("audit", "list", "--json", "--limit", "1000")["events"]

@@ -5,8 +5,8 @@ from urllib.error import HTTPError
 
 import pytest
 
-from tests.demo.asking import Card, ask, until
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -26,7 +26,7 @@ def test_a_node_with_guests_is_not_separated(demo: Demo) -> None:
 
 
 def test_a_stuck_node_is_separated_after_its_name_was_typed(demo: Demo) -> None:
-    card: Card = ask(demo, "reset pve04")
+    card: Card = submit_request(demo, "reset pve04")
     form = card.open_form("U0BOB")
     assert card.send(form, "U0BOB", typed="pve-prod")["errors"].keys() == {"typed"}
     card.send(form, "U0BOB", typed="pve04")

@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.demo.asking import Card, ask, until
-from tests.demo.running import Demo, running_demo
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, submit_request, until
 
 pytestmark = pytest.mark.integration
 
@@ -24,7 +24,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 def done(demo: Demo, line: str, typed: str = "") -> Card:
     """Asked for by alice, approved by bob, done."""
-    card = ask(demo, line, channel=NEW)
+    card = submit_request(demo, line, channel=NEW)
     if "approve" in card.buttons:
         card.click("U0BOB", "approve")
     else:

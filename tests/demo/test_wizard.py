@@ -7,8 +7,8 @@ from typing import Any
 
 import pytest
 
-from tests.demo.asking import Card, cards, messages, until, words_of
-from tests.demo.running import Demo, Site, running_demo
+from tests.demo.demo_process import Demo, Site, running_demo
+from tests.demo.request_cards import Card, blocks_text, cards, messages, until
 
 pytestmark = pytest.mark.integration
 
@@ -57,7 +57,7 @@ def test_three_clicks_ask_for_a_cluster_of_three(demo: Demo) -> None:
     assert sends(demo, opened(demo, HOSTS, "--wizard")) == {}
     assert sends(demo, page(demo, NETWORKS)) == {}
     last = page(demo, ASK)
-    assert "Those that join have no guests: yes" in words_of(last["blocks"])
+    assert "Those that join have no guests: yes" in blocks_text(last["blocks"])
     assert sends(demo, last) == {}
     approved(demo).becomes("done")
     until(lambda: "has quorum: 3 of 3 votes" in demo.types("status", channel=NEW) or None)
@@ -72,14 +72,14 @@ def test_what_is_in_the_way_is_mended_and_looked_at_again_and_two_nodes_lead_to_
     demo.sim("node", node="new02", power="off")
     assert sends(demo, page(demo, NETWORKS)) == {}
     refused = page(demo, AGAIN)
-    assert "new02 does not answer" in words_of(refused["blocks"])
+    assert "new02 does not answer" in blocks_text(refused["blocks"])
     demo.sim("node", node="new02", power="on")
     until(lambda: (sends(demo, page(demo, AGAIN)) == {} and _may_ask(demo)) or None)
     assert sends(demo, page(demo, ASK)) == {}
     card = approved(demo)
     card.becomes("done")
     device = presses(demo, card)
-    assert "With a QDevice it is 1" in words_of(device["blocks"])
+    assert "With a QDevice it is 1" in blocks_text(device["blocks"])
     assert sends(demo, device, address="qnetd").keys() == {"address"}
     assert sends(demo, device, address="10.20.1.100") == {}
 
@@ -92,7 +92,7 @@ def presses(demo: Demo, card: Card) -> View:
 
 
 def _offers(message: dict[str, Any], card: Card) -> bool:
-    return message.get("thread_ts") == card.ts and "Ask: wizard" in words_of(message["blocks"])
+    return message.get("thread_ts") == card.ts and "Ask: wizard" in blocks_text(message["blocks"])
 
 
 def _may_ask(demo: Demo) -> bool:
@@ -117,7 +117,7 @@ def test_it_goes_on_where_it_was_after_a_closed_window_and_a_killed_bot(
         view = opened(demo, NETWORKS)
         assert _second(view) == "10.20.0.0/24"
         assert sends(demo, view) == {}
-        assert "build other new01=10.20.1.11,10.20.0.11" in words_of(page(demo, ASK)["blocks"])
+        assert "build other new01=10.20.1.11,10.20.0.11" in blocks_text(page(demo, ASK)["blocks"])
 
 
 def _second(view: View) -> str:

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 import time
 
-from bot.action import Output
+from bot.connectors.ssh import step_unit
+from bot.core.action import CommandResult
+from bot.core.step_ticket import StepResult, StepStatus, StepTicket, interpret_status
 from bot.demo.cluster.simulated import SimulatedCluster
-from bot.run import Outcome, Ticket, Trace, outcome
-from bot.ssh import run_once
 
 
-def start(cluster: SimulatedCluster, ticket: Ticket, cut_after: int | None = None) -> int:
+def start(cluster: SimulatedCluster, ticket: StepTicket, cut_after: int | None = None) -> int:
     """Its exit code. *cut_after*: the connection breaks after so many bytes."""
-    argv, stdin = run_once.start(ticket)
+    argv, stdin = step_unit.start_command(ticket)
     left = [stdin[:cut_after]]
 
     def read(most: int) -> bytes:
@@ -22,12 +22,12 @@ def start(cluster: SimulatedCluster, ticket: Ticket, cut_after: int | None = Non
     return cluster.run(ticket.node, argv, read).exit
 
 
-def trace(cluster: SimulatedCluster, ticket: Ticket) -> Trace:
-    said = cluster.run(ticket.node, run_once.trace(ticket))
-    return run_once.traced(Output(ticket.node, said.exit, said.stdout, said.stderr))
+def trace(cluster: SimulatedCluster, ticket: StepTicket) -> StepStatus:
+    said = cluster.run(ticket.node, step_unit.status_command(ticket))
+    return step_unit.parse_status(CommandResult(ticket.node, said.exit, said.stdout, said.stderr))
 
 
-def ended(cluster: SimulatedCluster, ticket: Ticket) -> Trace:
+def wait_for_end(cluster: SimulatedCluster, ticket: StepTicket) -> StepStatus:
     end = time.monotonic() + 60
     while (found := trace(cluster, ticket)).is_active:
         assert time.monotonic() < end
@@ -35,7 +35,7 @@ def ended(cluster: SimulatedCluster, ticket: Ticket) -> Trace:
     return found
 
 
-def ran(cluster: SimulatedCluster, ticket: Ticket) -> Outcome:
+def run_ticket(cluster: SimulatedCluster, ticket: StepTicket) -> StepResult:
     boot_id = trace(cluster, ticket).boot_id
     assert start(cluster, ticket) == 0
-    return outcome(ended(cluster, ticket), boot_id)
+    return interpret_status(wait_for_end(cluster, ticket), boot_id)

@@ -5,8 +5,8 @@ import re
 from hashlib import sha256
 from types import SimpleNamespace
 
-from bot.demo.cluster.certificates import Authority
-from tests.in_process import split_option
+from bot.demo.cluster.model.ca import SimulatedCa
+from tests.support.in_process import split_option
 
 NOW = 1_800_000_000
 MAX_PING_PAYLOAD = 1472
@@ -22,7 +22,7 @@ RUNNING_UNIT = {
     "NRestarts": "0",
     "ConditionResult": "yes",
 }
-_CA = Authority(SimpleNamespace(domain="lab", management=lambda node: f"10.77.0.1{node[-1]}"), NOW)
+_CA = SimulatedCa(SimpleNamespace(domain="lab", management=lambda node: f"10.77.0.1{node[-1]}"), NOW)
 
 
 class Node:
@@ -195,7 +195,7 @@ class Node:
         return 0 if len(lines) == len(names) else 2, "".join(lines), ""
 
     def do_bash(self, args):
-        """Only the probes of `bot.cluster.paths` and `bot.cluster.ssh_trust`."""
+        """Only the probes of `bot.cluster.host.reachability` and `bot.cluster.host.ssh_trust`."""
         if args[2:3] == ["trust"]:
             return _ok("".join(f"{address} 0|\n" for address in args[3::2]))
         if "ping_()" not in args[1]:

@@ -4,11 +4,11 @@ import json
 import re
 from pathlib import Path
 
-from bot.action import Output
-from bot.names import NodeName, shortened
-from bot.ssh import words
+from bot.connectors.ssh import messages
+from bot.core.action import CommandResult
+from bot.core.names import NodeName, truncate
 from tests.field.node import NOW, Node
-from tests.in_process import run, ssh_failure
+from tests.support.in_process import run, ssh_failure
 
 DATA = Path(__file__).parents[1] / "data" / "field"
 CASES = sorted(path.stem for path in DATA.glob("*.json") if path.stem != "base")
@@ -47,18 +47,18 @@ class FieldNodes:
     def _answer(self, call):
         state, line = self.states[call.node], " ".join(call.argv)
         if state is None:
-            return ssh_failure(words.REFUSED, call.node)
+            return ssh_failure(messages.REFUSED, call.node)
         if state.get("refuses_login"):
-            return ssh_failure(words.LOGIN_REFUSED, call.node)
+            return ssh_failure(messages.LOGIN_REFUSED, call.node)
         if state.get("etc_pve") == "hangs" and "/etc/pve" in line:
-            return ssh_failure(words.TOO_LATE, call.node, command=shortened(line), limit=call.timeout_s)
+            return ssh_failure(messages.COMMAND_TIMEOUT, call.node, command=truncate(line), limit=call.timeout_s)
         answer = Node(call.node, state).run(call.argv)
         if answer is None:
             self.unknown.append(call)
             answer = 127, "", f"env: '{call.argv[0]}': No such file or directory\n"
         status, stdout, stderr = answer
         stdout = re.sub(r"@NOW(-\d+)?@", lambda match: str(NOW + int(match[1] or 0)), stdout)
-        return Output(call.node, status, stdout, stderr, sent_at_us=NOW * 1_000_000)
+        return CommandResult(call.node, status, stdout, stderr, sent_at_us=NOW * 1_000_000)
 
 
 def play(case, line="diagnose", changes=None):

@@ -5,17 +5,17 @@ import json
 import pytest
 from typer.testing import CliRunner
 
-from bot import config
-from bot.action import Level
 from bot.cli import app
+from bot.config import loader
+from bot.core.action import Severity
 from tests.field.player import CASES, DATA, FieldNodes, play
-from tests.in_process import run
+from tests.support.in_process import run
 
-BAD, WARNING = Level.BAD, Level.WARNING
+BAD, WARNING = Severity.BAD, Severity.WARNING
 
 # case: the level of `diagnose`, and all of its warnings and problems in order
 DIAGNOSES = {
-    "0-control": (Level.NOTE, []),
+    "0-control": (Severity.NOTE, []),
     "a-ha-manager-dead": (BAD, ["ha.master-stale", "ha.single-link"]),
     "a-host-key-stale": (WARNING, ["ssh.pinned-host-key-stale"]),
     "a-mtu": (WARNING, ["link.mtu-discovery-stalled"]),
@@ -32,7 +32,7 @@ DIAGNOSES = {
     "d-login-refused": (BAD, ["pmxcfs.offline"]),
     "d-name-on-loopback": (BAD, ["pmxcfs.not-mounted"]),
     "d-stray-files": (BAD, ["pmxcfs.not-mounted"]),
-    "e-just-started": (Level.NOTE, []),
+    "e-just-started": (Severity.NOTE, []),
     "f-lms": (WARNING, ["qdevice.odd-node-count"]),
     "f-lms-no-quorum": (BAD, ["quorum.lost", "qdevice.daemon-stopped", "qdevice.odd-node-count"]),
     "f-names": (WARNING, ["conf.link-hostname"]),
@@ -69,7 +69,7 @@ def test_diagnose_reports_the_cause_and_nothing_else(case):
     nodes = FieldNodes(case)
     result = run(nodes, "diagnose")
     assert (result.report.level, result.alarms) == DIAGNOSES[case]
-    assert [finding.code for finding in result.findings if finding.level is Level.UNKNOWN] == []
+    assert [finding.code for finding in result.findings if finding.level is Severity.UNKNOWN] == []
     assert nodes.unknown == []
 
 
@@ -78,8 +78,8 @@ def test_the_finding_has_the_right_values_and_remedy(case):
     stated, remedy, misleading = DETAILS[case]
     result = play(case)
     cause = result.findings[0]
-    assert [value for value in stated if value not in cause.text.to("en")] == []
-    assert [value for value in remedy if value not in cause.fix.to("en")] == []
+    assert [value for value in stated if value not in cause.text.render("en")] == []
+    assert [value for value in remedy if value not in cause.fix.render("en")] == []
     assert [value for value in misleading if value in result.text] == []
 
 
@@ -91,7 +91,7 @@ def test_the_finding_has_the_right_values_and_remedy(case):
         ("a-pvestatd-crashed", "nodes", WARNING, "service.not-running"),
         ("a-mtu", "links", WARNING, "link.mtu-discovery-stalled"),
         ("d-login-refused", "status", BAD, "pmxcfs.offline"),
-        ("f-udpu", "links", Level.NOTE, "link.no-statistics"),
+        ("f-udpu", "links", Severity.NOTE, "link.no-statistics"),
     ],
 )
 def test_other_reports_agree_with_diagnose(case, line, level, code):
@@ -149,4 +149,4 @@ def test_a_configuration_with_a_byte_order_mark_is_read(tmp_path):
         '[clusters.lab]\nchannels = ["C0OPS"]\nnodes = [{ name = "pve01", host = "127.0.0.1" }]\n',
         encoding="utf-8-sig",
     )
-    assert list(config.load(path).clusters) == ["lab"]
+    assert list(loader.load(path).clusters) == ["lab"]

@@ -5,15 +5,15 @@ from functools import cache
 
 import pytest
 
+from bot.commands.suggestions import extract_command
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import QNETD, Power, Service
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new, pve_prod
-from bot.demo.cluster.situation import QNETD, Power, Service
-from bot.names import NodeName
-from bot.offers import named
-from tests.contract import situations
+from tests.contract import scenarios
 from tests.field.player import CASES, FieldNodes
-from tests.in_process import ACTIONS, run
 from tests.real_pve.replay import STATES, ReplayedNodes, commands
-from tests.simulated import SimulatedNodes
+from tests.support.in_process import ACTIONS, run
+from tests.support.simulated_nodes import SimulatedNodes
 
 REPORTS = ("status", "diagnose", "nodes", "links", "expected", "qdevice", "certs", "corosync", "ha", "maintenance")
 CLUSTER_CHANGES = (
@@ -59,13 +59,13 @@ def _off(situation, *hosts):
 
 PROD = pve_prod()
 WITH_HA = replace(PROD, layout=replace(PROD.layout, files=(*PROD.layout.files, ("ha/resources.cfg", "vm: 300\n"))))
-DEMO = {name: case.simulated for name, case in situations.CASES.items()} | {
+DEMO = {name: case.simulated for name, case in scenarios.CASES.items()} | {
     "pve-new": pve_new(),
     "pve-prod": PROD,
     "two nodes off": _off(PROD, "pve03"),
     "lone survivor": _off(PROD, "pve02", "pve03"),
     "lone survivor without qnetd": _off(PROD, "pve02", "pve03", QNETD),
-    "one of two without qnetd": _off(situations.PAIRED, "pve02", QNETD),
+    "one of two without qnetd": _off(scenarios.PAIRED, "pve02", QNETD),
     "a node and qnetd off": _off(PROD, QNETD),
     "a node isolated": PROD.with_link("pve03", 0, up=False).with_link("pve03", 1, up=False),
     "a node off and corosync stopped": PROD.with_service("pve03", Service.COROSYNC, runs=False),
@@ -82,7 +82,7 @@ def refused_suggestions(answer, lines):
         if answer(line).answer.proposal:
             continue  # a plan's advice is for the state after the change
         for finding in answer(line).findings:
-            for suggested in {finding.ask, named(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
+            for suggested in {finding.ask, extract_command(finding.fix, ACTIONS) if finding.fix else ""} - {""}:
                 if (result := answer(suggested)).refused:
                     reasons = sorted({blocker.code for blocker in result.findings if blocker.blocks}) or result.text
                     refused.add(f"{finding.code} suggests `{suggested}`, refused: {reasons}")

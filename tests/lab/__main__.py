@@ -12,106 +12,106 @@ from collections.abc import Callable
 from tests.lab.inventory import inventory, memory
 from tests.lab.kernel import LabError
 from tests.lab.lab import Lab
-from tests.lab.requirements import why_not
+from tests.lab.requirements import unavailable_reason
 
-Words = argparse.Namespace
+Arguments = argparse.Namespace
 
 
-def up(lab: Lab, words: Words) -> None:
+def up(lab: Lab, words: Arguments) -> None:
     """boot nodes that form one quorate cluster"""
     began = time.monotonic()
     lab.up(words.count, words.links, qnetd=words.qnetd, standalone=words.standalone, token=words.token)
-    _say(f"{words.count} nodes up in {time.monotonic() - began:.1f} s, {memory(lab) >> 20} MiB")
+    _print(f"{words.count} nodes up in {time.monotonic() - began:.1f} s, {memory(lab) >> 20} MiB")
 
 
-def exec_(lab: Lab, words: Words) -> int:
+def exec_(lab: Lab, words: Arguments) -> int:
     """run a command in a node, past SSH"""
     return lab.exec(words.node, *_command(words), capture_output=False, stdin=None).returncode
 
 
-def run(lab: Lab, words: Words) -> None:
+def run(lab: Lab, words: Arguments) -> None:
     """run a command, e.g. a test run, in the lab's own network"""
     lab.enter_network()
     os.execvp(_command(words)[0], _command(words))
 
 
-def kill(lab: Lab, words: Words) -> None:
+def kill(lab: Lab, words: Arguments) -> None:
     """power off hard, the disk stays"""
     lab.kill(*words.names)
 
 
-def start(lab: Lab, words: Words) -> None:
+def start(lab: Lab, words: Arguments) -> None:
     """boot again"""
     lab.start(*words.names)
 
 
-def partition(lab: Lab, words: Words) -> None:
+def partition(lab: Lab, words: Arguments) -> None:
     """cut these nodes off from the others; the bot still reaches all"""
     lab.partition(*words.names)
 
 
-def cut_ssh(lab: Lab, words: Words) -> None:
+def cut_ssh(lab: Lab, words: Arguments) -> None:
     """silence the network between the bot and these nodes"""
     lab.cut_ssh(*words.names)
 
 
-def heal(lab: Lab, _words: Words) -> None:
+def heal(lab: Lab, _words: Arguments) -> None:
     """mend every cable"""
     lab.heal()
 
 
-def link(lab: Lab, words: Words) -> None:
+def link(lab: Lab, words: Arguments) -> None:
     """one corosync link of one node, up or down"""
     lab.link(words.node, words.number, words.state)
 
 
-def guests(lab: Lab, words: Words) -> None:
+def guests(lab: Lab, words: Arguments) -> None:
     """what guests a node has: vm:100:running:web ct:200"""
     lab.guests(words.node, *words.what)
 
 
-def osds(lab: Lab, words: Words) -> None:
+def osds(lab: Lab, words: Arguments) -> None:
     """what Ceph OSDs a node has"""
     lab.osds(words.node, *words.what)
 
 
-def status(lab: Lab, _words: Words) -> None:
+def status(lab: Lab, _words: Arguments) -> None:
     """nodes, addresses, keys, as JSON"""
-    _say(json.dumps(inventory(lab), indent=1))
+    _print(json.dumps(inventory(lab), indent=1))
 
 
-def ssh_config(lab: Lab, _words: Words) -> None:
+def ssh_config(lab: Lab, _words: Arguments) -> None:
     """for `ssh -F`"""
-    _say(lab.ssh_config().rstrip())
+    _print(lab.ssh_config().rstrip())
 
 
-def known_hosts(lab: Lab, _words: Words) -> None:
+def known_hosts(lab: Lab, _words: Arguments) -> None:
     """the nodes' host keys"""
-    _say(lab.known_hosts().rstrip())
+    _print(lab.known_hosts().rstrip())
 
 
-def down(lab: Lab, _words: Words) -> None:
+def down(lab: Lab, _words: Arguments) -> None:
     """end and remove everything"""
     lab.down()
 
 
-def why_not_(_lab: Lab, _words: Words) -> int:
+def why_not_(_lab: Lab, _words: Arguments) -> int:
     """the reason this machine cannot run the lab"""
-    reason = why_not()
-    _say(reason or "this machine can run the lab")
+    reason = unavailable_reason()
+    _print(reason or "this machine can run the lab")
     return int(bool(reason))
 
 
-def _command(words: Words) -> list[str]:
+def _command(words: Arguments) -> list[str]:
     argv: list[str] = words.argv
     return argv[1:] if argv[:1] == ["--"] else argv
 
 
-def _say(text: str) -> None:
+def _print(text: str) -> None:
     sys.stdout.write(text + "\n")
 
 
-COMMANDS: tuple[Callable[[Lab, Words], int | None], ...] = (
+COMMANDS: tuple[Callable[[Lab, Arguments], int | None], ...] = (
     *(up, exec_, run, kill, start, partition, cut_ssh, heal, link, guests, osds),
     *(status, ssh_config, known_hosts, down, why_not_),
 )

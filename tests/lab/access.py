@@ -6,8 +6,8 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
-from tests.lab.kernel import LabError, put
-from tests.lab.plan import DOMAIN, Node, Spec
+from tests.lab.kernel import LabError, write_file
+from tests.lab.topology import DOMAIN, Node, Spec
 
 CLIENT = "client"
 
@@ -29,21 +29,21 @@ def _kind(name: str) -> tuple[str, ...]:
     return ("-t", "rsa", "-b", "1024") if name.startswith("root-") else ("-t", "ed25519")
 
 
-def public(folder: Path, name: str) -> str:
+def public_key(folder: Path, name: str) -> str:
     """The line for authorized_keys."""
     return (folder / f"{name}.pub").read_text()
 
 
 def host_key(folder: Path, node: Node) -> str:
     """Kind and key, as known_hosts has them."""
-    return " ".join(public(folder, f"host-{node.name}").split()[:2])
+    return " ".join(public_key(folder, f"host-{node.name}").split()[:2])
 
 
 def known_hosts(folder: Path, spec: Spec) -> str:
-    return "".join(_known(folder, node) for node in spec.nodes.values())
+    return "".join(_known_hosts_line(folder, node) for node in spec.nodes.values())
 
 
-def _known(folder: Path, node: Node) -> str:
+def _known_hosts_line(folder: Path, node: Node) -> str:
     names = [node.name, f"{node.name}.{DOMAIN}", *(node.address(net) for net in node.nets)]
     return f"{','.join(names)} {host_key(folder, node)}\n"
 
@@ -57,8 +57,8 @@ def ssh_config(spec: Spec, key: Path, known: Path) -> str:
     )
 
 
-def kept(path: Path, text: str) -> Path:
+def write_once(path: Path, text: str) -> Path:
     """*path*, written once."""
     if not path.exists():
-        put(path, text)
+        write_file(path, text)
     return path

@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 
-from bot.actions.certs.acme import order, words
-from bot.request import State
+from bot.actions.certs.acme import messages, order
+from bot.approvals.request import State
 from tests.lab import faults
-from tests.lab.certs_cases import CUSTOM, NODE, moved, own_certificate, run
-from tests.lab.create_cases import between
+from tests.lab.certs_cases import CUSTOM, NODE, conf_version_bumped, custom_certificate, run
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal, World
+from tests.lab.matrix import Refusal, Scenario, StepFailure
 
 FOLDER, CONFIG = "/etc/pve/priv/acme", f"/etc/pve/nodes/{NODE}/config"
 REGISTER = "certs acme account register default ops@example.com"
@@ -27,18 +27,18 @@ _DOMAIN = "pvenode config set --acme account=default --acmedomain0 domain=pve01.
 _NOTHING = f"rm -f {FOLDER}/* {CONFIG} {CUSTOM}.pem {CUSTOM}.key; systemctl reload-or-restart pveproxy"
 
 
-def typed(*commands: str) -> World:
-    return lambda lab: between(lab, NODE, "set -e; " + "; ".join((_NOTHING, *commands)), _NOTHING)
+def configured_with(*commands: str) -> Scenario:
+    return lambda lab: temporary_change(lab, NODE, "set -e; " + "; ".join((_NOTHING, *commands)), _NOTHING)
 
 
-EMPTY, READY = typed(), typed(_ACCOUNT, _PLUGIN, _DOMAIN)
+EMPTY, READY = configured_with(), configured_with(_ACCOUNT, _PLUGIN, _DOMAIN)
 
 
 def with_certificate(lab: Lab) -> AbstractContextManager[object]:
-    return both(READY, own_certificate())(lab)
+    return combine(READY, custom_certificate())(lab)
 
 
-def both(*worlds: World) -> World:
+def combine(*worlds: Scenario) -> Scenario:
     @contextmanager
     def all_of_them(lab: Lab) -> Iterator[None]:
         with ExitStack() as stack:
@@ -49,13 +49,13 @@ def both(*worlds: World) -> World:
     return all_of_them
 
 
-# By the name of the constant in bot/actions/certs/acme/refusals.py.
+# By the name of the constant in bot/actions/certs/acme/checks.py.
 REFUSALS: Mapping[str, Refusal] = {
     "ACCOUNT_THERE": Refusal(REGISTER, READY),
     "PLUGIN_THERE": Refusal(ADD, READY),
-    "NO_ACCOUNT": Refusal(DOMAIN, typed(_PLUGIN)),
-    "NO_PLUGIN": Refusal(DOMAIN, typed(_ACCOUNT)),
-    "NO_DOMAINS": Refusal(ORDER, typed(_ACCOUNT, _PLUGIN)),
+    "NO_ACCOUNT": Refusal(DOMAIN, configured_with(_PLUGIN)),
+    "NO_PLUGIN": Refusal(DOMAIN, configured_with(_ACCOUNT)),
+    "NO_DOMAINS": Refusal(ORDER, configured_with(_ACCOUNT, _PLUGIN)),
     "TOO_MANY": Refusal(f"certs acme domain {SEVEN} --node {NODE} --plugin cloudflare", READY),
     "TWICE": Refusal(f"certs acme domain a.example.com A.example.com --node {NODE} --plugin cloudflare", READY),
     "NOTHING_CHANGES": Refusal(DOMAIN, READY),
@@ -63,60 +63,60 @@ REFUSALS: Mapping[str, Refusal] = {
 }
 
 
-def pvenode(script: str, lab: Lab) -> AbstractContextManager[None]:
+def stub_pvenode(script: str, lab: Lab) -> AbstractContextManager[None]:
     """Another program in its place."""
     path = "/usr/bin/pvenode"
     put = f"mv {path} {path}.kept; printf '#!/bin/sh\\n{script}\\n' >{path}; chmod 755 {path}"
-    return between(lab, NODE, put, f"mv {path}.kept {path}")
+    return temporary_change(lab, NODE, put, f"mv {path}.kept {path}")
 
 
-def settings_moved(lab: Lab) -> AbstractContextManager[None]:
+def settings_changed(lab: Lab) -> AbstractContextManager[None]:
     """Somebody else changes the node's settings in the last moment."""
-    return between(lab, NODE, f"echo 'wakeonlan: 02:00:00:00:00:01' >>{CONFIG}", "true")
+    return temporary_change(lab, NODE, f"echo 'wakeonlan: 02:00:00:00:00:01' >>{CONFIG}", "true")
 
 
-FAILS: World = partial(pvenode, "echo it does not work >&2; exit 255")
+FAILS: Scenario = partial(stub_pvenode, "echo it does not work >&2; exit 255")
 OWN = f"/etc/pve/nodes/{NODE}"
 
 
-def full(folder: str) -> World:
+def disk_full(folder: str) -> Scenario:
     return partial(faults.full_disk, node=NODE, folder=folder)
 
 
-LIES: World = partial(pvenode, "echo Task failed")
+FAILS_WITH_EXIT_0: Scenario = partial(stub_pvenode, "echo Task failed")
 # By the line, the world before it, and what goes wrong with its one step.
-BREAKS: Mapping[str, tuple[World, Mapping[str, Break]]] = {
+FAILURES: Mapping[str, tuple[Scenario, Mapping[str, StepFailure]]] = {
     REGISTER: (
         EMPTY,
         {
-            "pvenode fails": Break(FAILS, State.FAILED, (words.NOT_DONE,)),
-            "the disk is full": Break(full(FOLDER), State.FAILED, (words.NOT_DONE,)),
-            "it is not done, with exit code 0": Break(LIES, State.FAILED, (words.NOT_DONE,)),
+            "pvenode fails": StepFailure(FAILS, State.FAILED, (messages.NOT_DONE,)),
+            "the disk is full": StepFailure(disk_full(FOLDER), State.FAILED, (messages.NOT_DONE,)),
+            "it is not done, with exit code 0": StepFailure(FAILS_WITH_EXIT_0, State.FAILED, (messages.NOT_DONE,)),
         },
     ),
     ADD: (
         EMPTY,
         {
-            "pvenode fails": Break(FAILS, State.FAILED, (words.NOT_DONE,)),
-            "the disk is full": Break(full(FOLDER), State.FAILED, (words.NOT_DONE,)),
-            "the guard finds another version": Break(moved, State.ABORTED, (words.NOT_DONE,)),
+            "pvenode fails": StepFailure(FAILS, State.FAILED, (messages.NOT_DONE,)),
+            "the disk is full": StepFailure(disk_full(FOLDER), State.FAILED, (messages.NOT_DONE,)),
+            "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (messages.NOT_DONE,)),
         },
     ),
     DOMAIN: (
-        typed(_ACCOUNT, _PLUGIN),
+        configured_with(_ACCOUNT, _PLUGIN),
         {
-            "pvenode fails": Break(FAILS, State.FAILED, (words.NOT_DONE,)),
-            "the disk is full": Break(full(OWN), State.FAILED, (words.NOT_DONE,)),
-            "the settings are others": Break(settings_moved, State.ABORTED, (words.NOT_DONE,)),
+            "pvenode fails": StepFailure(FAILS, State.FAILED, (messages.NOT_DONE,)),
+            "the disk is full": StepFailure(disk_full(OWN), State.FAILED, (messages.NOT_DONE,)),
+            "the settings are others": StepFailure(settings_changed, State.ABORTED, (messages.NOT_DONE,)),
         },
     ),
     ORDER: (
         READY,
         {
-            "pvenode fails": Break(FAILS, State.FAILED, (order.NOT_ORDERED,)),
-            "the disk is full": Break(full(OWN), State.FAILED, (order.NOT_ORDERED,)),
-            "it is not done, with exit code 0": Break(LIES, State.FAILED, (order.NOT_ORDERED,)),
-            "the settings are others": Break(settings_moved, State.ABORTED, (order.NOT_ORDERED,)),
+            "pvenode fails": StepFailure(FAILS, State.FAILED, (order.NOT_ORDERED,)),
+            "the disk is full": StepFailure(disk_full(OWN), State.FAILED, (order.NOT_ORDERED,)),
+            "it is not done, with exit code 0": StepFailure(FAILS_WITH_EXIT_0, State.FAILED, (order.NOT_ORDERED,)),
+            "the settings are others": StepFailure(settings_changed, State.ABORTED, (order.NOT_ORDERED,)),
         },
     ),
 }

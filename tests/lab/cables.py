@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 
 from tests.lab.kernel import sh
-from tests.lab.plan import NETS, PREFIX, Node
+from tests.lab.topology import NETS, PREFIX, Node
 
 CUT = "cut"  # a partitioned node's ports move to the -cut bridges
 
 
-def lay(nodes: Iterable[Node]) -> None:
+def create_networks(nodes: Iterable[Node]) -> None:
     """Make bridges, ports and the nodes' network namespaces in the calling process's own network."""
     nodes = list(nodes)
     for node in nodes:
@@ -65,12 +65,12 @@ def cut_off(node: Node) -> Iterator[str]:
     yield "neigh flush all"
 
 
-def mended(node: Node) -> Iterator[str]:
+def reconnect(node: Node) -> Iterator[str]:
     for number, net in enumerate(node.nets):
         yield f"link set {port(node, number)} master {net}"
         yield f"link set {port(node, number)} up"
 
 
-def no_detour(node: Node) -> str:
+def remove_partition_route(node: Node) -> str:
     """Undoes the route of `cut_off`; fails where there is none."""
     return f"route del {node.address()}/32 dev mgmt-{CUT}"

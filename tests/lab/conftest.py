@@ -10,15 +10,15 @@ from pathlib import Path
 
 import pytest
 
-from bot import wiring
-from bot.answer import Answer
-from bot.config import Config, load
-from bot.people import Account, Standing, Who
+from bot.app.factories import base
+from bot.commands.result import Response
+from bot.config.loader import Config, load
+from bot.core.identity import Account, MembershipStatus, User
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.one_step import NUMBERS, PVE01, Node, reached
-from tests.lab.plan import PASSWORD
-from tests.lab.requirements import why_not
+from tests.lab.one_step import NUMBERS, PVE01, Node, connect_node
+from tests.lab.requirements import unavailable_reason
+from tests.lab.topology import PASSWORD
 
 TOKEN_MS = 1000  # a lost node is noticed in about twice that
 READS = (
@@ -33,12 +33,12 @@ READS = (
     "corosync log",
     "diagnose",
 )
-ALICE = Who(Account("T1", "U1"), "alice", "alice", Standing.MEMBER, "en")
+ALICE = User(Account("T1", "U1"), "alice", "alice", MembershipStatus.MEMBER, "en")
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     here = [item for item in items if Path(__file__).parent in item.path.parents]
-    reason = why_not() if here else None
+    reason = unavailable_reason() if here else None
     for item in here:
         item.add_marker(pytest.mark.lab)
         if reason:
@@ -46,12 +46,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 @dataclass(frozen=True)
-class Bench:
+class LabReader:
     """A lab and what the bot says of it, over real SSH."""
 
     lab: Lab
     config: Config
-    answer: Callable[[str], Answer]
+    answer: Callable[[str], Response]
 
     def ask(self, line: str) -> str:
         """The answer as a person reads it, headline first."""
@@ -59,12 +59,12 @@ class Bench:
         assert answer.report is not None, answer.refusal
         parts = [answer.report.headline, *(f.text for f in answer.report.findings)]
         rows = [
-            " ".join(c if isinstance(c, str) else c.to("en") for c in row)
+            " ".join(c if isinstance(c, str) else c.render("en") for c in row)
             for t in answer.report.tables
             for row in t.rows
         ]
-        pairs = [f"{k.to('en')}: {v if isinstance(v, str) else v.to('en')}" for k, v in answer.report.pairs]
-        return "\n".join([*(p.to("en") for p in parts), *pairs, *rows])
+        pairs = [f"{k.render('en')}: {v if isinstance(v, str) else v.render('en')}" for k, v in answer.report.pairs]
+        return "\n".join([*(p.render("en") for p in parts), *pairs, *rows])
 
 
 def config_file(lab: Lab, folder: Path) -> Path:
@@ -80,7 +80,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
         "connect_timeout_s = 2\nlogin_timeout_s = 2\n"
         f'[clusters.lab]\nchannels = ["C0OPS"]\nroot_password = "file:root_password"\nnodes = [{listed}]\n'
     )
-    wiring.upgrade(load(path))
+    base.upgrade(load(path))
     return path
 
 
@@ -93,14 +93,14 @@ def booted(request: pytest.FixtureRequest) -> Iterator[Lab]:
 
 
 @pytest.fixture(scope="module")
-def bench(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Bench]:
+def bench(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
-    with wiring.clusters(config, connector(booted)) as clusters:
-        workflow = wiring.workflow(config, clusters)
-        yield Bench(booted, config, lambda line: workflow.answer(line, ALICE, "C0OPS"))
+    with base.open_clusters(config, connector(booted)) as clusters:
+        workflow = base.build_processor(config, clusters)
+        yield LabReader(booted, config, lambda line: workflow.process(line, ALICE, "C0OPS"))
 
 
 @pytest.fixture
 def node(booted: Lab) -> Iterator[Node]:
-    with reached(booted) as nodes:
+    with connect_node(booted) as nodes:
         yield Node(booted, nodes, nodes.boot_id(PVE01), NUMBERS)

@@ -7,14 +7,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 
-from bot.cluster.rewrite_outcome import OTHER_FILE, UNCHANGED, WENT_BACK
-from bot.request import State
-from bot.run import KEPT
+from bot.approvals.request import State
+from bot.cluster.changes.conf_outcome import OTHER_FILE, ROLLED_BACK, UNCHANGED
+from bot.core.step_ticket import NODE_STATE_DIR
 from tests.lab import faults
-from tests.lab.changes import whole
-from tests.lab.create_cases import between
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal
+from tests.lab.matrix import Refusal, StepFailure
+from tests.lab.transitions import wait_healthy
 
 LINE, CONF, EXECUTOR, OTHER, THIRD = (
     "corosync set totem.token=1400",
@@ -27,7 +27,7 @@ LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 REFUSED = "/run/reload-refused"
 STATUS = "/var/lib/dpkg/status"
 BIG = 30_000  # more than what is left of FULL once a ticket with two such files is in it
-FULL = f"mount -t tmpfs -o size=88k full {KEPT}"
+FULL = f"mount -t tmpfs -o size=88k full {NODE_STATE_DIR}"
 
 
 @contextmanager
@@ -41,16 +41,16 @@ def without_corosync(lab: Lab, *nodes: str) -> Iterator[None]:
     finally:
         for node in nodes:
             lab.exec(node, "systemctl", "start", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
 
 
-def settled(lab: Lab) -> None:
-    whole(lab)
+def wait_settled(lab: Lab) -> None:
+    wait_healthy(lab)
     lab.wait_for(*lab.members, command="test -w /etc/pve/priv")
 
 
 @contextmanager
-def out_of_reach(lab: Lab) -> Iterator[None]:
+def ssh_unreachable(lab: Lab) -> Iterator[None]:
     lab.cut_ssh(THIRD)
     try:
         yield
@@ -59,18 +59,18 @@ def out_of_reach(lab: Lab) -> Iterator[None]:
         lab.wait_reached(THIRD)
 
 
-def saying(node: str, script: str, lab: Lab) -> AbstractContextManager[None]:
+def fake_conf(node: str, script: str, lab: Lab) -> AbstractContextManager[None]:
     """The node says something else of the cluster's file."""
     path = "/usr/local/bin/cat"
     says = f'#!/bin/sh\n[ "$*" != {CONF} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
-    return between(lab, node, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
+    return temporary_change(lab, node, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
 
 
 @contextmanager
-def everywhere(lab: Lab, script: str) -> Iterator[None]:
+def fake_conf_everywhere(lab: Lab, script: str) -> Iterator[None]:
     with ExitStack() as worlds:
         for node in lab.members:
-            worlds.enter_context(saying(node, script, lab))
+            worlds.enter_context(fake_conf(node, script, lab))
         yield
 
 
@@ -78,10 +78,10 @@ def without_reload(lab: Lab, node: str) -> AbstractContextManager[None]:
     """corosync takes no file any more: as on one that is broken."""
     tool, kept = "/usr/sbin/corosync-cfgtool", "/usr/sbin/kept"
     put = f"mv {tool} {kept}; printf '#!/bin/sh\\ntouch {REFUSED}\\nexit 7\\n' >{tool}; chmod 755 {tool}"
-    return between(lab, node, put, f"mv {kept} {tool}; rm -f {REFUSED}")
+    return temporary_change(lab, node, put, f"mv {kept} {tool}; rm -f {REFUSED}")
 
 
-def unload(lab: Lab) -> None:
+def write_unloaded_conf(lab: Lab) -> None:
     """From now on every node has a file that no corosync has loaded."""
     bumped = f"perl -pe 's/(config_version: )(\\d+)/$1 . ($2 + 1)/e' {CONF} >{CONF}.new && mv {CONF}.new {CONF}"
     with ExitStack() as worlds:
@@ -101,7 +101,7 @@ def load(lab: Lab) -> None:
 
 @contextmanager
 def not_reloaded(lab: Lab) -> Iterator[None]:
-    unload(lab)
+    write_unloaded_conf(lab)
     try:
         yield
     finally:
@@ -109,21 +109,23 @@ def not_reloaded(lab: Lab) -> Iterator[None]:
 
 
 def moved_away(node: str, path: str, lab: Lab) -> AbstractContextManager[None]:
-    return between(lab, node, f"mv {path} {path}.kept", f"mv {path}.kept {path}")
+    return temporary_change(lab, node, f"mv {path} {path}.kept", f"mv {path}.kept {path}")
 
 
 def other_corosync(lab: Lab) -> AbstractContextManager[None]:
     edit = "/^Package: corosync$/,/^$/s/^Version: .*/Version: 3.1.6-1/"
-    return between(lab, OTHER, f"cp -p {STATUS} {STATUS}.kept; sed -i '{edit}' {STATUS}", f"mv {STATUS}.kept {STATUS}")
+    return temporary_change(
+        lab, OTHER, f"cp -p {STATUS} {STATUS}.kept; sed -i '{edit}' {STATUS}", f"mv {STATUS}.kept {STATUS}"
+    )
 
 
-# By the name of the constant in bot/actions/corosync/refusals.py.
+# By the name of the constant in bot/actions/corosync/conf_change.py.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(everywhere, script="exec /usr/bin/cat /etc/pve/none")),
-    "SILENT": Refusal(LINE, out_of_reach),
+    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "SILENT": Refusal(LINE, ssh_unreachable),
     "NOT_ALL_THERE": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
     "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"NOT_ALL_THERE"})),
-    "COPIES_DIFFER": Refusal(LINE, partial(saying, THIRD, "echo '# mine'")),
+    "COPIES_DIFFER": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
     "OTHER_LOADED": Refusal(LINE, not_reloaded),
     "CHANGING": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
     "MIXED_COROSYNC": Refusal(LINE, other_corosync),
@@ -134,7 +136,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "NO_SECTION": Refusal("corosync set nowhere.token=5"),
     "NO_VERSION": Refusal(
         LINE,
-        partial(everywhere, script=f"exec grep -v config_version {CONF}"),
+        partial(fake_conf_everywhere, script=f"exec grep -v config_version {CONF}"),
         also=frozenset({"COPIES_DIFFER", "OTHER_LOADED"}),
     ),
     "FOR_GOOD": Refusal("corosync set totem.cluster_name=other"),
@@ -143,7 +145,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "HAS_KEY": Refusal("corosync set totem.key=deadbeef"),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-ELSEWHERE: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE), "STALE": Refusal("corosync replace")}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE), "STALE": Refusal("corosync replace")}
 
 
 @contextmanager
@@ -154,40 +156,40 @@ def comment_added(lab: Lab) -> Iterator[None]:
 
 
 @contextmanager
-def moved(lab: Lab) -> Iterator[None]:
-    faults.move_conf(lab, EXECUTOR)
+def conf_version_bumped(lab: Lab) -> Iterator[None]:
+    faults.bump_conf(lab, EXECUTOR)
     yield
 
 
 @contextmanager
-def blind(lab: Lab) -> Iterator[None]:
+def cmapctl_fails(lab: Lab) -> Iterator[None]:
     """The executor's corosync never says that it took the new file."""
     tool, kept = "/usr/sbin/corosync-cmapctl", "/usr/sbin/kept"
     hide = f"mv {tool} {kept} && printf '#!/bin/sh\\nexit 1\\n' >{tool} && chmod 755 {tool}"
-    with between(lab, EXECUTOR, hide, f"mv {kept} {tool}"):
+    with temporary_change(lab, EXECUTOR, hide, f"mv {kept} {tool}"):
         yield
 
 
 @contextmanager
-def one_hangs(lab: Lab) -> Iterator[None]:
+def member_hangs(lab: Lab) -> Iterator[None]:
     """The corosync of a member hangs from now on: a member is lost while the new token comes into force."""
     lab.exec(THIRD, "pkill", "-STOP", "-x", "corosync", check=True)
     try:
         yield
     finally:
         lab.exec(THIRD, "pkill", "-CONT", "-x", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
         lab.exec(EXECUTOR, "corosync-cfgtool", "-R", check=True)  # as the report says
 
 
 # The one step of the plan, by what goes wrong with it.
-BREAKS: Mapping[str, Break] = {
-    "the guard finds another version": Break(moved, State.ABORTED, (OTHER_FILE,)),
-    "the file is not the approved one any more": Break(comment_added, tells=(OTHER_FILE,)),
-    "somebody else holds the lock": Break(partial(faults.lock_held, node=EXECUTOR), tells=(UNCHANGED,)),
-    "there is no room for the copy": Break(
-        lambda lab: between(lab, EXECUTOR, FULL, f"umount {KEPT}"), tells=(UNCHANGED,)
+FAILURES: Mapping[str, StepFailure] = {
+    "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (OTHER_FILE,)),
+    "the file is not the approved one any more": StepFailure(comment_added, tells=(OTHER_FILE,)),
+    "somebody else holds the lock": StepFailure(partial(faults.lock_held, node=EXECUTOR), tells=(UNCHANGED,)),
+    "there is no room for the copy": StepFailure(
+        lambda lab: temporary_change(lab, EXECUTOR, FULL, f"umount {NODE_STATE_DIR}"), tells=(UNCHANGED,)
     ),
-    "corosync never says that it took it": Break(blind, tells=(WENT_BACK,)),
-    "a member is lost": Break(one_hangs, tells=(WENT_BACK,)),
+    "corosync never says that it took it": StepFailure(cmapctl_fails, tells=(ROLLED_BACK,)),
+    "a member is lost": StepFailure(member_hangs, tells=(ROLLED_BACK,)),
 }

@@ -7,11 +7,11 @@ from contextlib import AbstractContextManager, contextmanager
 from functools import partial
 from threading import Thread
 
-from bot.cluster.creating.left import KEY_ALONE, NOTHING, SOMEBODY_ELSE
-from bot.request import State
+from bot.approvals.request import State
+from bot.cluster.changes.create.report import ONLY_KEY_LEFT, OTHER_CLUSTER, UNCHANGED
 from tests.lab import faults
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal, World
+from tests.lab.matrix import Refusal, Scenario, StepFailure
 
 FIRST, OTHER = "pve01", "pve02"
 WAITS = "/run/keygen-waits"
@@ -51,7 +51,7 @@ def in_cluster(lab: Lab, node: str, name: str) -> Iterator[None]:
 
 
 @contextmanager
-def between(lab: Lab, node: str, script: str, undo: str) -> Iterator[None]:
+def temporary_change(lab: Lab, node: str, script: str, undo: str) -> Iterator[None]:
     run(lab, node, script)
     try:
         yield
@@ -59,35 +59,35 @@ def between(lab: Lab, node: str, script: str, undo: str) -> Iterator[None]:
         run(lab, node, undo)
 
 
-def instead(tool: str, script: str) -> World:
+def stub_tool(tool: str, script: str) -> Scenario:
     """Another program comes first in the path of the first node."""
     path = f"/usr/local/bin/{tool}"
     put = f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}"
-    return lambda lab: between(lab, FIRST, put, f"rm -f {path}")
+    return lambda lab: temporary_change(lab, FIRST, put, f"rm -f {path}")
 
 
 @contextmanager
 def corosync_without_a_file(lab: Lab) -> Iterator[None]:
     """It goes on running with what it has read."""
     put = f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf; systemctl start corosync; rm /etc/corosync/corosync.conf"
-    with between(lab, FIRST, put, "systemctl stop corosync; rm -rf /var/lib/corosync/*"):
+    with temporary_change(lab, FIRST, put, "systemctl stop corosync; rm -rf /var/lib/corosync/*"):
         yield
 
 
 @contextmanager
-def key_maker(lab: Lab, script: str) -> Iterator[None]:
+def stub_keygen(lab: Lab, script: str) -> Iterator[None]:
     """*script* comes in the place of what makes the key, which it finds as `$real`."""
     tool, real = "/usr/sbin/corosync-keygen", "/usr/sbin/corosync-keygen.real"
     put = f"mv {tool} {real}; cat >{tool} <<'END'\n#!/bin/sh\nreal={real}\n{script}\nEND\nchmod 755 {tool}"
-    with between(lab, FIRST, put, f"mv {real} {tool}; rm -f {WAITS}"):
+    with temporary_change(lab, FIRST, put, f"mv {real} {tool}; rm -f {WAITS}"):
         yield
 
 
 @contextmanager
 def in_mid_step(lab: Lab, happens: Callable[[], object]) -> Iterator[None]:
     """As soon as the command runs on the node, while its key is made."""
-    with key_maker(lab, f'touch {WAITS}; sleep 8; exec $real "$@"'):
-        beside = Thread(target=_once_begun, args=(lab, happens))
+    with stub_keygen(lab, f'touch {WAITS}; sleep 8; exec $real "$@"'):
+        beside = Thread(target=_after_step_starts, args=(lab, happens))
         beside.start()
         try:
             yield
@@ -95,7 +95,7 @@ def in_mid_step(lab: Lab, happens: Callable[[], object]) -> Iterator[None]:
             beside.join()
 
 
-def _once_begun(lab: Lab, happens: Callable[[], object]) -> None:
+def _after_step_starts(lab: Lab, happens: Callable[[], object]) -> None:
     lab.wait_for(FIRST, command=f"test -e {WAITS}")
     happens()
 
@@ -106,7 +106,7 @@ def power_fails(lab: Lab) -> None:
     lab.start(FIRST)
 
 
-def sshd_is_away(lab: Lab) -> None:
+def interrupt_sshd(lab: Lab) -> None:
     """For as long as the step takes."""
     with faults.sshd_stopped(lab, FIRST):
         lab.wait_for(FIRST, command="test -e /etc/corosync/authkey", timeout=60)
@@ -115,7 +115,7 @@ def sshd_is_away(lab: Lab) -> None:
 @contextmanager
 def without_corosync(lab: Lab) -> Iterator[None]:
     """It will not start, whoever asks."""
-    with between(lab, FIRST, "systemctl mask --runtime corosync", "systemctl unmask --runtime corosync"):
+    with temporary_change(lab, FIRST, "systemctl mask --runtime corosync", "systemctl unmask --runtime corosync"):
         yield
 
 
@@ -124,39 +124,41 @@ def without_pmxcfs(lab: Lab) -> Iterator[None]:
     """What runs goes on; once stopped it does not come again."""
     program = "/usr/bin/pmxcfs"
     put_back = f"mv {program}.away {program}; systemctl reset-failed pve-cluster; systemctl start pve-cluster"
-    with between(lab, FIRST, f"mv {program} {program}.away", put_back):
+    with temporary_change(lab, FIRST, f"mv {program} {program}.away", put_back):
         yield
 
 
 @contextmanager
 def without_link1(lab: Lab) -> Iterator[None]:
     address = "10.77.2.11/24 dev eth2"
-    with between(lab, FIRST, f"ip addr del {address}", f"ip addr add {address}"):
+    with temporary_change(lab, FIRST, f"ip addr del {address}", f"ip addr add {address}"):
         yield
 
 
 REFUSALS: Mapping[str, Refusal] = {
     "NO_SUCH_NODE": Refusal("create new --node pve09"),
     "SILENT": Refusal(LINE, partial(faults.sshd_stopped, node=FIRST)),
-    "NOT_KNOWN": Refusal(LINE, instead("hostname", '[ "$#" = 0 ] || exit 7\nexec /usr/bin/hostname')),
+    "NOT_KNOWN": Refusal(LINE, stub_tool("hostname", '[ "$#" = 0 ] || exit 7\nexec /usr/bin/hostname')),
     "OTHER_HOST": Refusal(
-        LINE, lambda lab: between(lab, FIRST, "hostname pve07", f"hostname {FIRST}"), frozenset({"UNRESOLVED"})
+        LINE, lambda lab: temporary_change(lab, FIRST, "hostname pve07", f"hostname {FIRST}"), frozenset({"UNRESOLVED"})
     ),
     "MEMBER": Refusal(LINE, partial(in_cluster, node=FIRST, name="old")),
-    "LEFTOVERS": Refusal(LINE, partial(faults.authkey_left, node=FIRST)),
+    "LEFTOVERS": Refusal(LINE, partial(faults.leftover_authkey, node=FIRST)),
     "RUNNING": Refusal(LINE, corosync_without_a_file),
     "NOT_MOUNTED": Refusal(LINE, partial(faults.stopped, node=FIRST, unit="pve-cluster")),
     "READ_ONLY": Refusal(
         LINE,
-        lambda lab: between(lab, FIRST, "mount -o remount,ro,bind /etc/pve", "mount -o remount,rw,bind /etc/pve"),
+        lambda lab: temporary_change(
+            lab, FIRST, "mount -o remount,ro,bind /etc/pve", "mount -o remount,rw,bind /etc/pve"
+        ),
     ),
     "UNRESOLVED": Refusal(LINE, partial(faults.name_unknown, node=FIRST)),
-    "NAME_ELSEWHERE": Refusal(LINE, partial(faults.name_is, node=FIRST, address="127.0.1.1")),
+    "NAME_ELSEWHERE": Refusal(LINE, partial(faults.name_resolves_to, node=FIRST, address="127.0.1.1")),
     "NO_LINK0": Refusal(f"create new --node {FIRST} --link1 10.77.2.11"),
     "LOOPBACK": Refusal(f"create new --node {FIRST} --link0 127.0.0.1"),
     "NOT_LOCAL": Refusal(f"create new --node {FIRST} --link0 10.77.1.12"),
     "TWICE": Refusal(f"create new --node {FIRST} --link0 10.77.1.11 --link1 10.77.1.11"),
-    "CLOCK": Refusal(LINE, partial(faults.clock_off, node=FIRST, seconds=-400)),
+    "CLOCK": Refusal(LINE, partial(faults.clock_skew, node=FIRST, seconds=-400)),
     "CLUSTER_THERE": Refusal(LINE, partial(in_cluster, node=OTHER, name="old")),
     "NAME_CONFIGURED": Refusal(f"create elsewhere --node {FIRST} {LINKS}"),  # of a bot that has two clusters
     "NAME_TAKEN": Refusal(LINE, partial(in_cluster, node=OTHER, name="new")),
@@ -167,22 +169,22 @@ OWN_LOCK = "/var/lock/pvecm.lock"
 def lock_held(lab: Lab) -> AbstractContextManager[None]:
     """By another pvecm on this node."""
     hold = f"systemd-run --quiet --unit=holds-lock flock {OWN_LOCK} sleep 90"
-    return between(
+    return temporary_change(
         lab, FIRST, f"{hold}; while flock -n {OWN_LOCK} true; do sleep 0.1; done", "systemctl stop holds-lock"
     )
 
 
 # The one step of the plan, by what goes wrong with it.
-BREAKS: Mapping[str, Break] = {
-    "the guard finds that an address is gone": Break(without_link1, State.ABORTED, (NOTHING,)),
-    "the guard finds that somebody else was quicker": Break(
-        partial(in_cluster, node=FIRST, name="old"), State.ABORTED, (SOMEBODY_ELSE,), stays=True
+FAILURES: Mapping[str, StepFailure] = {
+    "the guard finds that an address is gone": StepFailure(without_link1, State.ABORTED, (UNCHANGED,)),
+    "the guard finds that somebody else was quicker": StepFailure(
+        partial(in_cluster, node=FIRST, name="old"), State.ABORTED, (OTHER_CLUSTER,), stays=True
     ),
-    "the disk of the key is full": Break(
-        partial(faults.full_disk, node=FIRST, folder="/etc/corosync"), State.FAILED, (NOTHING,)
+    "the disk of the key is full": StepFailure(
+        partial(faults.full_disk, node=FIRST, folder="/etc/corosync"), State.FAILED, (UNCHANGED,)
     ),
-    "another pvecm is at work there": Break(lock_held, State.FAILED, (NOTHING,)),
-    "it ends when there is a key and nothing else": Break(
-        lambda lab: key_maker(lab, '$real "$@"; exit 1'), State.FAILED, (KEY_ALONE,)
+    "another pvecm is at work there": StepFailure(lock_held, State.FAILED, (UNCHANGED,)),
+    "it ends when there is a key and nothing else": StepFailure(
+        lambda lab: stub_keygen(lab, '$real "$@"; exit 1'), State.FAILED, (ONLY_KEY_LEFT,)
     ),
 }

@@ -8,9 +8,9 @@ import shutil
 from pathlib import Path
 
 from tests.lab import access
-from tests.lab.installed import STATUS, installed
-from tests.lab.kernel import mount, put, sh
-from tests.lab.plan import DOMAIN, Node, Spec
+from tests.lab.dpkg_status import STATUS, build_status
+from tests.lab.kernel import mount, sh, write_file
+from tests.lab.topology import DOMAIN, Node, Spec
 
 HERE = Path(__file__).resolve().parent
 UNITS = HERE / "node/units"  # installed in every node; what the host has enabled is not
@@ -108,7 +108,7 @@ def build(base: Path, spec: Spec, node: Node) -> None:
     _own_keys(upper, keys, node)
     if not node.is_qnetd:
         _pve(upper, base, spec, node)
-    put(upper / "root/.ssh/authorized_keys", _authorized(keys, spec, node), 0o600)
+    write_file(upper / "root/.ssh/authorized_keys", _authorized(keys, spec, node), 0o600)
     (upper / "root/.ssh").chmod(0o700)
     _services(upper / "etc/systemd/system", ("corosync-qnetd.service",) if node.is_qnetd else SERVICES)
     for folder in ("work", "root"):
@@ -127,42 +127,42 @@ def _hide(upper: Path) -> None:
 
 def _identity(upper: Path, spec: Spec, node: Node) -> None:
     hosts = [f"{other.address()} {other.name}.{DOMAIN} {other.name}" for other in spec.nodes.values()]
-    put(upper / "etc/hostname", node.name + "\n")
-    put(upper / "etc/hosts", "\n".join(["127.0.0.1 localhost", *hosts]) + "\n")
-    put(upper / "etc/machine-id", hashlib.md5(f"{spec.id}{node.name}".encode()).hexdigest() + "\n", 0o444)
+    write_file(upper / "etc/hostname", node.name + "\n")
+    write_file(upper / "etc/hosts", "\n".join(["127.0.0.1 localhost", *hosts]) + "\n")
+    write_file(upper / "etc/machine-id", hashlib.md5(f"{spec.id}{node.name}".encode()).hexdigest() + "\n", 0o444)
     for path, text in FILES.items():
-        put(upper / path, text)
+        write_file(upper / path, text)
 
 
 def _own_keys(upper: Path, keys: Path, node: Node) -> None:
-    put(upper / "etc/ssh/ssh_host_ed25519_key", (keys / f"host-{node.name}").read_text(), 0o600)
-    put(upper / "etc/ssh/ssh_host_ed25519_key.pub", access.public(keys, f"host-{node.name}"))
-    put(upper / "root/.ssh/id_rsa", (keys / f"root-{node.name}").read_text(), 0o600)
-    put(upper / "root/.ssh/id_rsa.pub", access.public(keys, f"root-{node.name}"))
+    write_file(upper / "etc/ssh/ssh_host_ed25519_key", (keys / f"host-{node.name}").read_text(), 0o600)
+    write_file(upper / "etc/ssh/ssh_host_ed25519_key.pub", access.public_key(keys, f"host-{node.name}"))
+    write_file(upper / "root/.ssh/id_rsa", (keys / f"root-{node.name}").read_text(), 0o600)
+    write_file(upper / "root/.ssh/id_rsa.pub", access.public_key(keys, f"root-{node.name}"))
 
 
 def _pve(upper: Path, base: Path, spec: Spec, node: Node) -> None:
     """The stand-ins for Proxmox VE and, in a cluster, corosync's files."""
     for command in COMMANDS:
-        put(upper / "usr/bin" / command, _stand_in(command), 0o755)
+        write_file(upper / "usr/bin" / command, _stub_script(command), 0o755)
     shutil.copytree(base / "fs/stub", upper / "usr/lib/pve-lab")
     shutil.copy("/usr/bin/pk12util", upper / "usr/lib/pve-lab")
-    put(upper / "usr/bin/pk12util", PK12UTIL, 0o755)
+    write_file(upper / "usr/bin/pk12util", PK12UTIL, 0o755)
     for folder in PVE_FOLDERS:
         (upper / folder).mkdir(parents=True)
     packages = {"pve-manager": spec.settings.get("version", PVE_VERSION), "pve-ha-manager": HA_VERSION}
-    put(upper / STATUS, installed(packages))
+    write_file(upper / STATUS, build_status(packages))
     if node.clustered:
-        put(upper / "etc/corosync/corosync.conf", spec.conf)
-        put(upper / "etc/corosync/authkey", bytes.fromhex(spec.authkey), 0o400)
-        put(upper / "var/lib/pve-cluster/db/corosync.conf", spec.conf, 0o640)
+        write_file(upper / "etc/corosync/corosync.conf", spec.conf)
+        write_file(upper / "etc/corosync/authkey", bytes.fromhex(spec.authkey), 0o400)
+        write_file(upper / "var/lib/pve-cluster/db/corosync.conf", spec.conf, 0o640)
     for host in (other for other in spec.nodes.values() if other.is_qnetd):
         key = access.host_key(base / "keys", host)
         names = [*(host.address(net) for net in host.nets), host.name]
-        put(upper / "root/.ssh/known_hosts", "".join(f"{name} {key}\n" for name in names))
+        write_file(upper / "root/.ssh/known_hosts", "".join(f"{name} {key}\n" for name in names))
 
 
-def _stand_in(command: str) -> str:
+def _stub_script(command: str) -> str:
     """Each has a module of its name."""
     module = command.replace("-", "_")
     return (
@@ -175,7 +175,7 @@ def _authorized(keys: Path, spec: Spec, node: Node) -> str:
     """The bot everywhere, the nodes of a cluster among themselves, and all of them on the qnetd host."""
     trusted = spec.nodes.values() if node.is_qnetd else spec.members if node.clustered else ()
     names = [access.CLIENT, *(f"root-{other.name}" for other in trusted)]
-    return "".join(access.public(keys, name) for name in names)
+    return "".join(access.public_key(keys, name) for name in names)
 
 
 def _services(system: Path, wanted: tuple[str, ...]) -> None:

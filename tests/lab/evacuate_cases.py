@@ -6,13 +6,13 @@ from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 
-from bot.actions.evacuate.left import AS_BEFORE, LOCKED, MAY_STILL, NONE, SOME
-from bot.request import State
+from bot.actions.evacuate.report import HA_MAY_STILL_MOVE, LOCKED, NONE_MOVED, SOME_MOVED, UNCHANGED
+from bot.approvals.request import State
 from tests.lab import faults, pve_files
-from tests.lab.certs_cases import instead
+from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import without_corosync
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal, World
+from tests.lab.matrix import Refusal, Scenario, StepFailure
 from tests.lab.remove_cases import READ_ONLY
 
 NODE, OTHER, THIRD = "pve01", "pve02", "pve03"
@@ -30,7 +30,7 @@ STORAGES = (
 )
 
 
-def ready(lab: Lab) -> None:
+def reset_guests(lab: Lab) -> None:
     """The usual guests on the first node, none on the others, and no HA."""
     for node in lab.members:
         lab.guests(node)
@@ -43,27 +43,27 @@ def run(lab: Lab, node: str, script: str, **options: str) -> str:
     return str(lab.exec(node, "sh", "-c", script, check=True, **options).stdout)
 
 
-def homes(lab: Lab) -> dict[int, str]:
+def guest_locations(lab: Lab) -> dict[int, str]:
     """Where each guest's file is."""
     found = run(lab, NODE, "cd /etc/pve/nodes && ls -d */qemu-server/*.conf */lxc/*.conf 2>/dev/null || true").split()
     ids = {int(path.rpartition("/")[2].removesuffix(".conf")): path.partition("/")[0] for path in found}
     return dict(sorted(ids.items()))
 
 
-def saying(path: str, text: str) -> World:
+def with_pve_file(path: str, text: str) -> Scenario:
     """A file below /etc/pve."""
     return lambda lab: pve_files.pve_file(lab, NODE, path, text)
 
 
-def vm(*lines: str) -> World:
-    return saying(f"nodes/{NODE}/qemu-server/100.conf", "\n".join(("name: vm100", "memory: 512", *lines, "")))
+def vm(*lines: str) -> Scenario:
+    return with_pve_file(f"nodes/{NODE}/qemu-server/100.conf", "\n".join(("name: vm100", "memory: 512", *lines, "")))
 
 
-def container(*lines: str) -> World:
-    return saying(f"nodes/{NODE}/lxc/102.conf", "\n".join(("hostname: ct102", "memory: 512", *lines, "")))
+def container(*lines: str) -> Scenario:
+    return with_pve_file(f"nodes/{NODE}/lxc/102.conf", "\n".join(("hostname: ct102", "memory: 512", *lines, "")))
 
 
-def in_maintenance(*nodes: str) -> World:
+def in_maintenance(*nodes: str) -> Scenario:
     return partial(_in_maintenance, nodes=nodes)
 
 
@@ -112,20 +112,20 @@ def kept_together(lab: Lab) -> Iterator[None]:
 
 
 @contextmanager
-def in_ha_saying(lab: Lab, sed: str) -> Iterator[None]:
+def fake_manager_status(lab: Lab, sed: str) -> Iterator[None]:
     """HA's manager says something else of itself to who asks on NODE."""
     script = f'[ "$*" != {MANAGER} ] || exec sed \'{sed}\' {MANAGER}\nexec /usr/bin/cat "$@"'
-    with in_ha(lab), instead(NODE, "cat", script)(lab):
+    with in_ha(lab), stub_tool(NODE, "cat", script)(lab):
         yield
 
 
 @contextmanager
-def counted(lab: Lab) -> Iterator[None]:
+def record_migrations(lab: Lab) -> Iterator[None]:
     """Whoever tells the first node to move a guest is written down there, and a move takes long enough to be seen."""
     with ExitStack() as worlds:
         for tool in ("qm", "pct"):
             note = f'[ "$1" != migrate ] || echo "$2" >>{MOVED}'
-            worlds.enter_context(instead(NODE, tool, f'{note}\nexec {REAL} {tool} "$@"')(lab))
+            worlds.enter_context(stub_tool(NODE, tool, f'{note}\nexec {REAL} {tool} "$@"')(lab))
         run(lab, NODE, f": >{MOVED}; echo 2 >{MOVE_S}")
         try:
             yield
@@ -133,7 +133,7 @@ def counted(lab: Lab) -> Iterator[None]:
             run(lab, NODE, f"rm {MOVED} {MOVE_S}")
 
 
-def told_to_move(lab: Lab) -> list[int]:
+def recorded_migrations(lab: Lab) -> list[int]:
     """Each guest as often as it was."""
     return [int(id_) for id_ in run(lab, NODE, f"cat {MOVED}").split()]
 
@@ -145,17 +145,17 @@ def rule(nodes: str, *more: str) -> str:
 @contextmanager
 def pinned_in_maintenance(lab: Lab) -> Iterator[None]:
     maintenance = f's/"{NODE}": "online"/"{NODE}": "maintenance"/'
-    with in_ha_saying(lab, maintenance), saying("ha/rules.cfg", rule(NODE, "strict 1"))(lab):
+    with fake_manager_status(lab, maintenance), with_pve_file("ha/rules.cfg", rule(NODE, "strict 1"))(lab):
         yield
 
 
-def of_state(state: str) -> World:
-    return partial(in_ha_saying, sed=f's/"state": "started"/"state": "{state}"/')
+def with_ha_state(state: str) -> Scenario:
+    return partial(fake_manager_status, sed=f's/"state": "started"/"state": "{state}"/')
 
 
-DISARMED = partial(in_ha_saying, sed='s/^{/{"disarm": {"state": "disarmed", "mode": "freeze"}, /')
-UNCLEAR = instead(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"unknown"/g'""")
-BROKEN = instead(
+DISARMED = partial(fake_manager_status, sed='s/^{/{"disarm": {"state": "disarmed", "mode": "freeze"}, /')
+UNCLEAR = stub_tool(NODE, "pvesh", f"""{REAL} pvesh "$@" | sed 's/"status":"running"/"status":"unknown"/g'""")
+BROKEN = stub_tool(
     NODE,
     "pvesh",
     f'case "$*" in *qemu/100/migrate*) echo "something broke" >&2; exit 255 ;; esac\nexec {REAL} pvesh "$@"',
@@ -167,7 +167,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "NOT_IN_THE_RING": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
     "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD)),
     "READ_ONLY": Refusal(LINE, READ_ONLY),
-    "NOT_KNOWN": Refusal(LINE, saying("replication.cfg", "garbage\n")),
+    "NOT_KNOWN": Refusal(LINE, with_pve_file("replication.cfg", "garbage\n")),
     "NO_SUCH_TARGET": Refusal(f"{LINE} --to pve09"),
     "TARGET_NOT_ONLINE": Refusal(TO_THIRD, lambda lab: without_corosync(lab, THIRD)),
     "TARGET_IN_MAINTENANCE": Refusal(TO_THIRD, in_maintenance(THIRD)),
@@ -188,8 +188,8 @@ REFUSALS: Mapping[str, Refusal] = {
     ),
     "CLONES": Refusal(LINE, vm("scsi0: local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2,size=1G")),
     "HA_DISARMED": Refusal(LINE, DISARMED),
-    "HA_ERROR": Refusal(LINE, of_state("error")),
-    "HA_MOVES": Refusal(LINE, of_state("migrate")),
+    "HA_ERROR": Refusal(LINE, with_ha_state("error")),
+    "HA_MOVES": Refusal(LINE, with_ha_state("migrate")),
     "KEPT_TOGETHER": Refusal(f"{LINE} --keep 102", kept_together),
     "HA_BRINGS_BACK": Refusal(LINE, partial(in_ha, rules=rule(f"{NODE}:2,{OTHER}:1"))),
     "NO_PLACE": Refusal(LINE, vm("scsi0: local-own:100/vm-100-disk-0.raw,size=1G")),
@@ -211,16 +211,21 @@ def snapshot(lab: Lab) -> AbstractContextManager[object]:
     return container(disk, "[before]", disk)(lab)
 
 
-GIVES_UP = instead(
+GIVES_UP = stub_tool(
     NODE,
     "ha-manager",
     f"""[ "$1" != migrate ] || exit 0\n{REAL} ha-manager "$@" | sed 's/(pve01, started/(pve01, error/'""",
 )
 
 # In the order of the plans' steps.
-BREAKS: Mapping[int, Break] = {
-    0: Break(unreachable, tells=(NONE, AS_BEFORE)),
-    1: Break(saying(f"nodes/{NODE}/qemu-server/101.conf", "lock: backup\n"), State.ABORTED, (SOME, LOCKED), stays=True),
-    2: Break(snapshot, tells=(SOME, AS_BEFORE)),
+FAILURES: Mapping[int, StepFailure] = {
+    0: StepFailure(unreachable, tells=(NONE_MOVED, UNCHANGED)),
+    1: StepFailure(
+        with_pve_file(f"nodes/{NODE}/qemu-server/101.conf", "lock: backup\n"),
+        State.ABORTED,
+        (SOME_MOVED, LOCKED),
+        stays=True,
+    ),
+    2: StepFailure(snapshot, tells=(SOME_MOVED, UNCHANGED)),
 }
-BREAKS_BY_HA: Mapping[int, Break] = {0: Break(GIVES_UP, tells=(MAY_STILL,))}
+FAILURES_BY_HA: Mapping[int, StepFailure] = {0: StepFailure(GIVES_UP, tells=(HA_MAY_STILL_MOVE,))}

@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
 
-from bot.actions.links.told_failover import LOST, NO_TIMER, NOTHING_CUT
-from bot.cluster.link_cut import RECORD, TABLE
-from bot.request import State
+from bot.actions.links.failover import FAILURE_MESSAGES, NO_TIMER, NOTHING_CUT
+from bot.approvals.request import State
+from bot.cluster.links.failover_test import RECORD, TABLE
 from tests.lab import faults, pve_files
-from tests.lab.corosync_cases import everywhere, moved_away, settled, without_corosync
-from tests.lab.create_cases import between
+from tests.lab.corosync_cases import fake_conf_everywhere, moved_away, wait_settled, without_corosync
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal, World
+from tests.lab.matrix import Refusal, Scenario, StepFailure
 
 NODE, FIRST, THIRD, CONF = "pve02", "pve01", "pve03", "/etc/pve/corosync.conf"
 LINE = f"links test 0 --node {NODE} --seconds 4"
@@ -32,72 +32,72 @@ def unplugged(lab: Lab, node: str, number: int) -> Iterator[None]:
         yield
     finally:
         lab.heal()
-        settled(lab)
+        wait_settled(lab)
 
 
 @contextmanager
 def rewritten(lab: Lab, edit: str) -> Iterator[None]:
     """The file of the whole cluster, by an expression of sed(1), in force on every node."""
     before = lab.exec(FIRST, "cat", CONF, check=True).stdout
-    faults.move_conf(lab, FIRST, f"sed '{edit}' {CONF}")
+    faults.bump_conf(lab, FIRST, f"sed '{edit}' {CONF}")
     try:
         yield
     finally:
-        faults.move_conf(lab, FIRST, f'sed "s/config_version: .*/$(grep config_version: {CONF})/"', before)
+        faults.bump_conf(lab, FIRST, f'sed "s/config_version: .*/$(grep config_version: {CONF})/"', before)
         lab.exec(FIRST, "corosync-cfgtool", "-R", check=True)  # the timers of the links follow at the second one
         lab.wait_for(*lab.members, command=f"corosync-cmapctl -g {PING} | grep -q '= 1562$'")
-        settled(lab)
+        wait_settled(lab)
 
 
 @contextmanager
 def late_timers(lab: Lab) -> Iterator[None]:
     """A longer token and the old one again, by one reload each: the timers of the links are those of the longer one."""
     with rewritten(lab, token(9000)):
-        faults.move_conf(lab, FIRST, f"sed '{token(3000)}' {CONF}")
-        settled(lab)
+        faults.bump_conf(lab, FIRST, f"sed '{token(3000)}' {CONF}")
+        wait_settled(lab)
         yield
 
 
-def patiently(lab: Lab) -> None:
+def raise_token_retransmits(lab: Lab) -> None:
     """The token is sent again ten times before it is taken for lost, on every node."""
     key = "token_retransmits_before_loss_const"
-    faults.move_conf(lab, FIRST, f"sed 's/^ *token: .*/&\\n  {key}: 10/' {CONF}")
+    faults.bump_conf(lab, FIRST, f"sed 's/^ *token: .*/&\\n  {key}: 10/' {CONF}")
     lab.wait_for(*lab.members, command=f"corosync-cmapctl -g runtime.config.totem.{key} | grep -q '= 10$'")
-    settled(lab)
+    wait_settled(lab)
 
 
 @contextmanager
-def out_of_reach(lab: Lab) -> Iterator[None]:
+def ssh_unreachable(lab: Lab) -> Iterator[None]:
     lab.cut_ssh(NODE)
     try:
         yield
     finally:
         lab.heal()
         lab.wait_reached(NODE)
-        settled(lab)
+        wait_settled(lab)
 
 
-def instead(tool: str, script: str) -> World:
+def stub_tool(tool: str, script: str) -> Scenario:
     """Another program comes first in the path of the node."""
     path = f"/usr/local/bin/{tool}"
     return on_node(f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}", f"rm -f {path}")
 
 
-def on_node(script: str, undo: str) -> World:
-    return lambda lab: between(lab, NODE, script, undo)
+def on_node(script: str, undo: str) -> Scenario:
+    return lambda lab: temporary_change(lab, NODE, script, undo)
 
 
 def token(ms: int) -> str:
     return f"s/token: .*/token: {ms}/"
 
 
-# By the name of the constant in bot/actions/links/refusals_failover.py.
+# By the name of the constant in bot/actions/links/failover.py.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
     "NO_SUCH_NODE": Refusal("links test 0 --node pve09"),
     "NO_SUCH_LINK": Refusal(f"links test 2 --node {NODE}"),
     "ONE_LINK": Refusal(LINE, partial(rewritten, edit="/ring1_addr/d; /interface {/{N;/linknumber: 1/{N;d}}")),
-    "SILENT": Refusal(LINE, out_of_reach),
+    "SILENT": Refusal(LINE, ssh_unreachable),
     "NOT_RUNNING": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
     "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, FIRST, THIRD)),
     "NO_MARGIN": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
@@ -109,46 +109,50 @@ REFUSALS: Mapping[str, Refusal] = {
     "NO_NFT": Refusal(LINE, lambda lab: moved_away(NODE, "/usr/sbin/nft", lab)),
     "LEFT_OVER": Refusal(LINE, on_node(OTHER_TABLE, f"nft delete table inet {TABLE}")),
     "NO_ADDRESS": Refusal(
-        LINE, partial(everywhere, script=f"exec /usr/bin/sed s/ring0_addr:.*/ring0_addr:pve01/ {CONF}")
+        LINE, partial(fake_conf_everywhere, script=f"exec /usr/bin/sed s/ring0_addr:.*/ring0_addr:pve01/ {CONF}")
     ),
     "OTHER_TRANSPORT": Refusal(
         LINE,
-        partial(everywhere, script=f"exec /usr/bin/sed 's/linknumber: 0/linknumber: 0\\nknet_transport: sctp/' {CONF}"),
+        partial(
+            fake_conf_everywhere,
+            script=f"exec /usr/bin/sed 's/linknumber: 0/linknumber: 0\\nknet_transport: sctp/' {CONF}",
+        ),
     ),
 }
 # Asked of a bot with another configuration: the test beside the table does.
-ELSEWHERE: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
 
 
 @contextmanager
-def moved(lab: Lab) -> Iterator[None]:
-    faults.move_conf(lab, FIRST)
+def conf_version_bumped(lab: Lab) -> Iterator[None]:
+    faults.bump_conf(lab, FIRST)
     yield
 
 
 # The one step of the plan, by what goes wrong with it.
-BREAKS: Mapping[str, Break] = {
-    "the guard finds another version": Break(moved, State.ABORTED, (NOTHING_CUT,)),
-    "another test's table is there": Break(
+FAILURES: Mapping[str, StepFailure] = {
+    "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (NOTHING_CUT,)),
+    "another test's table is there": StepFailure(
         on_node(OTHER_TABLE, f"nft delete table inet {TABLE}"), tells=(NO_TIMER,), stays=True
     ),
-    "nothing can be written down": Break(
+    "nothing can be written down": StepFailure(
         on_node(f"rm -f {RECORD}; mkdir -p {RECORD}", f"rmdir {RECORD}"), tells=(NOTHING_CUT,)
     ),
-    "corosync has another socket": Break(instead("ss", "exit 0"), tells=(NOTHING_CUT,)),
-    "no timer can be armed": Break(
-        instead("systemd-run", 'case "$*" in *on-active*) exit 1 ;; esac\nexec /usr/bin/systemd-run "$@"'),
+    "corosync has another socket": StepFailure(stub_tool("ss", "exit 0"), tells=(NOTHING_CUT,)),
+    "no timer can be armed": StepFailure(
+        stub_tool("systemd-run", 'case "$*" in *on-active*) exit 1 ;; esac\nexec /usr/bin/systemd-run "$@"'),
         tells=(NOTHING_CUT,),
     ),
-    "the timer is said to be armed and is not": Break(
-        instead("systemd-run", 'case "$*" in *on-active*) exit 0 ;; esac\nexec /usr/bin/systemd-run "$@"'),
+    "the timer is said to be armed and is not": StepFailure(
+        stub_tool("systemd-run", 'case "$*" in *on-active*) exit 0 ;; esac\nexec /usr/bin/systemd-run "$@"'),
         tells=(NOTHING_CUT,),
     ),
-    "the rule is refused": Break(
-        instead("nft", '[ "$*" != "-f -" ] || { echo refused >&2; exit 1; }\nexec /usr/sbin/nft "$@"'),
+    "the rule is refused": StepFailure(
+        stub_tool("nft", '[ "$*" != "-f -" ] || { echo refused >&2; exit 1; }\nexec /usr/sbin/nft "$@"'),
         tells=(NOTHING_CUT,),
     ),
-    "the rule is taken and cuts nothing": Break(
-        instead("nft", '[ "$*" != "-f -" ] || exit 0\nexec /usr/sbin/nft "$@"'), tells=(LOST["never-down"],)
+    "the rule is taken and cuts nothing": StepFailure(
+        stub_tool("nft", '[ "$*" != "-f -" ] || exit 0\nexec /usr/sbin/nft "$@"'),
+        tells=(FAILURE_MESSAGES["never-down"],),
     ),
 }

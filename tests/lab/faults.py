@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from tests.lab.lab import Lab
-from tests.lab.plan import DOMAIN
+from tests.lab.topology import DOMAIN
 
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 AUTHKEY, HOSTS, STATUS = "/etc/corosync/authkey", "/etc/hosts", "/var/lib/dpkg/status"
@@ -50,7 +50,7 @@ def lock_held(lab: Lab, node: str) -> Iterator[None]:
         _sh(lab, node, f"! test -d {LOCK} || rmdir {LOCK}")
 
 
-def move_conf(lab: Lab, node: str, command: str = "cat /etc/pve/corosync.conf", text: str = "") -> None:
+def bump_conf(lab: Lab, node: str, command: str = "cat /etc/pve/corosync.conf", text: str = "") -> None:
     """Somebody changes corosync.conf to what *command* prints, given *text*: its version is one higher, and every member
     that runs has taken it, by one reload. Nothing takes this back, here as in a real cluster: a version only grows.
     """
@@ -67,7 +67,7 @@ def _is_running(lab: Lab, node: str) -> bool:
 
 
 @contextmanager
-def clock_off(lab: Lab, node: str, seconds: int) -> Iterator[None]:
+def clock_skew(lab: Lab, node: str, seconds: int) -> Iterator[None]:
     """A `date` that comes first in the node's PATH says another time. All nodes of a lab share this machine's clock,
     so corosync, certificates and tickets go by the right one.
     """
@@ -87,7 +87,7 @@ def name_unknown(lab: Lab, node: str) -> Iterator[None]:
 
 
 @contextmanager
-def name_is(lab: Lab, node: str, address: str) -> Iterator[None]:
+def name_resolves_to(lab: Lab, node: str, address: str) -> Iterator[None]:
     """The node's own name stands for *address*: `127.0.1.1`, as Debian's installer leaves it."""
     with _edited(lab, node, HOSTS, f"s/^.* {node}.{DOMAIN} .*/{address} {node}.{DOMAIN} {node}/"):
         yield
@@ -130,7 +130,7 @@ def osds(lab: Lab, node: str, *ids: str) -> Iterator[None]:
 
 
 @contextmanager
-def authkey_left(lab: Lab, node: str) -> Iterator[None]:
+def leftover_authkey(lab: Lab, node: str) -> Iterator[None]:
     """A key of corosync, as an earlier cluster leaves it on a node that stands alone."""
     _sh(lab, node, f"! test -e {AUTHKEY} && head -c 256 /dev/urandom >{AUTHKEY} && chmod 400 {AUTHKEY}")
     try:

@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 
-from bot.actions.ha import told
-from bot.request import State
-from tests.lab.certs_cases import instead
+from bot.actions.ha import reporting
+from bot.approvals.request import State
+from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import without_corosync
 from tests.lab.lab import Lab
 from tests.lab.maintenance_cases import (
@@ -20,7 +20,7 @@ from tests.lab.maintenance_cases import (
     read_only,
     silent_api,
 )
-from tests.lab.matrix import Break, Refusal
+from tests.lab.matrix import Refusal, StepFailure
 from tests.lab.pve_files import MANAGER, RESOURCES, pve_file
 from tests.lab.service_cases import all_stopped
 
@@ -29,7 +29,7 @@ DISARM, ARM = "ha disarm", "ha arm"
 
 
 @contextmanager
-def nothing_kept(lab: Lab) -> Iterator[None]:
+def no_resources(lab: Lab) -> Iterator[None]:
     """HA looks after nothing."""
     with pve_file(lab, FIRST, RESOURCES, ""):
         lab.wait_for(FIRST, command=f"""grep -q '"service_status": {{}}' {MANAGER}""")
@@ -43,7 +43,7 @@ def in_error(lab: Lab) -> Iterator[None]:
     """So each node says of its manager's file."""
     says = f"""[ "$*" != {MANAGER} ] || {{ sed 's/"state": "started"/"state": "error"/g' {MANAGER}; exit; }}
 exec /usr/bin/cat "$@\""""
-    with instead(FIRST, "cat", says)(lab), instead(SECOND, "cat", says)(lab), instead(THIRD, "cat", says)(lab):
+    with stub_tool(FIRST, "cat", says)(lab), stub_tool(SECOND, "cat", says)(lab), stub_tool(THIRD, "cat", says)(lab):
         yield
 
 
@@ -51,7 +51,7 @@ def a_template(lab: Lab) -> AbstractContextManager[object]:
     return pve_file(lab, FIRST, f"nodes/{THIRD}/qemu-server/301.conf", "name: base\ntemplate: 1\n")
 
 
-# By the name of the constant in bot/actions/ha/refusals.py.
+# By the name of the constant in bot/actions/ha/checks.py.
 REFUSALS: Mapping[str, Refusal] = {
     "NO_VIEW": Refusal(ADD, all_stopped),
     "NO_QUORUM": Refusal(SET, lambda lab: without_corosync(lab, SECOND, THIRD)),
@@ -65,14 +65,14 @@ REFUSALS: Mapping[str, Refusal] = {
     "SAME": Refusal("ha set 300 --state started"),
     "IN_ERROR": Refusal(SET, in_error),
     "TOO_OLD": Refusal(DISARM, ha_package("4.0.6")),
-    "NOT_USED": Refusal(DISARM, nothing_kept),
+    "NOT_USED": Refusal(DISARM, no_resources),
     "DISARMED_ALREADY": Refusal(DISARM, disarmed),
     "NOT_DISARMED": Refusal(ARM),
 }
 
 
 @contextmanager
-def by_hand(lab: Lab, *words: str) -> Iterator[None]:
+def manual_ha_change(lab: Lab, *words: str) -> Iterator[None]:
     """Somebody tells HA something else right before, and takes it back in the end."""
     lab.exec(FIRST, "ha-manager", *words, check=True)
     yield
@@ -81,23 +81,39 @@ def by_hand(lab: Lab, *words: str) -> Iterator[None]:
 
 
 # By line, and by what goes wrong with its one step.
-BREAKS: Mapping[str, Mapping[str, Break]] = {
+FAILURES: Mapping[str, Mapping[str, StepFailure]] = {
     ADD: {
-        "ha-manager fails": Break(ha_fails("add"), tells=(told.NOT_TOLD, told.MAYBE)),
-        "somebody else adds it": Break(lambda lab: by_hand(lab, "add", "vm:301"), State.ABORTED, (told.MAYBE,)),
+        "ha-manager fails": StepFailure(
+            ha_fails("add"), tells=(reporting.STATE_NOT_REQUESTED, reporting.MAY_STILL_APPLY)
+        ),
+        "somebody else adds it": StepFailure(
+            lambda lab: manual_ha_change(lab, "add", "vm:301"), State.ABORTED, (reporting.MAY_STILL_APPLY,)
+        ),
     },
     REMOVE: {
-        "ha-manager fails": Break(ha_fails("remove"), tells=(told.STILL_TOLD, told.MAYBE)),
-        "somebody else sets it": Break(
-            lambda lab: by_hand(lab, "set", "vm:300", "--state", "ignored"), State.ABORTED, (told.STILL_TOLD,)
+        "ha-manager fails": StepFailure(ha_fails("remove"), tells=(reporting.STILL_MANAGED, reporting.MAY_STILL_APPLY)),
+        "somebody else sets it": StepFailure(
+            lambda lab: manual_ha_change(lab, "set", "vm:300", "--state", "ignored"),
+            State.ABORTED,
+            (reporting.STILL_MANAGED,),
         ),
     },
     SET: {
-        "ha-manager fails": Break(ha_fails("set"), tells=(told.NOT_TOLD, told.MAYBE)),
-        "another node is lost": Break(
-            lambda lab: without_corosync(lab, SECOND), State.ABORTED, (told.NOT_TOLD,), stays=True
+        "ha-manager fails": StepFailure(
+            ha_fails("set"), tells=(reporting.STATE_NOT_REQUESTED, reporting.MAY_STILL_APPLY)
+        ),
+        "another node is lost": StepFailure(
+            lambda lab: without_corosync(lab, SECOND), State.ABORTED, (reporting.STATE_NOT_REQUESTED,), stays=True
         ),
     },
-    DISARM: {"ha-manager fails": Break(ha_fails("crm-command"), tells=(told.STILL_ARMED, told.MAYBE))},
-    ARM: {"ha-manager fails": Break(ha_fails("crm-command"), tells=(told.STILL_DISARMED, told.MAYBE))},
+    DISARM: {
+        "ha-manager fails": StepFailure(
+            ha_fails("crm-command"), tells=(reporting.STILL_ARMED, reporting.MAY_STILL_APPLY)
+        )
+    },
+    ARM: {
+        "ha-manager fails": StepFailure(
+            ha_fails("crm-command"), tells=(reporting.STILL_DISARMED, reporting.MAY_STILL_APPLY)
+        )
+    },
 }

@@ -16,12 +16,12 @@ import time
 from pathlib import Path
 
 from tests.lab import cables, disk
-from tests.lab.kernel import MS_PRIVATE, MS_REC, SYSTEM_PATH, cgroup_roots, libc, mount, put, unshare
-from tests.lab.plan import Node, Spec
+from tests.lab.kernel import MS_PRIVATE, MS_REC, SYSTEM_PATH, cgroup_roots, libc, mount, unshare, write_file
+from tests.lab.topology import Node, Spec
 
 SOCKET, LOG = "hub.sock", "hub.log"
 UP = b"up"
-_LOOK_AGAIN_S = 0.3
+_POLL_S = 0.3
 _GREETING_S = 180  # also beside others and much else
 
 
@@ -31,18 +31,18 @@ def main(base: Path) -> None:
     if pid := os.fork():
         sys.stdout.write(f"{pid}\n")
         sys.stdout.flush()
-        os._exit(0)
+        os._wait_for_exit(0)
     os.setsid()
     _own_mounts(base)
     libc.sethostname(b"pvelab", 6)
-    cables.lay(spec.nodes.values())
+    cables.create_networks(spec.nodes.values())
     _disks(base, spec)
     server = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     server.bind(str(base / SOCKET))
     server.listen(32)
     os.dup2(os.open(base / LOG, os.O_WRONLY | os.O_CREAT | os.O_APPEND), 1)
     while True:
-        if select.select([server], [], [], _LOOK_AGAIN_S)[0]:
+        if select.select([server], [], [], _POLL_S)[0]:
             _boot_for(server.accept()[0], base, spec)
         _reap()
 
@@ -56,7 +56,7 @@ def _own_mounts(base: Path) -> None:
 
 def _disks(base: Path, spec: Spec) -> None:
     (base / "fs/shared/shared").mkdir(parents=True)
-    put(base / "fs/shared/lab.json", json.dumps(spec.settings))
+    write_file(base / "fs/shared/lab.json", json.dumps(spec.settings))
     disk.compile_stub(base / "fs/stub")
     for node in spec.nodes.values():
         disk.build(base, spec, node)
@@ -83,12 +83,12 @@ def _boot(base: Path, node: Node) -> None:
     if not os.fork():
         for entry in entries:
             os.write(entry, b"0")
-        _become(base, node)
+        _exec_nspawn(base, node)
     for entry in entries:
         os.close(entry)
 
 
-def _become(base: Path, node: Node) -> None:
+def _exec_nspawn(base: Path, node: Node) -> None:
     os.setsid()
     nothing = os.open("/dev/null", os.O_RDONLY)
     console = os.open(base / f"console-{node.name}.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
@@ -130,14 +130,14 @@ def _answer_when_up(caller: socket.socket, node: Node) -> None:
     """Tell the caller when the node's sshd greets."""
     end = time.monotonic() + _GREETING_S
     while time.monotonic() < end:
-        if _greets(node):
+        if _has_ssh_banner(node):
             caller.send(UP)
             break
         time.sleep(0.05)
     caller.close()
 
 
-def _greets(node: Node) -> bool:
+def _has_ssh_banner(node: Node) -> bool:
     try:
         with socket.create_connection((node.address(), 22), timeout=1) as connection:
             connection.settimeout(2)

@@ -9,7 +9,7 @@ from typing import Any
 
 from tests.lab.kernel import children
 from tests.lab.lab import Lab
-from tests.lab.plan import CLUSTER, PASSWORD, Node
+from tests.lab.topology import CLUSTER, PASSWORD, Node
 
 
 def inventory(lab: Lab) -> dict[str, Any]:

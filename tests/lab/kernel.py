@@ -33,20 +33,20 @@ def sh(*argv: str, **options: Any) -> str:
 
 def mount(source: str, target: Path, kind: str | None = None, flags: int = 0, data: str = "") -> None:
     failed = libc.mount(source.encode(), str(target).encode(), kind.encode() if kind else None, flags, data.encode())
-    _checked(failed, f"mount {target}")
+    _check_errno(failed, f"mount {target}")
 
 
 def unshare() -> None:
     """Give this process namespaces of its own, of every kind in `CLONE`."""
-    _checked(libc.unshare(sum(CLONE.values())), "unshare")
+    _check_errno(libc.unshare(sum(CLONE.values())), "unshare")
 
 
 def enter_network(namespace: int) -> None:
     """Move the calling thread, and what it starts, into the network of this open namespace file (setns(2))."""
-    _checked(libc.setns(namespace, CLONE["net"]), "setns")
+    _check_errno(libc.setns(namespace, CLONE["net"]), "setns")
 
 
-def _checked(failed: int, what: str) -> None:
+def _check_errno(failed: int, what: str) -> None:
     if failed:
         raise OSError(ctypes.get_errno(), f"{what}: {os.strerror(ctypes.get_errno())}")
 
@@ -57,7 +57,7 @@ def cgroup_roots() -> list[Path]:
     return [path for path in candidates if (path / "cgroup.procs").exists() and os.access(path, os.W_OK)]
 
 
-def born(pid: int) -> int | None:
+def start_time(pid: int) -> int | None:
     """Start time of a process: tells it from a later one with the same number; None when it is gone."""
     try:
         stat = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
@@ -86,7 +86,7 @@ def argv_of(pid: int) -> list[bytes]:
         return []
 
 
-def end(*pids: int) -> None:
+def kill_and_wait(*pids: int) -> None:
     """Kill these processes and wait until they are gone."""
     opened = [os.pidfd_open(pid) for pid in pids]
     for fd in opened:
@@ -96,7 +96,7 @@ def end(*pids: int) -> None:
         os.close(fd)
 
 
-def put(path: Path, text: str | bytes, mode: int = 0o644) -> None:
+def write_file(path: Path, text: str | bytes, mode: int = 0o644) -> None:
     path.parent.mkdir(parents=True, exist_ok=True)
     path.write_bytes(text.encode() if isinstance(text, str) else text)
     path.chmod(mode)

@@ -8,43 +8,51 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from dataclasses import replace
 from functools import partial
 
-from bot.cluster.rewrite_outcome import OTHER_FILE, UNCHANGED, WENT_BACK
-from bot.request import State
+from bot.approvals.request import State
+from bot.cluster.changes.conf_outcome import OTHER_FILE, ROLLED_BACK, UNCHANGED
 from tests.lab import corosync_cases, faults
-from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, everywhere, moved, settled
-from tests.lab.create_cases import between
+from tests.lab.corosync_cases import (
+    CONF,
+    EXECUTOR,
+    OTHER,
+    THIRD,
+    conf_version_bumped,
+    fake_conf_everywhere,
+    wait_settled,
+)
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal
-from tests.lab.plan import PREFIX
+from tests.lab.matrix import Refusal, StepFailure
+from tests.lab.topology import PREFIX
 
 NODES = (EXECUTOR, OTHER, THIRD)
 LOCAL = "/etc/corosync/corosync.conf"
 ELSEWHERE_NET = "10.99.0"
 
 
-def adding(link: int, net: str, **other: str) -> str:
+def add_command(link: int, net: str, **other: str) -> str:
     """*other*: the word in place of a node's own address in that network."""
     words = (f"{node}={other.get(node, f'{PREFIX[net]}.{10 + number}')}" for number, node in enumerate(NODES, start=1))
     return f"links add {link} {' '.join(words)}"
 
 
-ADD, REMOVE, RANK = adding(2, "mgmt"), "links remove 1", "links priority 1=10"
+ADD, REMOVE, PRIORITY = add_command(2, "mgmt"), "links remove 1", "links priority 1=10"
 
 
-def in_place_of(node: str, tool: str, script: str, lab: Lab) -> AbstractContextManager[None]:
+def wrap_tool(node: str, tool: str, script: str, lab: Lab) -> AbstractContextManager[None]:
     """*script* runs first; what it does not answer, the tool does."""
     path = f"/usr/local/bin/{tool}"
     text = f'#!/bin/sh\n{script}\nPATH=/usr/sbin:/usr/bin:/sbin:/bin; exec {tool} "$@"\n'
-    return between(lab, node, f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}", f"rm {path}")
+    return temporary_change(lab, node, f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}", f"rm {path}")
 
 
 @contextmanager
-def both_say(lab: Lab, edit: str) -> Iterator[None]:
+def fake_both_confs(lab: Lab, edit: str) -> Iterator[None]:
     """Every node says of both of its copies what sed(1) makes of them."""
     says = f'case "$*" in {CONF}|{LOCAL}) exec sed {shlex.quote(edit)} "$@";; esac'
     with ExitStack() as worlds:
         for node in lab.members:
-            worlds.enter_context(in_place_of(node, "cat", says, lab))
+            worlds.enter_context(wrap_tool(node, "cat", says, lab))
         yield
 
 
@@ -57,7 +65,7 @@ def cut(lab: Lab) -> Iterator[None]:
         yield
     finally:
         lab.link(THIRD, 0, "up")
-        settled(lab)
+        wait_settled(lab)
 
 
 @contextmanager
@@ -87,51 +95,51 @@ COMMON = (
 )
 # By the name of the constant in bot/actions/links/refusals*.py.
 REFUSALS: Mapping[str, Refusal] = {
-    **{name: replace(corosync_cases.REFUSALS[name], line=RANK) for name in COMMON},
+    **{name: replace(corosync_cases.REFUSALS[name], line=PRIORITY) for name in COMMON},
     "HAS_KEY": Refusal(
-        RANK,
-        partial(everywhere, script=f"exec sed 's/^totem {{/&\\n  key: deadbeef/' {CONF}"),
+        PRIORITY,
+        partial(fake_conf_everywhere, script=f"exec sed 's/^totem {{/&\\n  key: deadbeef/' {CONF}"),
         also=frozenset({"COPIES_DIFFER"}),
     ),
     "REJECTED": Refusal(
-        RANK, partial(in_place_of, OTHER, "corosync", "echo 'error [MAIN  ] parse error in config: no' >&2; exit 8")
+        PRIORITY, partial(wrap_tool, OTHER, "corosync", "echo 'error [MAIN  ] parse error in config: no' >&2; exit 8")
     ),
     "NOTHING_CHANGES": Refusal("links priority 0=1"),
-    "FLAWED": Refusal(adding(2, "link1")),
-    "TAKEN": Refusal(adding(1, "mgmt")),
+    "FLAWED": Refusal(add_command(2, "link1")),
+    "TAKEN": Refusal(add_command(1, "mgmt")),
     "NO_ADDRESS": Refusal(ADD.rpartition(" ")[0]),
     "NO_SUCH_NODE": Refusal(f"{ADD} pve04={PREFIX['mgmt']}.14"),
     "GIVEN_TWICE": Refusal(f"{ADD} {ADD.rpartition(' ')[2]}"),
-    "LOOPBACK": Refusal(adding(2, "mgmt", pve03="127.0.0.1"), also=frozenset({"TWO_NETWORKS", "FLAWED"})),
-    "NOT_LOCAL": Refusal(adding(2, "mgmt", pve03=f"{PREFIX['mgmt']}.99")),
-    "ADDRESSES_UNKNOWN": Refusal(ADD, partial(in_place_of, THIRD, "ip", "exit 1")),
+    "LOOPBACK": Refusal(add_command(2, "mgmt", pve03="127.0.0.1"), also=frozenset({"TWO_NETWORKS", "FLAWED"})),
+    "NOT_LOCAL": Refusal(add_command(2, "mgmt", pve03=f"{PREFIX['mgmt']}.99")),
+    "ADDRESSES_UNKNOWN": Refusal(ADD, partial(wrap_tool, THIRD, "ip", "exit 1")),
     "TWO_NETWORKS": Refusal(
-        adding(2, "mgmt", pve03=f"{ELSEWHERE_NET}.13"),
-        lambda lab: between(
+        add_command(2, "mgmt", pve03=f"{ELSEWHERE_NET}.13"),
+        lambda lab: temporary_change(
             lab, THIRD, f"ip addr add {ELSEWHERE_NET}.13/24 dev eth0", f"ip addr del {ELSEWHERE_NET}.13/24 dev eth0"
         ),
     ),
     "OTHER_FAMILY": Refusal(
-        ADD, partial(both_say, edit="s/ip_version: .*/ip_version: ipv6/"), also=frozenset({"REJECTED"})
+        ADD, partial(fake_both_confs, edit="s/ip_version: .*/ip_version: ipv6/"), also=frozenset({"REJECTED"})
     ),
-    "NOT_KNET": Refusal(ADD, partial(both_say, edit="s/ip_version: .*/transport: udpu/")),
+    "NOT_KNET": Refusal(ADD, partial(fake_both_confs, edit="s/ip_version: .*/transport: udpu/")),
     "NOT_THERE": Refusal("links remove 5"),
     "APART": Refusal(REMOVE, cut),
-    "UNSEEN": Refusal(REMOVE, partial(in_place_of, THIRD, "corosync-cmapctl", '[ "$1" != -m ] || exit 9')),
+    "UNSEEN": Refusal(REMOVE, partial(wrap_tool, THIRD, "corosync-cmapctl", '[ "$1" != -m ] || exit 9')),
     "NO_SUCH_LINK": Refusal("links priority 5=10"),
     "RANKED_TWICE": Refusal("links priority 1=10 1=20"),
 }
 # Asked in another way than by a line on these nodes: the tests beside the table do.
-ELSEWHERE: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(RANK), "LAST": Refusal("links remove 0")}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(PRIORITY), "LAST": Refusal("links remove 0")}
 
 # By line, and by what goes wrong with the one step of its plan; all that can is in the table of `corosync set`.
-BREAKS: Mapping[tuple[str, str], Break] = {
-    (ADD, "the new link does not connect a peer"): Break(
-        lambda lab: udp_blocked(lab, THIRD, EXECUTOR, OTHER), tells=(WENT_BACK,)
+FAILURES: Mapping[tuple[str, str], StepFailure] = {
+    (ADD, "the new link does not connect a peer"): StepFailure(
+        lambda lab: udp_blocked(lab, THIRD, EXECUTOR, OTHER), tells=(ROLLED_BACK,)
     ),
-    (ADD, "the guard finds another version"): Break(moved, State.ABORTED, (OTHER_FILE,)),
-    (REMOVE, "the guard finds another version"): Break(moved, State.ABORTED, (OTHER_FILE,)),
-    (REMOVE, "the link that is to stay fails"): Break(cut, State.ABORTED, (UNCHANGED,)),
-    (REMOVE, "somebody else holds the lock"): Break(partial(faults.lock_held, node=EXECUTOR), tells=(UNCHANGED,)),
-    (RANK, "corosync never says that it took it"): Break(corosync_cases.blind, tells=(WENT_BACK,)),
+    (ADD, "the guard finds another version"): StepFailure(conf_version_bumped, State.ABORTED, (OTHER_FILE,)),
+    (REMOVE, "the guard finds another version"): StepFailure(conf_version_bumped, State.ABORTED, (OTHER_FILE,)),
+    (REMOVE, "the link that is to stay fails"): StepFailure(cut, State.ABORTED, (UNCHANGED,)),
+    (REMOVE, "somebody else holds the lock"): StepFailure(partial(faults.lock_held, node=EXECUTOR), tells=(UNCHANGED,)),
+    (PRIORITY, "corosync never says that it took it"): StepFailure(corosync_cases.cmapctl_fails, tells=(ROLLED_BACK,)),
 }

@@ -13,17 +13,17 @@ from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass
 from types import ModuleType
 
-from bot.action import Report
-from bot.answer import Answer
-from bot.request import Progress, Request, State
-from bot.text import Text
+from bot.approvals.request import Progress, Request, State
+from bot.commands.result import Response
+from bot.core.action import Report
+from bot.core.i18n import Text
+from tests.lab.change_driver import ChangeDriver, StepHook, at_step, describe_run, no_hook
 from tests.lab.lab import Lab
-from tests.lab.running_changes import Changing, Moment, at, nothing, said
 
-World = Callable[[Lab], AbstractContextManager[object]]
+Scenario = Callable[[Lab], AbstractContextManager[object]]
 
 
-def as_it_is(_lab: Lab) -> AbstractContextManager[object]:
+def unchanged(_lab: Lab) -> AbstractContextManager[object]:
     """The nodes as they are found."""
     return nullcontext()
 
@@ -33,17 +33,17 @@ class Refusal:
     """*line* is refused in *world*; *also*: other constants which that world brings with it."""
 
     line: str
-    world: World = as_it_is
+    world: Scenario = unchanged
     also: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
-class Break:
+class StepFailure:
     """A step that does not succeed: *fault* comes right before it is sent and goes when its end is known, or with
     *stays* when the bot is done. *tells*: what the report of what is left says, each anywhere in it.
     """
 
-    fault: World
+    fault: Scenario
     state: State = State.FAILED
     tells: tuple[Text, ...] = ()
     stays: bool = False
@@ -69,7 +69,7 @@ def gaps(refusals: Mapping[str, Text], *cases: Mapping[str, Refusal]) -> list[st
     ]
 
 
-def gaps_of_steps(request: Request, breaks: Mapping[int, Break]) -> list[str]:
+def step_gaps(request: Request, breaks: Mapping[int, StepFailure]) -> list[str]:
     """Steps of the plan without a case, and cases without a step."""
     steps = range(len(request.plan.steps))
     missing = [
@@ -78,14 +78,14 @@ def gaps_of_steps(request: Request, breaks: Mapping[int, Break]) -> list[str]:
     return [*missing, *(f"there is no step {number}" for number in breaks if number not in steps)]
 
 
-def names_of(answer: Answer, refusals: Mapping[str, Text]) -> set[str]:
+def names_of(answer: Response, refusals: Mapping[str, Text]) -> set[str]:
     """Which constants forbid it; the words of a blocking finding that is none of them."""
     assert answer.report is not None, answer.refusal
     known = {text.code: name for name, text in refusals.items()}
-    return {known.get(found.code, found.text.to("en")) for found in answer.report.findings if found.blocks}
+    return {known.get(found.code, found.text.render("en")) for found in answer.report.findings if found.blocks}
 
 
-def refuses(lab: Lab, bot: Changing, refusals: Mapping[str, Text], name: str, case: Refusal) -> Answer:
+def assert_refused(lab: Lab, bot: ChangeDriver, refusals: Mapping[str, Text], name: str, case: Refusal) -> Response:
     """Assert that *case* is refused for *name* and for nothing that it does not announce."""
     wanted = {name, *case.also}
     with case.world(lab):
@@ -97,25 +97,27 @@ def refuses(lab: Lab, bot: Changing, refusals: Mapping[str, Text], name: str, ca
     return answer
 
 
-def breaks(lab: Lab, bot: Changing, line: str, number: int, case: Break) -> tuple[Request, Report]:
+def assert_step_fails(lab: Lab, bot: ChangeDriver, line: str, number: int, case: StepFailure) -> tuple[Request, Report]:
     """Assert that step *number* does not succeed, that those before it did, and that none after it was sent."""
     request = bot.file(line)
     bot.approve(request)
     with ExitStack() as world:
-        ended = bot.run(request, at(number, lambda: world.enter_context(case.fault(lab))), _undo(number, world, case))
+        ended = bot.run(
+            request, at_step(number, lambda: world.enter_context(case.fault(lab))), _undo(number, world, case)
+        )
     progress = [step.progress for step in ended.steps]
-    assert progress[:number] == [Progress.DONE] * number, said(ended)
-    assert progress[number] not in {Progress.DONE, Progress.TODO}, said(ended)
-    assert set(progress[number + 1 :]) <= {Progress.TODO}, said(ended)
-    assert ended.state is case.state, said(ended)
-    return ended, _telling(bot.reports[-1], case.tells)
+    assert progress[:number] == [Progress.DONE] * number, describe_run(ended)
+    assert progress[number] not in {Progress.DONE, Progress.TODO}, describe_run(ended)
+    assert set(progress[number + 1 :]) <= {Progress.TODO}, describe_run(ended)
+    assert ended.state is case.state, describe_run(ended)
+    return ended, _assert_reported(bot.reports[-1], case.tells)
 
 
-def _undo(number: int, world: ExitStack, case: Break) -> Moment:
-    return nothing if case.stays else at(number, world.close)
+def _undo(number: int, world: ExitStack, case: StepFailure) -> StepHook:
+    return no_hook if case.stays else at_step(number, world.close)
 
 
-def _telling(report: Report, wanted: Iterable[Text]) -> Report:
+def _assert_reported(report: Report, wanted: Iterable[Text]) -> Report:
     told = {_key(text) for text in (report.headline, *report.next, *(found.text for found in report.findings))}
     fixes = {_key(found.fix) for found in report.findings if found.fix}
     missing = [_key(text) for text in wanted if _key(text) not in told | fixes]

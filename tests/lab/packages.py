@@ -6,9 +6,9 @@ import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from tests.lab.create_cases import between
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import World
+from tests.lab.matrix import Scenario
 
 FOLDER, SOURCES, UPDATES = "/srv/packages", "/etc/apt/sources.list", "/var/lib/dpkg/updates"
 QDEVICE, QNETD = "corosync-qdevice", "corosync-qnetd"
@@ -37,7 +37,7 @@ apt-get -qq update
 _HOLD = "import fcntl,signal; f=open('/var/lib/dpkg/lock-frontend','w'); fcntl.lockf(f,fcntl.LOCK_EX); signal.pause()"
 
 
-def offered(lab: Lab, *nodes: str) -> None:
+def create_repository(lab: Lab, *nodes: str) -> None:
     """Both packages can be installed there, and nothing else."""
     for node in nodes:
         _sh(lab, node, f"{_MAKE}{_INDEX}")
@@ -53,46 +53,48 @@ def missing(lab: Lab, node: str, package: str) -> Iterator[None]:
         _sh(lab, node, f"dpkg --configure -a; apt-get -q -y --reinstall install {package}")
 
 
-def unknown(node: str) -> World:
+def unknown(node: str) -> Scenario:
     """As where the repository of Proxmox VE is not configured."""
     away = f"mv {SOURCES} {SOURCES}.kept; apt-get -qq update"
-    return lambda lab: between(lab, node, away, f"mv {SOURCES}.kept {SOURCES}; apt-get -qq update")
+    return lambda lab: temporary_change(lab, node, away, f"mv {SOURCES}.kept {SOURCES}; apt-get -qq update")
 
 
-def unreadable(node: str) -> World:
-    return lambda lab: between(
+def unreadable(node: str) -> Scenario:
+    return lambda lab: temporary_change(
         lab, node, f"cp {SOURCES} {SOURCES}.kept; echo nonsense >>{SOURCES}", f"mv {SOURCES}.kept {SOURCES}"
     )
 
 
-def gone_from_repository(node: str) -> World:
+def gone_from_repository(node: str) -> Scenario:
     """The index is older than what is there."""
-    return lambda lab: between(lab, node, f"mkdir /srv/away; mv {FOLDER}/*.deb /srv/away", "mv /srv/away/* " + FOLDER)
+    return lambda lab: temporary_change(
+        lab, node, f"mkdir /srv/away; mv {FOLDER}/*.deb /srv/away", "mv /srv/away/* " + FOLDER
+    )
 
 
-def interrupted(node: str) -> World:
+def interrupted(node: str) -> Scenario:
     """As by a power cut in the middle of dpkg."""
-    return lambda lab: between(
+    return lambda lab: temporary_change(
         lab, node, f"dpkg-query --status bash >{UPDATES}/0001 2>/dev/null", f"rm -f {UPDATES}/0001"
     )
 
 
-def wants_newer(node: str) -> World:
+def wants_newer(node: str) -> Scenario:
     """The package wants a corosync that is not yet there."""
     newer = "\nPackage: corosync\nVersion: 99\nArchitecture: amd64\nMaintainer: x\nFilename: ./x.deb\nSize: 1\n"
     old = "s/corosync (>= 2)/corosync (>= 99)/"
     edit = f"cd {FOLDER}; sed -i {shlex.quote(old)} Packages; printf %s {shlex.quote(newer)} >>Packages"
-    return lambda lab: between(lab, node, f"{edit}; apt-get -qq update", _INDEX)
+    return lambda lab: temporary_change(lab, node, f"{edit}; apt-get -qq update", _INDEX)
 
 
-def needed(node: str) -> World:
+def needed(node: str) -> Scenario:
     """Another package depends on qnetd."""
     control = (
         "Package: needs-qnetd\nVersion: 1\nArchitecture: all\nMaintainer: x\nDepends: corosync-qnetd\nDescription: x\n"
     )
     make = f"mkdir -p /srv/needs/DEBIAN; printf %s {shlex.quote(control)} >/srv/needs/DEBIAN/control"
     put = f"{make}; dpkg-deb --build /srv/needs /srv/needs.deb && dpkg --install /srv/needs.deb"
-    return lambda lab: between(lab, node, put, "dpkg --purge needs-qnetd")
+    return lambda lab: temporary_change(lab, node, put, "dpkg --purge needs-qnetd")
 
 
 @contextmanager
@@ -106,7 +108,7 @@ def locked(lab: Lab, node: str) -> Iterator[None]:
         _sh(lab, node, "systemctl stop holds-apt")
 
 
-def has(lab: Lab, node: str, package: str) -> bool:
+def is_installed(lab: Lab, node: str, package: str) -> bool:
     state = lab.exec(node, "dpkg-query", "--show", "--showformat=${db:Status-Status}", package).stdout
     return state == "installed"
 

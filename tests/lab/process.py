@@ -14,7 +14,16 @@ import time
 from pathlib import Path
 
 from tests.lab.hub import LOG, SOCKET, UP, machine
-from tests.lab.kernel import LabError, argv_of, born, cgroup_roots, children, descendants, end, put
+from tests.lab.kernel import (
+    LabError,
+    argv_of,
+    cgroup_roots,
+    children,
+    descendants,
+    kill_and_wait,
+    start_time,
+    write_file,
+)
 
 ROOT = Path(__file__).resolve().parents[2]
 MODULE = "tests.lab.hub"
@@ -36,7 +45,7 @@ def start(folder: Path) -> None:
             start_new_session=True,
         )
     pid = int(hub.communicate()[0].partition("\n")[0] or 0)
-    put(folder / "state.json", json.dumps({"hub": pid, "born": born(pid) if pid else None}))
+    write_file(folder / "state.json", json.dumps({"hub": pid, "born": start_time(pid) if pid else None}))
     if hub.returncode or not pid:
         raise LabError(f"the hub did not start: {(folder / LOG).read_text()}")
 
@@ -45,7 +54,7 @@ def find(folder: Path) -> int | None:
     """The running hub's process id, found even when whoever started it was killed before noting it."""
     with contextlib.suppress(OSError, ValueError):
         state = json.loads((folder / "state.json").read_text())
-        if state["born"] and born(state["hub"]) == state["born"]:
+        if state["born"] and start_time(state["hub"]) == state["born"]:
             noted: int = state["hub"]
             return noted
     running = (int(path.name) for path in Path("/proc").glob("[0-9]*"))
@@ -74,7 +83,7 @@ def systemd_of(hub: int, name: str) -> int | None:
 
 
 def _nspawns(hub: int, name: str) -> list[int]:
-    return [pid for pid in children(hub) if born(pid) and machine(name).encode() in argv_of(pid)]
+    return [pid for pid in children(hub) if start_time(pid) and machine(name).encode() in argv_of(pid)]
 
 
 def boot(folder: Path, *names: str) -> None:
@@ -103,7 +112,7 @@ def _ask(folder: Path, name: str) -> socket.socket:
 
 def power_off(hub: int, systemds: dict[str, int]) -> None:
     """Every process of these nodes ends at once; return when the hub has reaped what held them."""
-    end(*systemds.values())
+    kill_and_wait(*systemds.values())
     for name in systemds:
         for _ in range(_TRIES):
             if not _nspawns(hub, name):
@@ -125,7 +134,7 @@ def remove(folder: Path) -> None:
     """End and remove everything; no harm when there is nothing."""
     if hub := find(folder):
         with contextlib.suppress(ProcessLookupError):
-            end(hub)  # PID 1 of the lab: the kernel ends all the rest
+            kill_and_wait(hub)  # PID 1 of the lab: the kernel ends all the rest
     for root in cgroup_roots():
         for group, _, _ in os.walk(root / folder.name, topdown=False):
             _remove_group(Path(group))

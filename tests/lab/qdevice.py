@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from tests.lab.kernel import LabError
 from tests.lab.lab import Lab
-from tests.lab.plan import QNETD
+from tests.lab.topology import QNETD
 
 _VOTES = "corosync-quorumtool -s | grep -q 'Total votes:      {}'"
 READY = _VOTES.format(3)  # of two nodes

@@ -12,8 +12,8 @@ from tests.lab.lab import Lab
 
 FOLDER = Path(__file__).parents[1] / "data/real-pve"
 # Recorded with one network for the nodes' names and link 0; a lab has one for each.
-THERE = (("10.88.1.", "10.77.1."), ("10.88.2.", "10.77.2."))
-BACK = (("10.77.0.", "10.88.1."), *((here, there) for there, here in THERE))
+TO_LAB = (("10.88.1.", "10.77.1."), ("10.88.2.", "10.77.2."))
+TO_RECORDING = (("10.77.0.", "10.88.1."), *((here, there) for there, here in TO_LAB))
 # A lab's /etc/pve is writable about 2 s after corosync is up, not 5 s; and it shows who its guests are a moment later.
 PACE = {
     "10a-right-after-create/addnode_alone": ("sleep 2; ", ""),
@@ -21,7 +21,7 @@ PACE = {
     "03-join-more/rm_guest": ("; cat", "; sleep 1; cat"),
 }
 # What is another at each run.
-VARIES = (
+VOLATILE = (
     (r"(Date|Ring ID|Config Version):.*", r"\1: …"),
     (r"(version\"?): \d+", r"\1: …"),
     (r"config-\d+\.sql", "config-….sql"),
@@ -62,7 +62,7 @@ def recordings() -> Mapping[str, Recording]:
         for one in json.loads(path.read_text(encoding="utf-8"))
     ]
     return {
-        name: Recording(name, one["node"], one["command"], _said(one["exit"], one["stdout"], one["stderr"]))
+        name: Recording(name, one["node"], one["command"], _normalize(one["exit"], one["stdout"], one["stderr"]))
         for name, one in found
     }
 
@@ -70,26 +70,26 @@ def recordings() -> Mapping[str, Recording]:
 def replay(lab: Lab, recorded: Recording) -> tuple[int, list[str], list[str]]:
     """The exit code and the lines of both outputs, without what is another at each run."""
     command = recorded.command.replace(*PACE.get(recorded.name, ("", "")))
-    for there, here in THERE:
+    for there, here in TO_LAB:
         command = command.replace(there, here)
     done = lab.exec(recorded.node, "bash", "-c", command)
-    return _said(done.returncode, done.stdout, done.stderr)
+    return _normalize(done.returncode, done.stdout, done.stderr)
 
 
-def _said(exit_: int, stdout: str, stderr: str) -> tuple[int, list[str], list[str]]:
+def _normalize(exit_: int, stdout: str, stderr: str) -> tuple[int, list[str], list[str]]:
     return exit_, _lines(stdout), _lines(stderr)
 
 
 def _lines(text: str) -> list[str]:
-    for here, there in BACK:
+    for here, there in TO_RECORDING:
         text = text.replace(here, there)
-    text = re.sub(r"^\[\{.*\}\]$", _in_order, text, flags=re.MULTILINE)
-    for pattern, word in VARIES:
+    text = re.sub(r"^\[\{.*\}\]$", _sort_json_list, text, flags=re.MULTILINE)
+    for pattern, word in VOLATILE:
         text = re.sub(pattern, word, text, flags=re.MULTILINE)
     return text.splitlines()
 
 
-def _in_order(found: re.Match[str]) -> str:
+def _sort_json_list(found: re.Match[str]) -> str:
     """A list in JSON comes as Perl's hash has it: in another order at each run."""
     rows = (json.dumps(row, separators=(",", ":"), ensure_ascii=False) for row in json.loads(found[0]))
     return f"[{','.join(sorted(rows))}]"

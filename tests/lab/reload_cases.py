@@ -6,69 +6,75 @@ from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from functools import partial
 
-from bot.actions.corosync import reload_told
-from bot.request import State
+from bot.actions.corosync import reload
+from bot.approvals.request import State
 from tests.lab import faults
-from tests.lab.certs_cases import instead
+from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import (
     CONF,
     EXECUTOR,
     OTHER,
     THIRD,
-    blind,
-    everywhere,
-    moved,
+    cmapctl_fails,
+    conf_version_bumped,
+    fake_conf,
+    fake_conf_everywhere,
     other_corosync,
-    out_of_reach,
-    saying,
-    settled,
+    ssh_unreachable,
+    wait_settled,
     without_corosync,
     without_reload,
 )
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal
+from tests.lab.matrix import Refusal, StepFailure
 from tests.lab.service_cases import BAD_JOIN, bad_uidgid, edited
 
 LINE = "corosync reload"
 _VERSION = "s/config_version (u64) = .*/config_version (u64) = 99999/"
 
-# By the name of the constant in bot/actions/corosync/refusals_reload.py.
+# By the name of the constant in bot/actions/corosync/reload.py.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(everywhere, script="exec /usr/bin/cat /etc/pve/none")),
-    "SILENT": Refusal(LINE, out_of_reach),
+    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "SILENT": Refusal(LINE, ssh_unreachable),
     "NOT_ALL_THERE": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
     "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"NOT_ALL_THERE"})),
-    "COPIES_DIFFER": Refusal(LINE, partial(saying, THIRD, "echo '# mine'")),
+    "COPIES_DIFFER": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
     "CHANGING": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
     "MIXED_COROSYNC": Refusal(LINE, other_corosync),
-    "FLAWED": Refusal(LINE, partial(everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})),
+    "FLAWED": Refusal(
+        LINE, partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})
+    ),
     "BROKEN": Refusal(LINE, bad_uidgid(OTHER)),
-    "NOT_KNOWN": Refusal(LINE, instead(OTHER, "corosync", "exit 99")),
-    "OLDER": Refusal(LINE, instead(OTHER, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{_VERSION}'")),
+    "NOT_KNOWN": Refusal(LINE, stub_tool(OTHER, "corosync", "exit 99")),
+    "OLDER": Refusal(
+        LINE, stub_tool(OTHER, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{_VERSION}'")
+    ),
     "APART": Refusal(LINE, edited(r"s/cluster_name: .*/cluster_name: other/")),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-ELSEWHERE: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
 
 
 @contextmanager
-def one_hangs(lab: Lab) -> Iterator[None]:
+def member_hangs(lab: Lab) -> Iterator[None]:
     """The corosync of a member hangs from now on."""
     lab.exec(THIRD, "pkill", "-STOP", "-x", "corosync", check=True)
     try:
         yield
     finally:
         lab.exec(THIRD, "pkill", "-CONT", "-x", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
 
 
 # The one step of the plan, by what goes wrong with it.
-BREAKS: Mapping[str, Break] = {
-    "the guard finds another version": Break(moved, State.ABORTED, (reload_told.ALL_THE_SAME,)),
-    "somebody else holds the lock": Break(
-        partial(faults.lock_held, node=EXECUTOR), State.ABORTED, (reload_told.ALL_THE_SAME,)
+FAILURES: Mapping[str, StepFailure] = {
+    "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (reload.DONE_DESPITE_ERROR,)),
+    "somebody else holds the lock": StepFailure(
+        partial(faults.lock_held, node=EXECUTOR), State.ABORTED, (reload.DONE_DESPITE_ERROR,)
     ),
-    "corosync does not take it": Break(partial(without_reload, node=EXECUTOR), tells=(reload_told.ALL_THE_SAME,)),
-    "corosync never says that it took it": Break(blind, tells=(reload_told.ALL_THE_SAME,)),
-    "a member is lost": Break(one_hangs, tells=(reload_told.ALL_THE_SAME,)),
+    "corosync does not take it": StepFailure(
+        partial(without_reload, node=EXECUTOR), tells=(reload.DONE_DESPITE_ERROR,)
+    ),
+    "corosync never says that it took it": StepFailure(cmapctl_fails, tells=(reload.DONE_DESPITE_ERROR,)),
+    "a member is lost": StepFailure(member_hangs, tells=(reload.DONE_DESPITE_ERROR,)),
 }

@@ -25,7 +25,7 @@ def write(lab: Lab, path: str, text: str) -> None:
     run(lab, EXECUTOR, f"cat >{path}", input=text)
 
 
-def settled(lab: Lab) -> None:
+def wait_settled(lab: Lab) -> None:
     """The two that stay see each other, and /etc/pve can be written."""
     lab.wait_members(2, MEMBERS)
     lab.wait_for(*MEMBERS, command=f"test -w /etc/pve/priv && {QUORATE}")
@@ -47,7 +47,7 @@ def power_off(lab: Lab) -> None:
     if lab.is_up(NODE):
         lab.kill(NODE)
     unplug(lab)
-    settled(lab)
+    wait_settled(lab)
 
 
 def power_on(lab: Lab) -> None:
@@ -89,15 +89,15 @@ def change_conf(lab: Lab, change: object = None) -> None:
     new = re.sub(r"config_version: \d+", f"config_version: {version}", changed)
     run(lab, EXECUTOR, f"cat >{CONF}.new && mv {CONF}.new {CONF}", input=new)
     lab.wait_for(*MEMBERS, command=f"corosync-cmapctl -g totem.config_version | grep -q '= {version}$'")
-    settled(lab)
+    wait_settled(lab)
 
 
 def remove_by_hand(lab: Lab) -> None:
     run(lab, EXECUTOR, f"pvecm delnode {NODE}")
-    settled(lab)
+    wait_settled(lab)
 
 
-def put_traces(lab: Lab) -> None:
+def create_leftovers(lab: Lab) -> None:
     """All that a node can leave but guests, whatever of it is there already."""
     run(lab, EXECUTOR, f"rm -rf {FOLDER}; mkdir -p {FOLDER}/qemu-server {FOLDER}/lxc; echo old >{FOLDER}/lrm_status")
     run(lab, EXECUTOR, f"grep -q ' root@{NODE}$' {LOGINS} || echo '{KEY}' >>{LOGINS}")
@@ -109,7 +109,7 @@ def put_traces(lab: Lab) -> None:
     write(lab, "/etc/pve/replication.cfg", f"local: 100-0\n\ttarget {NODE}\n\tsource {EXECUTOR}\n\n")
 
 
-def remove_traces(lab: Lab) -> None:
+def remove_leftovers(lab: Lab) -> None:
     run(
         lab,
         EXECUTOR,

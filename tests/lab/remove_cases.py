@@ -9,18 +9,18 @@ import json
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 
-from bot.actions.remove.left import LOCKED, STOPPED_AT
+from bot.actions.remove.report import LOCKED, STOPPED_AT
 from tests.lab import cables, faults, removal
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break, Refusal, World
+from tests.lab.matrix import Refusal, Scenario, StepFailure
 from tests.lab.pve_files import ha_rule, pve_file, replication
 from tests.lab.removal import EXECUTOR, HOSTS, LOGINS, MEMBERS, NODE, OTHER, run
 
 REMOVE, CLEANUP = f"remove {NODE}", f"remove {NODE} --cleanup"
-Turn = Callable[[Lab], object]
+LabAction = Callable[[Lab], object]
 
 
-def world(enter: Turn, leave: Turn) -> World:
+def scenario(enter: LabAction, leave: LabAction) -> Scenario:
     @contextmanager
     def entered(lab: Lab) -> Iterator[None]:
         try:
@@ -32,39 +32,39 @@ def world(enter: Turn, leave: Turn) -> World:
     return entered
 
 
-def done(enter: str, leave: str, node: str = EXECUTOR) -> World:
-    return world(lambda lab: run(lab, node, enter), lambda lab: run(lab, node, leave))
+def script_scenario(enter: str, leave: str, node: str = EXECUTOR) -> Scenario:
+    return scenario(lambda lab: run(lab, node, enter), lambda lab: run(lab, node, leave))
 
 
-def saying(path: str, text: str) -> World:
+def with_pve_file(path: str, text: str) -> Scenario:
     """A file below /etc/pve."""
     return lambda lab: pve_file(lab, EXECUTOR, path, text)
 
 
-def instead(node: str, tool: str, script: str) -> World:
+def stub_tool(node: str, tool: str, script: str) -> Scenario:
     """Another program stands in the way of *tool*."""
     path = f"/usr/local/bin/{tool}"
 
     def enter(lab: Lab) -> None:
         run(lab, node, f"cat >{path}; chmod 755 {path}", input=f"#!/bin/sh\n{script}\n")
 
-    return world(enter, lambda lab: run(lab, node, f"rm {path}"))
+    return scenario(enter, lambda lab: run(lab, node, f"rm {path}"))
 
 
-def without_corosync(*nodes: str) -> World:
+def without_corosync(*nodes: str) -> Scenario:
     def stop(lab: Lab) -> None:
         for node in nodes:
             run(lab, node, "systemctl stop corosync")
         if others := [node for node in MEMBERS if node not in nodes]:
             lab.wait_members(1, others, quorate=False)
 
-    return world(stop, start_corosync)
+    return scenario(stop, start_corosync)
 
 
 def start_corosync(lab: Lab) -> None:
     for node in MEMBERS:
         run(lab, node, "systemctl start corosync")
-    removal.settled(lab)
+    removal.wait_settled(lab)
 
 
 @contextmanager
@@ -75,7 +75,7 @@ def lowered(lab: Lab) -> Iterator[None]:
         lab.wait_for(EXECUTOR, command=f"test -w /etc/pve/priv && {removal.QUORATE}")
         yield
     run(lab, EXECUTOR, "corosync-cfgtool -R")  # counts what the file lists anew
-    removal.settled(lab)
+    removal.wait_settled(lab)
 
 
 def plugged_in(lab: Lab) -> None:
@@ -85,7 +85,7 @@ def plugged_in(lab: Lab) -> None:
 
 
 @contextmanager
-def out_of_reach(lab: Lab) -> Iterator[None]:
+def ssh_unreachable(lab: Lab) -> Iterator[None]:
     """The other member, of the bot; corosync has cables of its own."""
     port = cables.port(lab.nodes[OTHER], 0)
     lab.cut_ssh(OTHER)
@@ -101,22 +101,26 @@ def a_guest(lab: Lab) -> AbstractContextManager[None]:
 
 
 NO_QUORUM, NO_VIEW = without_corosync(OTHER), without_corosync(*MEMBERS)
-BACK = world(removal.power_on, removal.power_off)
-PLUGGED_IN = world(plugged_in, removal.unplug)
-LISTED_AGAIN = world(removal.list_again, removal.remove_by_hand)
-READ_ONLY = done(
+BACK = scenario(removal.power_on, removal.power_off)
+PLUGGED_IN = scenario(plugged_in, removal.unplug)
+LISTED_AGAIN = scenario(removal.list_again, removal.remove_by_hand)
+READ_ONLY = script_scenario(
     *(f'sed -i \'s/"quorate": {a}/"quorate": {b}/\' /run/pve-cluster/members' for a, b in ((1, 0), (0, 1)))
 )
-STRAYED = done(
+OTHER_CLUSTER = script_scenario(
     f"sed 's/cluster_name: .*/cluster_name: other/' {removal.CONF} >/root/conf; mount --bind /root/conf {removal.CONF}",
     f"umount {removal.CONF}",
     OTHER,
 )
-SERVICES = saying("ha/manager_status", json.dumps({"service_status": {"vm:7": {"node": NODE, "state": "stopped"}}}))
+SERVICES = with_pve_file(
+    "ha/manager_status", json.dumps({"service_status": {"vm:7": {"node": NODE, "state": "stopped"}}})
+)
 CEPH = json.dumps({"mon": {NODE: [NODE]}, "mgr": {}, "mds": {}, "osd": {NODE: [3, 4], EXECUTOR: [1]}})
 OTHER_VOTES = "/usr/sbin/corosync-quorumtool \"$@\" | sed 's/^Expected votes: .*/Expected votes:   5/'"
-BOT_KEY = done(f"cp {LOGINS} /root/kept; sed -i 's/ bot@pvelab$/ root@{NODE}/' {LOGINS}", f"cat /root/kept >{LOGINS}")
-NO_PING = done("mv /usr/bin/ping /usr/bin/gone", "mv /usr/bin/gone /usr/bin/ping", OTHER)
+BOT_KEY = script_scenario(
+    f"cp {LOGINS} /root/kept; sed -i 's/ bot@pvelab$/ root@{NODE}/' {LOGINS}", f"cat /root/kept >{LOGINS}"
+)
+NO_PING = script_scenario("mv /usr/bin/ping /usr/bin/gone", "mv /usr/bin/gone /usr/bin/ping", OTHER)
 ALIVE = frozenset({"ONLINE", "ANSWERS_SSH", "ANSWERS_MEMBER"})
 
 # By the name of the constant in bot/actions/remove/refusals.py.
@@ -132,54 +136,56 @@ REFUSALS: Mapping[str, Refusal] = {
     "ANSWERS_API": Refusal(REMOVE),  # asked of a bot that has a token for it
     "ANSWERS_MEMBER": Refusal(REMOVE, PLUGGED_IN),
     "NOT_TRIED": Refusal(REMOVE, NO_PING),
-    "MEMBER_SILENT": Refusal(REMOVE, out_of_reach),
-    "MEMBERS_DISAGREE": Refusal(REMOVE, instead(OTHER, "corosync-quorumtool", OTHER_VOTES)),
+    "MEMBER_SILENT": Refusal(REMOVE, ssh_unreachable),
+    "MEMBERS_DISAGREE": Refusal(REMOVE, stub_tool(OTHER, "corosync-quorumtool", OTHER_VOTES)),
     "OTHER_ALIVE": Refusal(REMOVE, lowered, also=frozenset({"LOSES_QUORUM"})),
     "CHANGING": Refusal(REMOVE, lambda lab: faults.lock_held(lab, EXECUTOR)),
     "GUESTS": Refusal(REMOVE, a_guest),
     "SERVICES": Refusal(REMOVE, SERVICES),
     "ONLY_NODE_OF_RULE": Refusal(REMOVE, lambda lab: ha_rule(lab, EXECUTOR, "lonely", (f"{NODE}:1",), "vm:100")),
     "REPLICATION": Refusal(REMOVE, lambda lab: replication(lab, EXECUTOR, 100, NODE)),
-    "CEPH": Refusal(REMOVE, instead(EXECUTOR, "ceph", f"echo '{CEPH}'")),
-    "NOT_KNOWN": Refusal(REMOVE, saying("replication.cfg", "garbage\n")),
+    "CEPH": Refusal(REMOVE, stub_tool(EXECUTOR, "ceph", f"echo '{CEPH}'")),
+    "NOT_KNOWN": Refusal(REMOVE, with_pve_file("replication.cfg", "garbage\n")),
 }
 
-# By the name of the constant in bot/actions/remove/refusals_cleanup.py.
+# By the name of the constant in bot/actions/remove/cleanup.py.
 REFUSALS_CLEANUP: Mapping[str, Refusal] = {
     "NO_VIEW": Refusal(CLEANUP, NO_VIEW),
     "NO_QUORUM": Refusal(CLEANUP, NO_QUORUM),
     "READ_ONLY": Refusal(CLEANUP, READ_ONLY),
-    "TWO_CLUSTERS": Refusal(CLEANUP, STRAYED),
+    "TWO_CLUSTERS": Refusal(CLEANUP, OTHER_CLUSTER),
     "STILL_LISTED": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"STILL_A_MEMBER"})),
     "STILL_A_MEMBER": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"STILL_LISTED"})),
-    "THINKS_IT_IS_A_MEMBER": Refusal(CLEANUP, world(removal.power_on_as_it_was, removal.power_off)),
-    "MEMBER_SILENT": Refusal(CLEANUP, out_of_reach),
-    "CHANGING": Refusal(CLEANUP, saying("corosync.conf.new", "")),
+    "THINKS_IT_IS_A_MEMBER": Refusal(CLEANUP, scenario(removal.power_on_as_it_was, removal.power_off)),
+    "MEMBER_SILENT": Refusal(CLEANUP, ssh_unreachable),
+    "CHANGING": Refusal(CLEANUP, with_pve_file("corosync.conf.new", "")),
     "GUESTS": Refusal(CLEANUP, a_guest),
     "SERVICES": Refusal(CLEANUP, SERVICES),
     "BOT_KEY": Refusal(CLEANUP, BOT_KEY),
-    "NOT_KNOWN": Refusal(CLEANUP, saying("storage.cfg", "garbage\n")),
-    "NOTHING": Refusal(CLEANUP, world(removal.remove_traces, removal.put_traces)),
+    "NOT_KNOWN": Refusal(CLEANUP, with_pve_file("storage.cfg", "garbage\n")),
+    "NOTHING": Refusal(CLEANUP, scenario(removal.remove_leftovers, removal.create_leftovers)),
 }
 
 
-def cannot_be_replaced(path: str) -> World:
+def cannot_be_replaced(path: str) -> Scenario:
     """It is a mount point: no other file takes its name."""
-    return done(f"mount --bind {path} {path}", f"umount {path}")
+    return script_scenario(f"mount --bind {path} {path}", f"umount {path}")
 
 
-def missing(tool: str) -> World:
-    return done(f"mv /usr/bin/{tool} /usr/bin/kept", f"mv /usr/bin/kept /usr/bin/{tool}")
+def missing(tool: str) -> Scenario:
+    return script_scenario(f"mv /usr/bin/{tool} /usr/bin/kept", f"mv /usr/bin/kept /usr/bin/{tool}")
 
 
-FULL_DISK = done(
+FULL_DISK = script_scenario(
     f"head -c 300000 /dev/zero >{removal.FOLDER}/large; mount -t tmpfs -o size=200k none /var/lib/pve-cluster-bot",
     f"umount /var/lib/pve-cluster-bot; rm -f {removal.FOLDER}/large",
 )
 # In the order of the plans' steps.
-BREAKS: Mapping[int, Break] = {0: Break(lambda lab: faults.lock_held(lab, EXECUTOR), tells=(LOCKED,), stays=True)}
-BREAKS_CLEANUP: Mapping[int, Break] = {
-    number: Break(fault, tells=(STOPPED_AT,))
+FAILURES: Mapping[int, StepFailure] = {
+    0: StepFailure(lambda lab: faults.lock_held(lab, EXECUTOR), tells=(LOCKED,), stays=True)
+}
+FAILURES_CLEANUP: Mapping[int, StepFailure] = {
+    number: StepFailure(fault, tells=(STOPPED_AT,))
     for number, fault in enumerate(
         (
             FULL_DISK,

@@ -29,7 +29,7 @@ _PROBE = (
 )
 
 
-def why_not() -> str | None:
+def unavailable_reason() -> str | None:
     """The reason this machine cannot run the lab, or None. For a visible skip."""
     if sys.platform != "linux" or os.geteuid():
         return "needs root on Linux (namespaces, systemd-nspawn)"

@@ -2,41 +2,41 @@
 
 from __future__ import annotations
 
-from bot.actions.corosync import refusals
+from bot.actions.corosync import conf_change
+from tests.connectors.ssh.sshd import until
 from tests.lab import matrix
+from tests.lab.change_driver import ChangeDriver
 from tests.lab.corosync_cases import CONF, EXECUTOR, LOCK
 from tests.lab.lab import Lab
-from tests.lab.running_changes import Changing
-from tests.ssh.sshd import until
 
-CONSTANTS = matrix.constants(refusals)
+CONSTANTS = matrix.constants(conf_change)
 
 
 def conf(lab: Lab, node: str = EXECUTOR) -> str:
     return str(lab.exec(node, "cat", CONF, check=True).stdout)
 
 
-def loaded(lab: Lab) -> list[int]:
+def loaded_versions(lab: Lab) -> list[int]:
     said = (lab.exec(node, "corosync-cmapctl", "-g", "totem.config_version").stdout for node in lab.members)
     return [int(text.rpartition("= ")[2]) for text in said]
 
 
 def version(lab: Lab) -> int:
-    return int(loaded(lab)[0])
+    return int(loaded_versions(lab)[0])
 
 
-def is_whole(lab: Lab, text: str, number: int) -> None:
+def assert_conf_active(lab: Lab, text: str, number: int) -> None:
     """All nodes have that file, run it, and nobody's lock or preparation is left."""
     assert [conf(lab, node) for node in lab.members] == [text] * len(lab.members)
-    assert loaded(lab) == [number] * len(lab.members)
+    assert loaded_versions(lab) == [number] * len(lab.members)
     assert lab.exec(EXECUTOR, "ls", f"{CONF}.new", LOCK).stdout == ""
 
 
-def numbered(text: str, old: int, new: int) -> str:
+def with_version(text: str, old: int, new: int) -> str:
     return text.replace(f"config_version: {old}\n", f"config_version: {new}\n")
 
 
-def calm(bot: Changing) -> None:
+def wait_until_changeable(bot: ChangeDriver) -> None:
     """Until nothing but the lack of a change would forbid one: connections stand again, and every node is there."""
     until(
         lambda: matrix.names_of(bot.ask("corosync set totem.version=2"), CONSTANTS) == {"NOTHING_CHANGES"}, within_s=40

@@ -9,19 +9,19 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager
 from functools import partial
 
 from tests.lab import faults, pve_files
-from tests.lab.certs_cases import ALONE, OF_ANOTHER, instead
+from tests.lab.certs_cases import HEAD_OTHER_CLUSTER, HEAD_STANDALONE, stub_tool
 from tests.lab.corosync_cases import (
     CONF,
-    everywhere,
+    fake_conf,
+    fake_conf_everywhere,
     not_reloaded,
-    out_of_reach,
-    saying,
-    settled,
+    ssh_unreachable,
+    wait_settled,
     without_corosync,
 )
-from tests.lab.create_cases import between
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
-from tests.lab.matrix import Refusal, World
+from tests.lab.matrix import Refusal, Scenario
 
 FIRST, SECOND, THIRD = "pve01", "pve02", "pve03"
 RESTART, STOP, START = "corosync restart", f"corosync stop --node {THIRD}", f"corosync start --node {THIRD}"
@@ -38,11 +38,11 @@ def all_stopped(lab: Lab) -> Iterator[None]:
     finally:
         for node in lab.members:
             lab.exec(node, "systemctl", "start", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
 
 
 @contextmanager
-def apart(lab: Lab) -> Iterator[None]:
+def partitioned(lab: Lab) -> Iterator[None]:
     """THIRD and the others do not see each other; the bot sees all."""
     lab.partition(THIRD)
     lab.wait_members(2, [FIRST, SECOND])
@@ -51,34 +51,38 @@ def apart(lab: Lab) -> Iterator[None]:
         yield
     finally:
         lab.heal()
-        settled(lab)
+        wait_settled(lab)
 
 
 def expecting(lab: Lab, votes: int) -> AbstractContextManager[None]:
-    return between(lab, FIRST, f"corosync-quorumtool -e {votes}", f"corosync-quorumtool -e {len(lab.members)}")
+    return temporary_change(lab, FIRST, f"corosync-quorumtool -e {votes}", f"corosync-quorumtool -e {len(lab.members)}")
 
 
-def masked(node: str) -> World:
-    return lambda lab: between(lab, node, "systemctl mask --runtime corosync", "systemctl unmask --runtime corosync")
+def masked(node: str) -> Scenario:
+    return lambda lab: temporary_change(
+        lab, node, "systemctl mask --runtime corosync", "systemctl unmask --runtime corosync"
+    )
 
 
-def read_only(node: str) -> World:
+def read_only(node: str) -> Scenario:
     ro, rw = (f"mount -o remount,{way},bind /etc/pve" for way in ("ro", "rw"))
-    return lambda lab: between(lab, node, ro, rw)
+    return lambda lab: temporary_change(lab, node, ro, rw)
 
 
-def renamed(node: str) -> World:
-    return lambda lab: between(lab, node, "hostname pve07", f"hostname {node}")
+def renamed(node: str) -> Scenario:
+    return lambda lab: temporary_change(lab, node, "hostname pve07", f"hostname {node}")
 
 
-def says_locally(script: str) -> World:
+def fake_local_conf(script: str) -> Scenario:
     """THIRD says something else of its own file."""
     path = "/usr/local/bin/cat"
     says = f'#!/bin/sh\n[ "$*" != {LOCAL} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
-    return lambda lab: between(lab, THIRD, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
+    return lambda lab: temporary_change(
+        lab, THIRD, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}"
+    )
 
 
-def stopped(world: World | None = None) -> World:
+def stopped(world: Scenario | None = None) -> Scenario:
     """corosync does not run on THIRD, and then what *world* adds."""
 
     @contextmanager
@@ -92,34 +96,34 @@ def stopped(world: World | None = None) -> World:
     return both
 
 
-def runs_with(script: str) -> World:
+def fake_cmap(script: str) -> Scenario:
     """SECOND says that it runs with something else."""
-    return instead(SECOND, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{script}'")
+    return stub_tool(SECOND, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{script}'")
 
 
-def bad_uidgid(node: str) -> World:
+def bad_uidgid(node: str) -> Scenario:
     """corosync reads these files with its own, and takes none with a key that it does not know."""
     path = "/etc/corosync/uidgid.d/bad"
-    return lambda lab: between(lab, node, f"printf 'uidgid {{\\n  user: 1\\n}}\\n' >{path}", f"rm {path}")
+    return lambda lab: temporary_change(lab, node, f"printf 'uidgid {{\\n  user: 1\\n}}\\n' >{path}", f"rm {path}")
 
 
-def edited(change: str) -> World:
+def edited(change: str) -> Scenario:
     """Somebody edits the file by hand, and every corosync has taken of it what it takes while it runs."""
 
     @contextmanager
     def world(lab: Lab) -> Iterator[None]:
         kept = lab.exec(FIRST, "cat", CONF, check=True).stdout
-        _written(lab, lab.exec(FIRST, "sed", change, CONF, check=True).stdout)
+        _write_conf(lab, lab.exec(FIRST, "sed", change, CONF, check=True).stdout)
         try:
             yield
         finally:
-            _written(lab, kept)
-            settled(lab)
+            _write_conf(lab, kept)
+            wait_settled(lab)
 
     return world
 
 
-def _written(lab: Lab, text: str) -> None:
+def _write_conf(lab: Lab, text: str) -> None:
     """With the version after the one that is there."""
     version = _version(lab.exec(FIRST, "cat", CONF, check=True).stdout) + 1
     bumped = re.sub(r"(config_version: )\d+", rf"\g<1>{version}", text)
@@ -141,50 +145,52 @@ def lock(lab: Lab) -> AbstractContextManager[None]:
 RESTART_REFUSALS: Mapping[str, Refusal] = {
     "NO_VIEW": Refusal(RESTART, all_stopped),
     "NO_SUCH_NODE": Refusal("corosync restart --node pve09"),
-    "SILENT": Refusal(RESTART, out_of_reach),
+    "SILENT": Refusal(RESTART, ssh_unreachable),
     "OTHER_HOST": Refusal(RESTART, renamed(SECOND)),
     "NOT_RUNNING": Refusal(RESTART, stopped(), also=frozenset({"TOO_FEW"})),
-    "NOT_ALL_THERE": Refusal(RESTART, apart, also=frozenset({"TOO_FEW"})),
+    "NOT_ALL_THERE": Refusal(RESTART, partitioned, also=frozenset({"TOO_FEW"})),
     "NO_QUORUM": Refusal(RESTART, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"NOT_RUNNING"})),
     "TOO_FEW": Refusal(RESTART, lambda lab: expecting(lab, 5)),
-    "COPIES_DIFFER": Refusal(RESTART, partial(saying, THIRD, "echo '# mine'")),
+    "COPIES_DIFFER": Refusal(RESTART, partial(fake_conf, THIRD, "echo '# mine'")),
     "BROKEN": Refusal(RESTART, bad_uidgid(SECOND)),
-    "FLAWED": Refusal(RESTART, partial(everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})),
+    "FLAWED": Refusal(
+        RESTART, partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})
+    ),
     "MASKED": Refusal(RESTART, masked(SECOND)),
     "READ_ONLY": Refusal(RESTART, read_only(SECOND)),
     "CHANGING": Refusal(RESTART, lock),
     "OTHER_LOADED": Refusal(RESTART, not_reloaded),
     "APART": Refusal(RESTART, edited(r"s/cluster_name: .*/cluster_name: other/")),
     "OTHER_SOCKET": Refusal(RESTART, edited(r"s/linknumber: 1/&\n    mcastport: 5600/")),
-    "NOT_KNOWN": Refusal(RESTART, instead(SECOND, "corosync", "exit 99")),
+    "NOT_KNOWN": Refusal(RESTART, stub_tool(SECOND, "corosync", "exit 99")),
 }
 STOP_REFUSALS: Mapping[str, Refusal] = {
     "NO_SUCH_NODE": Refusal("corosync stop --node pve09"),
-    "SILENT": Refusal(STOP, out_of_reach),
+    "SILENT": Refusal(STOP, ssh_unreachable),
     "OTHER_HOST": Refusal(STOP, renamed(THIRD)),
     "ALREADY_STOPPED": Refusal(STOP, stopped()),
     "LOSES_QUORUM": Refusal(STOP, lambda lab: without_corosync(lab, SECOND)),
     "SERVICES": Refusal(STOP, lambda lab: pve_files.ha_services(lab, THIRD, "vm:100")),
     "WATCHDOG": Refusal(STOP, lambda lab: pve_files.ha_holding(lab, THIRD)),
     "CHANGING": Refusal(STOP, lock),
-    "NOT_KNOWN": Refusal(STOP, instead(THIRD, "corosync-quorumtool", "exit 9")),
+    "NOT_KNOWN": Refusal(STOP, stub_tool(THIRD, "corosync-quorumtool", "exit 9")),
 }
 START_REFUSALS: Mapping[str, Refusal] = {
     "NO_SUCH_NODE": Refusal("corosync start --node pve09"),
-    "SILENT": Refusal(START, out_of_reach),
+    "SILENT": Refusal(START, ssh_unreachable),
     "OTHER_HOST": Refusal(START, renamed(THIRD)),
     "RUNS": Refusal(START),
     "MASKED": Refusal(START, stopped(masked(THIRD))),
     "BROKEN": Refusal(START, stopped(bad_uidgid(THIRD))),
-    "FLAWED": Refusal(START, stopped(says_locally(f"{BAD_JOIN} {LOCAL}")), also=frozenset({"OTHER_FILE"})),
-    "NO_CONF": Refusal(START, stopped(instead(THIRD, "head", ALONE))),
-    "OTHER_CLUSTER": Refusal(START, stopped(instead(THIRD, "head", OF_ANOTHER))),
-    "OTHER_FILE": Refusal(START, stopped(says_locally(f"echo '# mine'; exec /usr/bin/cat {LOCAL}"))),
+    "FLAWED": Refusal(START, stopped(fake_local_conf(f"{BAD_JOIN} {LOCAL}")), also=frozenset({"OTHER_FILE"})),
+    "NO_CONF": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_STANDALONE))),
+    "OTHER_CLUSTER": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_OTHER_CLUSTER))),
+    "OTHER_FILE": Refusal(START, stopped(fake_local_conf(f"echo '# mine'; exec /usr/bin/cat {LOCAL}"))),
     "CHANGING": Refusal(START, stopped(lock)),
-    "OTHER_LOADED": Refusal(START, stopped(runs_with("s/config_version (u64) = .*/config_version (u64) = 1/"))),
-    "APART": Refusal(START, stopped(runs_with("s/cluster_name (str) = .*/cluster_name (str) = other/"))),
-    "OTHER_SOCKET": Refusal(START, stopped(instead(SECOND, "ss", '/usr/bin/ss "$@" | sed s/:5406/:5600/'))),
-    "NOT_KNOWN": Refusal(START, stopped(instead(THIRD, "corosync", "exit 99"))),
+    "OTHER_LOADED": Refusal(START, stopped(fake_cmap("s/config_version (u64) = .*/config_version (u64) = 1/"))),
+    "APART": Refusal(START, stopped(fake_cmap("s/cluster_name (str) = .*/cluster_name (str) = other/"))),
+    "OTHER_SOCKET": Refusal(START, stopped(stub_tool(SECOND, "ss", '/usr/bin/ss "$@" | sed s/:5406/:5600/'))),
+    "NOT_KNOWN": Refusal(START, stopped(stub_tool(THIRD, "corosync", "exit 99"))),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-ELSEWHERE: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(RESTART)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(RESTART)}

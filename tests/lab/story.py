@@ -10,11 +10,11 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from tests.demo.asking import Card, ask, until
-from tests.demo.running import Site
+from tests.demo.demo_process import Site
+from tests.demo.request_cards import Card, submit_request, until
 from tests.lab import qdevice_cases, removal
 from tests.lab.lab import READY, Lab
-from tests.lab.plan import CLUSTER, QNETD
+from tests.lab.topology import CLUSTER, QNETD
 
 NODES: Mapping[str, Any] = {"count": 4, "links": 2, "qnetd": True, "standalone": True}
 FIRST, SECOND, THIRD, LOST = "pve01", "pve02", "pve03", "pve04"
@@ -26,7 +26,7 @@ OPEN = ("waiting for approval", "approved, in line to run", "running")
 
 
 @dataclass(frozen=True)
-class Chapter:
+class CompletedRequest:
     """*id*: of the request that *line* became. *took_s*: from the question to the card that says that it is done."""
 
     line: str
@@ -40,23 +40,25 @@ class Story:
 
     lab: Lab
     site: Site
-    chapters: list[Chapter] = field(default_factory=list)
+    chapters: list[CompletedRequest] = field(default_factory=list)
 
     def tell(self) -> None:
         self._build()
         self._lose_the_quorum()
-        self._force_it()
+        self._force_quorum()
         self._come_back()
         self._replace()
 
     def _build(self) -> None:
-        qdevice_cases.known(self.lab)  # as whoever installed these hosts has seen to
-        self._done(f"create {CLUSTER} --node {FIRST} --link0 {self._at(FIRST, 0)}")
+        qdevice_cases.install_known_hosts(self.lab)  # as whoever installed these hosts has seen to
+        self._run_request(f"create {CLUSTER} --node {FIRST} --link0 {self._link_address(FIRST, 0)}")
         for node, more in ((SECOND, ""), (THIRD, " --use_ssh"), (LOST, "")):
-            self._joined(node, f"--link0 {self._at(node, 0)}{more}")
-        self._done(f"links add 1 {' '.join(f'{node}={self._at(node, 1)}' for node in self.lab.members)}")
-        self._done(self._setup)
-        self._done("corosync set totem.token=1500")
+            self._join(node, f"--link0 {self._link_address(node, 0)}{more}")
+        self._run_request(
+            f"links add 1 {' '.join(f'{node}={self._link_address(node, 1)}' for node in self.lab.members)}"
+        )
+        self._run_request(self._setup)
+        self._run_request("corosync set totem.token=1500")
 
     def _lose_the_quorum(self) -> None:
         """Two of the four nodes and the host of the QDevice: two of five votes stay."""
@@ -65,8 +67,8 @@ class Story:
             removal.unplug(self.lab, host)
         self.lab.wait_members(2, [FIRST, SECOND], quorate=False)
 
-    def _force_it(self) -> None:
-        self._done("expected 2", CLUSTER)
+    def _force_quorum(self) -> None:
+        self._run_request("expected 2", CLUSTER)
         self.lab.wait_for(FIRST, SECOND, command="test -w /etc/pve/priv", timeout=1)
 
     def _come_back(self) -> None:
@@ -78,31 +80,31 @@ class Story:
 
     def _replace(self) -> None:
         """The fourth node: out of the list, back with the file of before, empty, a member again."""
-        self._done(f"remove {LOST}", LOST)
+        self._run_request(f"remove {LOST}", LOST)
         removal.plug_in(self.lab, LOST)
         self.lab.start(LOST)
         self.lab.wait_members(1, [LOST], quorate=False)
         until(lambda: "does not answer" not in self.site.types(f"reset {LOST} --dry-run") or None)
-        self._done(f"reset {LOST}", LOST)
-        self._done(f"remove {LOST} --cleanup", LOST)
-        self._done("qdevice remove")
-        self._joined(LOST, f"--link0 {self._at(LOST, 0)} --link1 {self._at(LOST, 1)}")
-        self._done(self._setup)
+        self._run_request(f"reset {LOST}", LOST)
+        self._run_request(f"remove {LOST} --cleanup", LOST)
+        self._run_request("qdevice remove")
+        self._join(LOST, f"--link0 {self._link_address(LOST, 0)} --link1 {self._link_address(LOST, 1)}")
+        self._run_request(self._setup)
 
     @property
     def _setup(self) -> str:
         return f"qdevice setup {self.lab.address(QNETD)}"
 
-    def _at(self, node: str, link: int) -> str:
+    def _link_address(self, node: str, link: int) -> str:
         return self.lab.address(node, f"link{link}")
 
-    def _joined(self, node: str, words: str) -> None:
-        self._done(f"join {self.lab.address(FIRST)} --node {node} {words}")
+    def _join(self, node: str, words: str) -> None:
+        self._run_request(f"join {self.lab.address(FIRST)} --node {node} {words}")
 
-    def _done(self, line: str, typed: str = "") -> None:
+    def _run_request(self, line: str, typed: str = "") -> None:
         """Asked for, approved, run; and what was seen afterwards is good. *typed*: by who approves."""
         begun = time.monotonic()
-        card = ask(self.site, line)
+        card = submit_request(self.site, line)
         if "approve" in card.buttons:
             card.click("U0BOB", "approve")
         else:
@@ -110,10 +112,10 @@ class Story:
         until(lambda: card.state not in OPEN or None, lambda: card.text, ENDS_S)
         assert card.state == "done", f"{card.text}\n{card.thread}"
         until(lambda: any(told.startswith(GOOD) for told in card.thread) or None, lambda: f"{card.thread}")
-        self.chapters.append(Chapter(line, number_of(card), time.monotonic() - begun))
+        self.chapters.append(CompletedRequest(line, request_id_of(card), time.monotonic() - begun))
 
 
-def number_of(card: Card) -> str:
+def request_id_of(card: Card) -> str:
     """Of its request."""
     return card.text.splitlines()[1].split(" · ")[0].split()[-1]
 

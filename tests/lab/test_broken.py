@@ -7,9 +7,9 @@ from dataclasses import dataclass, field
 
 import pytest
 
-from tests.lab import changes
-from tests.lab.changes import Change
-from tests.lab.conftest import READS, Bench
+from tests.lab import transitions
+from tests.lab.conftest import READS, LabReader
+from tests.lab.transitions import Change
 
 
 @dataclass(frozen=True)
@@ -35,10 +35,10 @@ LOST = {
     "corosync log": "pve03: no answer",
 }
 CASES = {
-    "a node off": Broken(changes.power_off("pve03"), changes.power_on("pve03"), ("pve03",), LOST),
+    "a node off": Broken(transitions.power_off("pve03"), transitions.power_on("pve03"), ("pve03",), LOST),
     "no quorum": Broken(
-        changes.power_off("pve02", "pve03"),
-        changes.power_on("pve02", "pve03"),
+        transitions.power_off("pve02", "pve03"),
+        transitions.power_on("pve02", "pve03"),
         ("pve02", "pve03"),
         {
             **LOST,
@@ -48,8 +48,8 @@ CASES = {
         },
     ),
     "a link cut": Broken(
-        changes.cut_a_link,
-        changes.mend,
+        transitions.cut_a_link,
+        transitions.heal,
         (),
         {
             "links": "Link 1 between pve01 and pve03 is down; another link carries the traffic",
@@ -59,8 +59,8 @@ CASES = {
         },
     ),
     "corosync stopped": Broken(
-        changes.stop("corosync", "pve03"),
-        changes.start("corosync", "pve03"),
+        transitions.stop("corosync", "pve03"),
+        transitions.start("corosync", "pve03"),
         (),
         {
             "status": STOPPED,
@@ -73,17 +73,17 @@ CASES = {
         },
     ),
     "a host key changed": Broken(
-        changes.new_host_key("pve03"),
-        changes.old_host_key("pve03"),
+        transitions.new_host_key("pve03"),
+        transitions.old_host_key("pve03"),
         ("pve03", "SHA256:"),
         {"status": "pve03 is in the ring, but gave the bot no answer", "nodes": "2 of 3 nodes answered"},
     ),
-    "a node that hangs": Broken(changes.freeze("pve03"), changes.thaw("pve03"), ("pve03",), LOST),
+    "a node that hangs": Broken(transitions.freeze("pve03"), transitions.thaw("pve03"), ("pve03",), LOST),
 }
 
 
 @pytest.fixture(scope="module", params=CASES)
-def broken(request: pytest.FixtureRequest, bench: Bench) -> Iterator[tuple[Broken, Bench]]:
+def broken(request: pytest.FixtureRequest, bench: LabReader) -> Iterator[tuple[Broken, LabReader]]:
     """Broken once for all questions, with connections that were open before."""
     case = CASES[request.param]
     bench.ask("status")
@@ -95,7 +95,7 @@ def broken(request: pytest.FixtureRequest, bench: Bench) -> Iterator[tuple[Broke
         case.leave(bench.lab)
 
 
-def _wait_until_noticed(name: str, bench: Bench) -> None:
+def _wait_until_noticed(name: str, bench: LabReader) -> None:
     lab = bench.lab
     if name in {"a node off", "corosync stopped", "a node that hangs"}:
         lab.wait_members(2, ["pve01", "pve02"])
@@ -107,7 +107,7 @@ def _wait_until_noticed(name: str, bench: Bench) -> None:
 
 
 @pytest.mark.parametrize("line", READS)
-def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, Bench], line: str) -> None:
+def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, LabReader], line: str) -> None:
     case, bench = broken
     told = bench.ask(line).lower()
     assert "did not understand" not in told
@@ -115,7 +115,9 @@ def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, Bench
 
 
 @pytest.mark.parametrize("line", ["nodes pve03", "corosync log pve03"])
-def test_a_question_to_the_broken_node_alone_says_why_it_has_no_answer(broken: tuple[Broken, Bench], line: str) -> None:
+def test_a_question_to_the_broken_node_alone_says_why_it_has_no_answer(
+    broken: tuple[Broken, LabReader], line: str
+) -> None:
     case, bench = broken
     told = bench.ask(line)
     assert [words for words in case.everywhere if words.startswith("SHA256") and told.count(words) < 2] == []

@@ -6,14 +6,14 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.config import load
-from bot.request import State
+from bot.approvals.request import State
+from bot.config.loader import load
+from tests.connectors.ssh.sshd import until
 from tests.lab import create_cases
+from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, at, changing, require, said
-from tests.ssh.sshd import until
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 3, "links": 2, "standalone": True}], indirect=True)
 HOSTS = ("pve01", "pve02", "pve03")
@@ -23,40 +23,42 @@ ALL_STEPS = 5
 
 
 @pytest.fixture
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
     """Each test finds three hosts that stand alone, with a certificate as every host has from its installation on."""
     for host in HOSTS:
         create_cases.separate(booted, host)
         create_cases.run(booted, host, "pvecm updatecerts --silent")
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 @pytest.mark.parametrize("how", ["", " --use_ssh"], ids=["over the API", "over SSH"])
-def test_three_empty_hosts_become_a_cluster_of_two_links(booted: Lab, bot: Changing, how: str) -> None:
+def test_three_empty_hosts_become_a_cluster_of_two_links(booted: Lab, bot: ChangeDriver, how: str) -> None:
     ended = bot.change(f"{LINE}{how}")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     told = bot.reports[-1]
-    assert told.headline.to("en").startswith("The cluster lab stands: 3 nodes (pve01, pve02, pve03), 3 of 3 votes"), (
-        told
-    )
+    assert told.headline.render("en").startswith(
+        "The cluster lab stands: 3 nodes (pve01, pve02, pve03), 3 of 3 votes"
+    ), told
     assert told.findings == ()
     booted.wait_members(3)
 
 
-def test_a_host_that_is_lost_in_the_middle_is_brought_in_by_the_same_line(booted: Lab, bot: Changing) -> None:
+def test_a_host_that_is_lost_in_the_middle_is_brought_in_by_the_same_line(booted: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     assert len(request.plan.steps) == ALL_STEPS
     bot.approve(request)
-    ended = bot.run(request, at(3, lambda: booted.kill("pve03")))
-    require(ended, State.ABORTED)
+    ended = bot.run(request, at_step(3, lambda: booted.kill("pve03")))
+    assert_state(ended, State.ABORTED)
     told = bot.reports[-1]
-    assert told.headline.to("en").startswith("2 of 3 nodes are in the cluster lab: pve01, pve02. "), said(ended)
-    assert f"/pve-cluster {LINE}" in [one.to("en") for one in told.next]
+    assert told.headline.render("en").startswith("2 of 3 nodes are in the cluster lab: pve01, pve02. "), describe_run(
+        ended
+    )
+    assert f"/pve-cluster {LINE}" in [one.render("en") for one in told.next]
     booted.wait_members(2, ["pve01", "pve02"])
     booted.start("pve03")
     until(lambda: not bot.ask(f"{LINE} --dry-run").blocked, within_s=60)
     again = bot.change(LINE)
-    require(again, State.SUCCEEDED)
+    assert_state(again, State.SUCCEEDED)
     assert [step.on for step in again.plan.steps] == ["pve01", "pve03"]
     booted.wait_members(3)

@@ -11,50 +11,50 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.action import Level
-from bot.actions.certs.acme import refusals
-from bot.config import load
-from bot.request import State
+from bot.actions.certs.acme import checks
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import matrix
 from tests.lab.acme_cases import (
     ADD,
-    BREAKS,
     CONFIG,
     DOMAIN,
     EMPTY,
+    FAILURES,
     FOLDER,
     ORDER,
     READY,
     REFUSALS,
     REGISTER,
+    configured_with,
     plugins,
-    typed,
 )
-from tests.lab.certs_cases import CUSTOM, NODE, OTHER, pveproxy_will_not, run
+from tests.lab.certs_cases import CUSTOM, NODE, OTHER, pveproxy_reload_fails, run
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
 from tests.lab.test_certs_change import fingerprint, shown
 
-CONSTANTS = matrix.constants(refusals)
-CASES = [(line, name) for line, (_, cases) in BREAKS.items() for name in cases]
+CONSTANTS = matrix.constants(checks)
+CASES = [(line, name) for line, (_, cases) in FAILURES.items() for name in cases]
 TOKEN = "s3cr-t0ken=1"
 TABLE = '\n[clusters.lab.acme.cloudflare]\nCF_Token = "file:cf_token"\nCF_Account_ID = "file:cf_account"\n'
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
     path = config_file(booted, tmp_path_factory.mktemp("bot"))
     (path.parent / "cf_token").write_text(f"{TOKEN}\n")
     (path.parent / "cf_account").write_text("0123\n")
     path.write_text(path.read_text() + TABLE)
-    with changing(load(path), connector(booted)) as parts:
+    with open_driver(load(path), connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Lab:
+def lab(booted: Lab, bot: ChangeDriver) -> Lab:
     booted.wait_for(*booted.members, command="test -w /etc/pve/priv")
     bot.ask("status")  # so that connections stand, as they do in a bot that runs
     return booted
@@ -65,18 +65,18 @@ def test_nothing_that_forbids_it_is_without_a_case() -> None:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.refuses(lab, bot, CONSTANTS, name, REFUSALS[name])
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
 
 
-def test_from_an_account_to_a_certificate_that_port_8006_shows(lab: Lab, bot: Changing) -> None:
+def test_from_an_account_to_a_certificate_that_port_8006_shows(lab: Lab, bot: ChangeDriver) -> None:
     with EMPTY(lab):
         said_ = []
         for line in (REGISTER, ADD, DOMAIN, ORDER):
             ended = bot.change(line)
-            require(ended, State.SUCCEEDED)
-            assert bot.reports[-1].level is Level.GOOD, line
-            said_ += [ended.plan.text, said(ended)]
+            assert_state(ended, State.SUCCEEDED)
+            assert bot.reports[-1].level is Severity.GOOD, line
+            said_ += [ended.plan.text, describe_run(ended)]
         assert shown(lab) == fingerprint(lab, f"{CUSTOM}.pem")
         assert "pve01.example.com" in run(lab, OTHER, f"openssl x509 -noout -ext subjectAltName -in {CUSTOM}.pem")
         data = plugins(lab).split("\tdata ")[1].split("\n", maxsplit=1)[0]
@@ -92,7 +92,7 @@ def test_from_an_account_to_a_certificate_that_port_8006_shows(lab: Lab, bot: Ch
         assert run(lab, NODE, f"journalctl --no-pager | grep -cF '{TOKEN}' || true").strip() == "0"
 
 
-def test_the_list_shows_what_there_is_and_no_secret(lab: Lab, bot: Changing) -> None:
+def test_the_list_shows_what_there_is_and_no_secret(lab: Lab, bot: ChangeDriver) -> None:
     with READY(lab):
         report = bot.ask("certs acme list").report
         assert report is not None
@@ -102,19 +102,21 @@ def test_the_list_shows_what_there_is_and_no_secret(lab: Lab, bot: Changing) -> 
         assert plugins(lab).split("\tdata ")[1].split("\n", maxsplit=1)[0] not in str(report)
 
 
-def test_domains_are_replaced_as_a_whole(lab: Lab, bot: Changing) -> None:
+def test_domains_are_replaced_as_a_whole(lab: Lab, bot: ChangeDriver) -> None:
     with READY(lab):
-        require(
+        assert_state(
             bot.change(f"certs acme domain a.example.com b.example.com --node {NODE} --plugin cloudflare"),
             State.SUCCEEDED,
         )
-        require(bot.change(f"certs acme domain c.example.com --node {NODE}"), State.SUCCEEDED)
+        assert_state(bot.change(f"certs acme domain c.example.com --node {NODE}"), State.SUCCEEDED)
         assert run(lab, NODE, f"cat {CONFIG}") == (
             "acme: account=default\nacmedomain0: domain=c.example.com,plugin=standalone\n"
         )
 
 
-def test_what_undoes_a_change_of_domains_puts_back_plugins_and_aliases_word_for_word(lab: Lab, bot: Changing) -> None:
+def test_what_undoes_a_change_of_domains_puts_back_plugins_and_aliases_word_for_word(
+    lab: Lab, bot: ChangeDriver
+) -> None:
     before = (
         "acme: account=default\n"
         "acmedomain0: domain=a.example.com,plugin=cloudflare,alias=proof.example.net\n"
@@ -124,55 +126,57 @@ def test_what_undoes_a_change_of_domains_puts_back_plugins_and_aliases_word_for_
         lab.exec(NODE, "sh", "-c", f"cat >{CONFIG}", input=before, check=True)
         request = bot.file(f"certs acme domain c.example.com A.example.com --node {NODE} --plugin cloudflare")
         bot.approve(request)
-        require(bot.run(request), State.SUCCEEDED)
+        assert_state(bot.run(request), State.SUCCEEDED)
         assert run(lab, NODE, f"cat {CONFIG}") == (
             "acme: account=default\nacmedomain0: domain=c.example.com,plugin=cloudflare\n"
             "acmedomain1: domain=a.example.com,plugin=cloudflare,alias=proof.example.net\n"
         )
-        run(lab, NODE, request.plan.undo.to("en").removeprefix(f"On {NODE}: "))
+        run(lab, NODE, request.plan.undo.render("en").removeprefix(f"On {NODE}: "))
         assert run(lab, NODE, f"cat {CONFIG}") == before
 
 
-def test_an_order_over_a_certificate_needs_force_and_replaces_it(lab: Lab, bot: Changing) -> None:
+def test_an_order_over_a_certificate_needs_force_and_replaces_it(lab: Lab, bot: ChangeDriver) -> None:
     with READY(lab):
-        require(bot.change(ORDER), State.SUCCEEDED)
+        assert_state(bot.change(ORDER), State.SUCCEEDED)
         first = fingerprint(lab, f"{CUSTOM}.pem")
-        require(bot.change(f"{ORDER} --force"), State.SUCCEEDED)
+        assert_state(bot.change(f"{ORDER} --force"), State.SUCCEEDED)
         assert shown(lab) == fingerprint(lab, f"{CUSTOM}.pem") != first
 
 
-def test_a_plugin_whose_secrets_are_not_configured_is_refused_before_anything_is_asked(lab: Lab, bot: Changing) -> None:
+def test_a_plugin_whose_secrets_are_not_configured_is_refused_before_anything_is_asked(
+    lab: Lab, bot: ChangeDriver
+) -> None:
     with EMPTY(lab):
         answer = bot.ask("certs acme plugin add other --api cf")
         assert answer.refusal is not None
-        assert "acme.other" in answer.refusal.to("en")
+        assert "acme.other" in answer.refusal.render("en")
 
 
-@pytest.mark.parametrize("line", BREAKS)
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Changing, line: str) -> None:
-    world, cases = BREAKS[line]
+@pytest.mark.parametrize("line", FAILURES)
+def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver, line: str) -> None:
+    world, cases = FAILURES[line]
     with world(lab):
-        assert matrix.gaps_of_steps(bot.file(line), {0: next(iter(cases.values()))}) == []
+        assert matrix.step_gaps(bot.file(line), {0: next(iter(cases.values()))}) == []
 
 
 @pytest.mark.parametrize(("line", "name"), CASES)
-def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: Changing, line: str, name: str) -> None:
-    world, cases = BREAKS[line]
+def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: str, name: str) -> None:
+    world, cases = FAILURES[line]
     with world(lab):
-        _, report = matrix.breaks(lab, bot, line, 0, cases[name])
-        assert report.level is not Level.GOOD
+        _, report = matrix.assert_step_fails(lab, bot, line, 0, cases[name])
+        assert report.level is not Severity.GOOD
         assert report.next
 
 
-def test_a_certificate_that_came_and_is_not_shown_is_told(lab: Lab, bot: Changing) -> None:
-    with READY(lab), pveproxy_will_not(lab):
-        require(bot.change(ORDER), State.FAILED)
+def test_a_certificate_that_came_and_is_not_shown_is_told(lab: Lab, bot: ChangeDriver) -> None:
+    with READY(lab), pveproxy_reload_fails(lab):
+        assert_state(bot.change(ORDER), State.FAILED)
         assert bot.reports[-1].headline.en.startswith("{node} has a new certificate, but port 8006")
 
 
-def test_an_account_that_is_gone_by_the_time_supersedes_an_order(lab: Lab, bot: Changing) -> None:
-    with typed()(lab), READY(lab):
+def test_an_account_that_is_gone_by_the_time_supersedes_an_order(lab: Lab, bot: ChangeDriver) -> None:
+    with configured_with()(lab), READY(lab):
         request = bot.file(ORDER)
         bot.approve(request)
         run(lab, NODE, f"rm {FOLDER}/default")
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)

@@ -7,14 +7,14 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level, Report
 from bot.actions.certs import backup
-from bot.cluster.certificates import CA, CUSTOM, NODE
-from bot.config import load
+from bot.cluster.certs.facts import CA, CUSTOM, NODE
+from bot.config.loader import load
+from bot.core.action import Report, Severity
+from tests.lab.change_driver import ChangeDriver, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 2, "links": 1}], indirect=True)
 FIRST, SECOND = "pve01", "pve02"
@@ -24,11 +24,11 @@ OWN = "/etc/pve/nodes/pve02/pveproxy-ssl"
 
 
 @pytest.fixture
-def bot(booted: Lab, tmp_path: Path) -> Iterator[Changing]:
+def bot(booted: Lab, tmp_path: Path) -> Iterator[ChangeDriver]:
     """The second node has a certificate of its own, and its key."""
     made = f"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=pve.example.com -keyout {OWN}.key -out {OWN}.pem"
     run(booted, SECOND, f"{made} 2>/dev/null")
-    with changing(load(config_file(booted, tmp_path)), connector(booted)) as parts:
+    with open_driver(load(config_file(booted, tmp_path)), connector(booted)) as parts:
         yield parts
     run(booted, SECOND, f"rm -f {OWN}.pem {OWN}.key")
 
@@ -37,17 +37,17 @@ def run(lab: Lab, node: str, script: str) -> str:
     return str(lab.exec(node, "sh", "-c", script, check=True).stdout)
 
 
-def asked(bot: Changing) -> Report:
+def asked(bot: ChangeDriver) -> Report:
     report = bot.ask("certs backup").report
     assert report is not None
     return report
 
 
-def test_what_is_shown_is_what_lies_there_and_no_key_is_in_it(booted: Lab, bot: Changing) -> None:
+def test_what_is_shown_is_what_lies_there_and_no_key_is_in_it(booted: Lab, bot: ChangeDriver) -> None:
     before = run(booted, FIRST, TREE)
     report = asked(bot)
-    assert report.level is Level.GOOD
-    assert {code.title.to("en"): str(code.lines).strip() for code in report.code[:-1]} == {
+    assert report.level is Severity.GOOD
+    assert {code.title.render("en"): str(code.lines).strip() for code in report.code[:-1]} == {
         f"{CA} of the cluster": run(booted, FIRST, f"cat /etc/pve/{CA}").strip(),
         f"{NODE} of {FIRST}": run(booted, FIRST, f"cat /etc/pve/nodes/{FIRST}/{NODE}").strip(),
         f"{NODE} of {SECOND}": run(booted, FIRST, f"cat /etc/pve/nodes/{SECOND}/{NODE}").strip(),
@@ -59,7 +59,7 @@ def test_what_is_shown_is_what_lies_there_and_no_key_is_in_it(booted: Lab, bot: 
     assert run(booted, FIRST, TREE) == before
 
 
-def test_a_node_that_does_not_answer_is_missing_and_said(booted: Lab, bot: Changing) -> None:
+def test_a_node_that_does_not_answer_is_missing_and_said(booted: Lab, bot: ChangeDriver) -> None:
     bot.ask("status")
     booted.cut_ssh(SECOND)
     try:
@@ -67,12 +67,12 @@ def test_a_node_that_does_not_answer_is_missing_and_said(booted: Lab, bot: Chang
     finally:
         booted.heal()
         booted.wait_reached(SECOND)
-    assert report.level is Level.WARNING
-    assert any(SECOND in found.text.to("en") for found in report.findings)
+    assert report.level is Severity.WARNING
+    assert any(SECOND in found.text.render("en") for found in report.findings)
 
 
 def test_the_commands_to_type_make_an_archive_that_only_root_reads_and_from_which_the_ca_signs_again(
-    booted: Lab, bot: Changing
+    booted: Lab, bot: ChangeDriver
 ) -> None:
     commands = str(asked(bot).code[-1].lines)
     listed = run(booted, FIRST, commands)

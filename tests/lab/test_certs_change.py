@@ -13,47 +13,47 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.actions.certs import refusals, renew, renewed_ca, update, words
-from bot.config import load
-from bot.request import State
+from bot.actions.certs import checks, messages, renew, renew_ca, update
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import certs_cases, faults, matrix
 from tests.lab.certs_cases import (
-    BREAKS,
     CA,
     CA_KEY,
     CUSTOM,
-    ELSEWHERE,
+    FAILURES,
     NODE,
     OTHER,
     OWN,
     REFUSALS,
     RENEW,
     RENEW_CA,
+    TESTED_SEPARATELY,
     THIRD,
     UPDATE,
     run,
 )
+from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
-from tests.lab.matrix import Break
+from tests.lab.matrix import StepFailure
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, at, changing, require, said
 
-CONSTANTS = matrix.constants(refusals)
-CASES = [(line, number, name) for line, steps in BREAKS.items() for number, cases in steps.items() for name in cases]
+CONSTANTS = matrix.constants(checks)
+CASES = [(line, number, name) for line, steps in FAILURES.items() for number, cases in steps.items() for name in cases]
 SHOWN = "timeout 8 openssl s_client -connect {address}:8006 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256"
 FINGERPRINT = "openssl x509 -noout -fingerprint -sha256 -in {pem}"
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Lab:
+def lab(booted: Lab, bot: ChangeDriver) -> Lab:
     booted.wait_for(*booted.members, command="test -w /etc/pve/priv")
     bot.ask("status")  # so that connections stand, as they do in a bot that runs
     return booted
@@ -67,19 +67,19 @@ def shown(lab: Lab, node: str = NODE) -> str:
     return run(lab, node, SHOWN.format(address=lab.address(node))).partition("=")[2].strip()
 
 
-def told(bot: Changing, line: str) -> list[str]:
+def told(bot: ChangeDriver, line: str) -> list[str]:
     report = bot.ask(f"{line} --dry-run").report
     assert report is not None
-    return [f"{found.level}: {found.text.to('en')}" for found in report.findings]
+    return [f"{found.level}: {found.text.render('en')}" for found in report.findings]
 
 
 def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, ELSEWHERE) == []
+    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.refuses(lab, bot, CONSTANTS, name, REFUSALS[name])
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
 
 
 def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_path: Path) -> None:
@@ -87,7 +87,7 @@ def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_p
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
-    with changing(load(path), connector(lab)) as ignorant:
+    with open_driver(load(path), connector(lab)) as ignorant:
         assert matrix.names_of(ignorant.ask(UPDATE), CONSTANTS) == {"NOT_CONFIGURED"}
         assert not ignorant.ask(f"{UPDATE} --node {NODE} --dry-run").blocked
 
@@ -95,38 +95,40 @@ def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_p
 # What they do
 
 
-def test_update_runs_on_every_node_and_changes_no_certificate(lab: Lab, bot: Changing) -> None:
+def test_update_runs_on_every_node_and_changes_no_certificate(lab: Lab, bot: ChangeDriver) -> None:
     before = [fingerprint(lab, f"/etc/pve/nodes/{node}/pve-ssl.pem") for node in lab.members]
     ended = bot.change(UPDATE)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert [(step.on, step.argv) for step in ended.plan.steps] == [
         (node, ("pvecm", "updatecerts")) for node in lab.members
     ]
     assert [fingerprint(lab, f"/etc/pve/nodes/{node}/pve-ssl.pem") for node in lab.members] == before
-    assert bot.reports[-1].level is Level.GOOD
+    assert bot.reports[-1].level is Severity.GOOD
 
 
-def test_update_makes_a_missing_certificate_and_port_8006_shows_it(lab: Lab, bot: Changing) -> None:
+def test_update_makes_a_missing_certificate_and_port_8006_shows_it(lab: Lab, bot: ChangeDriver) -> None:
     with certs_cases.without_certificate(lab):
         ended = bot.change(f"{UPDATE} --node {NODE}")
-        require(ended, State.SUCCEEDED)
+        assert_state(ended, State.SUCCEEDED)
         assert [step.argv[0] for step in ended.plan.steps] == ["pvecm", "systemctl"]
         assert shown(lab) == fingerprint(lab, f"{OWN}.pem")
-        assert bot.reports[-1].level is Level.GOOD
+        assert bot.reports[-1].level is Severity.GOOD
 
 
-def test_a_missing_certificate_that_is_made_and_not_shown_is_bad_news(lab: Lab, bot: Changing) -> None:
+def test_a_missing_certificate_that_is_made_and_not_shown_is_bad_news(lab: Lab, bot: ChangeDriver) -> None:
     with certs_cases.without_certificate(lab):
-        case = Break(certs_cases.pveproxy_will_not, State.FAILED, (update.NONE, update.NOT_SHOWN, words.RESTART))
-        _, report = matrix.breaks(lab, bot, f"{UPDATE} --node {NODE}", 1, case)
-        assert report.level is Level.BAD
+        case = StepFailure(
+            certs_cases.pveproxy_reload_fails, State.FAILED, (update.NONE_DONE, update.NOT_SERVED, messages.RESTART)
+        )
+        _, report = matrix.assert_step_fails(lab, bot, f"{UPDATE} --node {NODE}", 1, case)
+        assert report.level is Severity.BAD
 
 
-def test_renew_makes_a_new_certificate_and_port_8006_shows_it(lab: Lab, bot: Changing) -> None:
+def test_renew_makes_a_new_certificate_and_port_8006_shows_it(lab: Lab, bot: ChangeDriver) -> None:
     old = fingerprint(lab, f"{OWN}.pem")
     assert shown(lab) == old
     ended = bot.change(RENEW)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     new = fingerprint(lab, f"{OWN}.pem")
     assert new != old
     assert shown(lab) == new
@@ -134,16 +136,16 @@ def test_renew_makes_a_new_certificate_and_port_8006_shows_it(lab: Lab, bot: Cha
     assert (report.data["before"], report.data["after"], report.data["served"]) == (old, new, new)
 
 
-def test_renew_leaves_a_custom_certificate_alone_and_says_so(lab: Lab, bot: Changing) -> None:
-    with certs_cases.own_certificate()(lab):
+def test_renew_leaves_a_custom_certificate_alone_and_says_so(lab: Lab, bot: ChangeDriver) -> None:
+    with certs_cases.custom_certificate()(lab):
         custom = fingerprint(lab, f"{CUSTOM}.pem")
         assert [
             text for text in told(bot, RENEW) if text.startswith("warning: pveproxy of pve01 shows pveproxy-ssl.pem")
         ]
         ended = bot.change(RENEW)
-        require(ended, State.SUCCEEDED)
+        assert_state(ended, State.SUCCEEDED)
         assert shown(lab) == custom == fingerprint(lab, f"{CUSTOM}.pem")
-        assert bot.reports[-1].headline.en == renew.RENEWED_BEHIND.en
+        assert bot.reports[-1].headline.en == renew.RENEWED_CUSTOM_SERVED.en
 
 
 def archives(lab: Lab) -> list[str]:
@@ -156,16 +158,16 @@ def of_the_new_ca(lab: Lab) -> list[str]:
     return [node for node in lab.members if run(lab, NODE, verify.format(ca=certs_cases.CA, node=node)).strip()]
 
 
-def test_renew_ca_gives_every_node_a_certificate_of_a_new_ca_and_keeps_the_old_one(lab: Lab, bot: Changing) -> None:
+def test_renew_ca_gives_every_node_a_certificate_of_a_new_ca_and_keeps_the_old_one(lab: Lab, bot: ChangeDriver) -> None:
     old, key, before = run(lab, NODE, f"cat {CA}"), run(lab, NODE, f"cat {CA_KEY}"), {*archives(lab)}
     ended = bot.change(RENEW_CA)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert len(ended.plan.steps) == 1 + 2 * len(lab.members)
     assert run(lab, THIRD, f"cat {CA}") != old
     assert of_the_new_ca(lab) == [*lab.members]
     for node in lab.members:
         assert shown(lab, node) == fingerprint(lab, f"/etc/pve/nodes/{node}/pve-ssl.pem")
-    assert bot.reports[-1].level is Level.GOOD
+    assert bot.reports[-1].level is Severity.GOOD
     (archive,) = {*archives(lab)} - before
     assert run(lab, NODE, f"stat -c %a {archive}").strip() == "600"
     assert run(lab, NODE, f"tar -xOf {archive} pve-root-ca.pem") == old
@@ -173,10 +175,10 @@ def test_renew_ca_gives_every_node_a_certificate_of_a_new_ca_and_keeps_the_old_o
     assert "PRIVATE KEY" not in "".join(step.said for step in ended.steps) + ended.plan.text
 
 
-def test_what_the_report_says_puts_the_old_ca_back(lab: Lab, bot: Changing) -> None:
+def test_what_the_report_says_puts_the_old_ca_back(lab: Lab, bot: ChangeDriver) -> None:
     old = run(lab, NODE, f"cat {CA}")
-    case = Break(certs_cases.updatecerts_fails(NODE), State.FAILED, (renewed_ca.GONE,))
-    _, report = matrix.breaks(lab, bot, RENEW_CA, 1, case)
+    case = StepFailure(certs_cases.updatecerts_fails(NODE), State.FAILED, (renew_ca.CA_MISSING,))
+    _, report = matrix.assert_step_fails(lab, bot, RENEW_CA, 1, case)
     (back,) = report.code
     assert isinstance(back.lines, str)
     _, *lines = back.lines.splitlines()
@@ -185,22 +187,22 @@ def test_what_the_report_says_puts_the_old_ca_back(lab: Lab, bot: Changing) -> N
     assert of_the_new_ca(lab) == [*lab.members]
 
 
-def test_a_ca_that_is_broken_is_replaced(lab: Lab, bot: Changing) -> None:
+def test_a_ca_that_is_broken_is_replaced(lab: Lab, bot: ChangeDriver) -> None:
     """What notes do about it, a plain updatecerts, leaves it as it is."""
     run(lab, NODE, f"echo none >{CA}; pvecm updatecerts || true")
     assert run(lab, NODE, f"cat {CA}") == "none\n"
-    assert any("is no certificate" in text.text.to("en") for text in bot.ask("certs").report.findings)  # type: ignore[union-attr]  # it reports
-    require(bot.change(RENEW_CA), State.SUCCEEDED)
+    assert any("is no certificate" in text.text.render("en") for text in bot.ask("certs").report.findings)  # type: ignore[union-attr]  # it reports
+    assert_state(bot.change(RENEW_CA), State.SUCCEEDED)
     assert of_the_new_ca(lab) == [*lab.members]
 
 
-def test_a_ca_that_somebody_else_made_meanwhile_is_not_removed(lab: Lab, bot: Changing) -> None:
+def test_a_ca_that_somebody_else_made_meanwhile_is_not_removed(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(RENEW_CA)
     bot.approve(request)
     made = f"rm {CA} {CA_KEY}; pvecm updatecerts --force"
-    ended = bot.run(request, before_step=at(0, lambda: run(lab, NODE, made)))
-    require(ended, State.ABORTED)
-    assert "pve-root-ca.pem" in said(ended)
+    ended = bot.run(request, before_step=at_step(0, lambda: run(lab, NODE, made)))
+    assert_state(ended, State.ABORTED)
+    assert "pve-root-ca.pem" in describe_run(ended)
     run(lab, NODE, "systemctl reload-or-restart pveproxy")
     for node in (OTHER, THIRD):
         run(lab, node, "pvecm updatecerts --force && systemctl reload-or-restart pveproxy")
@@ -209,18 +211,17 @@ def test_a_ca_that_somebody_else_made_meanwhile_is_not_removed(lab: Lab, bot: Ch
 # Each step that fails
 
 
-@pytest.mark.parametrize("line", BREAKS)
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Changing, line: str) -> None:
+@pytest.mark.parametrize("line", FAILURES)
+def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver, line: str) -> None:
     assert (
-        matrix.gaps_of_steps(bot.file(line), {number: next(iter(c.values())) for number, c in BREAKS[line].items()})
-        == []
+        matrix.step_gaps(bot.file(line), {number: next(iter(c.values())) for number, c in FAILURES[line].items()}) == []
     )
 
 
 @pytest.mark.parametrize(("line", "number", "name"), CASES)
-def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: Changing, line: str, number: int, name: str) -> None:
-    ended, report = matrix.breaks(lab, bot, line, number, BREAKS[line][number][name])
-    assert report.level is not Level.GOOD, said(ended)
+def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, line: str, number: int, name: str) -> None:
+    ended, report = matrix.assert_step_fails(lab, bot, line, number, FAILURES[line][number][name])
+    assert report.level is not Severity.GOOD, describe_run(ended)
     assert report.next
     lab.wait_for(*lab.members, command="test -w /etc/pve/priv")
     for node in lab.members if line == RENEW_CA else ():
@@ -229,48 +230,48 @@ def test_a_step_that_fails_says_what_is_left(lab: Lab, bot: Changing, line: str,
         run(lab, node, "systemctl reload-or-restart pveproxy")
 
 
-def test_a_node_that_vanishes_between_two_steps_ends_it_and_says_what_is_done(lab: Lab, bot: Changing) -> None:
+def test_a_node_that_vanishes_between_two_steps_ends_it_and_says_what_is_done(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(UPDATE)
     bot.approve(request)
     with ExitStack() as world:
-        ended = bot.run(request, after_step=at(0, lambda: world.enter_context(faults.sshd_stopped(lab, OTHER))))
-    require(ended, State.ABORTED)
-    assert bot.reports[-1].headline.en == update.SOME.en
+        ended = bot.run(request, after_step=at_step(0, lambda: world.enter_context(faults.sshd_stopped(lab, OTHER))))
+    assert_state(ended, State.ABORTED)
+    assert bot.reports[-1].headline.en == update.PARTLY_DONE.en
     assert bot.reports[-1].data["left"] == [OTHER, THIRD]
 
 
-def test_a_node_that_vanishes_before_pveproxy_is_reloaded_is_unknown(lab: Lab, bot: Changing) -> None:
+def test_a_node_that_vanishes_before_pveproxy_is_reloaded_is_unknown(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(RENEW)
     bot.approve(request)
     with ExitStack() as world:
-        ended = bot.run(request, after_step=at(0, lambda: world.enter_context(faults.sshd_stopped(lab, NODE))))
-    require(ended, State.ABORTED)
-    assert bot.reports[-1].headline.en == renew.UNSEEN.en
+        ended = bot.run(request, after_step=at_step(0, lambda: world.enter_context(faults.sshd_stopped(lab, NODE))))
+    assert_state(ended, State.ABORTED)
+    assert bot.reports[-1].headline.en == renew.NODE_STATE_UNKNOWN.en
     assert shown(lab) != fingerprint(lab, f"{OWN}.pem")
     run(lab, NODE, "systemctl reload pveproxy")
 
 
-def test_a_node_that_vanishes_between_approval_and_run_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_a_node_that_vanishes_between_approval_and_run_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(RENEW)
     bot.approve(request)
     with faults.sshd_stopped(lab, NODE):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
 
 
-def test_a_certificate_that_somebody_else_renewed_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_a_certificate_that_somebody_else_renewed_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(RENEW)
     bot.approve(request)
     run(lab, NODE, "pvecm updatecerts --force && systemctl reload-or-restart pveproxy")
-    require(bot.run(request), State.SUPERSEDED)
+    assert_state(bot.run(request), State.SUPERSEDED)
 
 
-def test_a_dry_run_changes_nothing(lab: Lab, bot: Changing) -> None:
+def test_a_dry_run_changes_nothing(lab: Lab, bot: ChangeDriver) -> None:
     old = fingerprint(lab, f"{OWN}.pem")
     answer = bot.ask(f"{RENEW} --dry-run")
     assert answer.proposal is None
     assert fingerprint(lab, f"{OWN}.pem") == old == shown(lab)
 
 
-def test_with_node_the_others_are_not_asked(lab: Lab, bot: Changing) -> None:
+def test_with_node_the_others_are_not_asked(lab: Lab, bot: ChangeDriver) -> None:
     with faults.sshd_stopped(lab, THIRD):
         assert not bot.ask(f"{UPDATE} --node {NODE} --dry-run").blocked

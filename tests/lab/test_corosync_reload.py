@@ -7,34 +7,34 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.actions.corosync import refusals_reload
-from bot.actions.corosync.reload_check import LATE
-from bot.cluster.conf_holds import IN_FORCE
-from bot.config import load
-from bot.request import State
+from bot.actions.corosync import reload
+from bot.actions.corosync.reload import NODES_BEHIND
+from bot.approvals.request import State
+from bot.cluster.changes.conf_swap import IN_FORCE
+from bot.config.loader import load
+from bot.core.action import Severity
+from tests.connectors.ssh.sshd import until
 from tests.lab import faults, matrix, pve_files
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, settled, unload
+from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, wait_settled, write_unloaded_conf
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.reload_cases import BREAKS, ELSEWHERE, LINE, REFUSALS
-from tests.lab.running_changes import Changing, changing, require, said
-from tests.ssh.sshd import until
+from tests.lab.reload_cases import FAILURES, LINE, REFUSALS, TESTED_SEPARATELY
 
-CONSTANTS = matrix.constants(refusals_reload)
+CONSTANTS = matrix.constants(reload)
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Lab:
+def lab(booted: Lab, bot: ChangeDriver) -> Lab:
     """All is well, and connections stand, as they do in a bot that runs."""
-    settled(booted)
+    wait_settled(booted)
     until(lambda: not bot.ask(f"{LINE} --dry-run").blocked, within_s=90)
     return booted
 
@@ -48,70 +48,70 @@ def loaded(lab: Lab) -> list[str]:
 
 
 def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, ELSEWHERE) == []
+    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.refuses(lab, bot, CONSTANTS, name, REFUSALS[name])
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
 
 
 def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_path: Path) -> None:
     path = config_file(lab, tmp_path)
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     path.write_text(path.read_text().replace(listed, ""))
-    with changing(load(path), connector(lab)) as ignorant:
+    with open_driver(load(path), connector(lab)) as ignorant:
         assert matrix.names_of(ignorant.ask(LINE), CONSTANTS) == {"NOT_CONFIGURED"}
 
 
 # What it does
 
 
-def test_nodes_that_did_not_load_their_file_load_it(lab: Lab, bot: Changing) -> None:
+def test_nodes_that_did_not_load_their_file_load_it(lab: Lab, bot: ChangeDriver) -> None:
     before = loaded(lab)
-    unload(lab)
+    write_unloaded_conf(lab)
     assert loaded(lab) == before
     answer = bot.ask(f"{LINE} --dry-run")
     assert answer.report is not None
-    assert LATE.code in [found.code for found in answer.report.findings]
+    assert NODES_BEHIND.code in [found.code for found in answer.report.findings]
     ended = bot.change(LINE)
-    require(ended, State.SUCCEEDED)
-    assert IN_FORCE in said(ended)
-    assert bot.reports[-1].level is Level.GOOD
+    assert_state(ended, State.SUCCEEDED)
+    assert IN_FORCE in describe_run(ended)
+    assert bot.reports[-1].level is Severity.GOOD
     assert not {*before} & {*loaded(lab)}
 
 
-def test_what_people_type_of_the_shell_is_the_same_request(lab: Lab, bot: Changing) -> None:
+def test_what_people_type_of_the_shell_is_the_same_request(lab: Lab, bot: ChangeDriver) -> None:
     before = loaded(lab)
     request = bot.file("corosync-cfgtool -R")
     assert [step.on for step in request.plan.steps] == [EXECUTOR]
     bot.approve(request)
-    require(bot.run(request), State.SUCCEEDED)
+    assert_state(bot.run(request), State.SUCCEEDED)
     assert loaded(lab) == before
 
 
-def test_ha_is_disarmed_around_it_and_armed_again(lab: Lab, bot: Changing) -> None:
+def test_ha_is_disarmed_around_it_and_armed_again(lab: Lab, bot: ChangeDriver) -> None:
     with pve_files.ha_services(lab, EXECUTOR, "vm:100"):
         ended = bot.change(LINE)
-        require(ended, State.SUCCEEDED)
-        assert "HA is told to arm again" in said(ended)
+        assert_state(ended, State.SUCCEEDED)
+        assert "HA is told to arm again" in describe_run(ended)
         lab.wait_for(EXECUTOR, command="ha-manager status | grep -q '^fencing armed'")
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
-    faults.move_conf(lab, OTHER)
-    require(bot.run(request), State.SUPERSEDED)
+    faults.bump_conf(lab, OTHER)
+    assert_state(bot.run(request), State.SUPERSEDED)
 
 
-def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
     lab.exec(THIRD, "systemctl", "stop", "corosync", check=True)
     try:
         lab.wait_members(2, [EXECUTOR, OTHER])
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
     finally:
         lab.exec(THIRD, "systemctl", "start", "corosync", check=True)
 
@@ -119,14 +119,14 @@ def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, 
 # The step that fails
 
 
-@pytest.mark.parametrize("name", BREAKS)
-def test_a_step_that_fails_changes_no_file_and_says_what_each_node_runs(lab: Lab, bot: Changing, name: str) -> None:
+@pytest.mark.parametrize("name", FAILURES)
+def test_a_step_that_fails_changes_no_file_and_says_what_each_node_runs(lab: Lab, bot: ChangeDriver, name: str) -> None:
     before = lab.exec(EXECUTOR, "cat", CONF, check=True).stdout
-    matrix.breaks(lab, bot, LINE, 0, BREAKS[name])
+    matrix.assert_step_fails(lab, bot, LINE, 0, FAILURES[name])
     now = lab.exec(EXECUTOR, "cat", CONF, check=True).stdout
     assert now == before or name == "the guard finds another version"
 
 
-def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: Changing) -> None:
-    (first, *_) = BREAKS.values()
-    assert matrix.gaps_of_steps(bot.file(LINE), {0: first}) == []
+def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: ChangeDriver) -> None:
+    (first, *_) = FAILURES.values()
+    assert matrix.step_gaps(bot.file(LINE), {0: first}) == []

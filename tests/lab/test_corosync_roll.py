@@ -7,35 +7,35 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.action import Level
-from bot.actions.corosync.service import restart_told
-from bot.config import load
-from bot.request import Progress, State
+from bot.actions.corosync.service import restart
+from bot.approvals.request import Progress, State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import qdevice, qdevice_cases
+from tests.lab.bot_crash import run_until_crash
+from tests.lab.change_driver import ChangeDriver, assert_state, at_step, describe_run, open_driver
 from tests.lab.conftest import TOKEN_MS, config_file
-from tests.lab.create_cases import between
-from tests.lab.dying import dies
+from tests.lab.create_cases import temporary_change
 from tests.lab.lab import Lab
 from tests.lab.network import connector
 from tests.lab.qdevice_cases import NODE, OTHER, run
-from tests.lab.running_changes import Changing, at, changing, require, said
 
 RESTART = "corosync restart"
 STARTS = "journalctl --unit=corosync --no-pager --output=cat | grep -c 'Corosync Cluster Engine .* starting up' || true"
 
 
 @pytest.fixture(scope="module")
-def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, Changing]]:
+def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-corosync-roll") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
-        qdevice_cases.known(lab)
+        qdevice_cases.install_known_hosts(lab)
         qdevice.set_up(lab)
-        with changing(load(config_file(lab, tmp_path_factory.mktemp("bot"))), connector(lab)) as bot:
+        with open_driver(load(config_file(lab, tmp_path_factory.mktemp("bot"))), connector(lab)) as bot:
             yield lab, bot
 
 
 @pytest.fixture
-def lab(two: tuple[Lab, Changing]) -> Lab:
+def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
     """Both count the vote of the QDevice, and connections stand."""
     whole(two[0])
     two[1].ask("status")
@@ -43,7 +43,7 @@ def lab(two: tuple[Lab, Changing]) -> Lab:
 
 
 @pytest.fixture
-def bot(two: tuple[Lab, Changing]) -> Changing:
+def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
     return two[1]
 
 
@@ -62,7 +62,7 @@ def once_more(before: list[int]) -> list[int]:
     return [count + 1 for count in before]
 
 
-def test_the_qdevice_carries_each_of_two_nodes_while_the_other_restarts(lab: Lab, bot: Changing) -> None:
+def test_the_qdevice_carries_each_of_two_nodes_while_the_other_restarts(lab: Lab, bot: ChangeDriver) -> None:
     before, quorate = starts(lab), list[bool]()
 
     def look(_number: int) -> None:
@@ -73,22 +73,22 @@ def test_the_qdevice_carries_each_of_two_nodes_while_the_other_restarts(lab: Lab
     request = bot.file(RESTART)
     bot.approve(request)
     ended = bot.run(request, after_step=look)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert quorate == [True] * 4
-    assert "2 nodes, 3 votes" in said(ended)
+    assert "2 nodes, 3 votes" in describe_run(ended)
     assert starts(lab) == once_more(before)
-    assert (bot.reports[-1].level, bot.reports[-1].headline.en) == (Level.GOOD, restart_told.DONE.en)
+    assert (bot.reports[-1].level, bot.reports[-1].headline.en) == (Severity.GOOD, restart.DONE.en)
 
 
 @pytest.mark.parametrize("number", [0, 1])
 def test_a_qdevice_that_no_longer_serves_the_one_that_stays_stops_the_roll(
-    lab: Lab, bot: Changing, number: int
+    lab: Lab, bot: ChangeDriver, number: int
 ) -> None:
     """The node that is to restart still counts the vote itself: only the others' cells say it."""
     before, stays = starts(lab), (OTHER, NODE)[number]
     request = bot.file(RESTART)
     bot.approve(request)
-    away = between(lab, stays, "systemctl stop corosync-qdevice", "systemctl start corosync-qdevice")
+    away = temporary_change(lab, stays, "systemctl stop corosync-qdevice", "systemctl start corosync-qdevice")
 
     def stop() -> None:
         away.__enter__()
@@ -97,24 +97,26 @@ def test_a_qdevice_that_no_longer_serves_the_one_that_stays_stops_the_roll(
         assert "Total votes:      3" in run(lab, own, "corosync-quorumtool -s")
 
     try:
-        ended = bot.run(request, at(number, stop))
+        ended = bot.run(request, at_step(number, stop))
     finally:
         away.__exit__(None, None, None)
-    require(ended, State.ABORTED)
-    assert "QDevice of the members" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "QDevice of the members" in describe_run(ended)
     assert starts(lab) == [count + (index < number) for index, count in enumerate(before)]
     told = bot.reports[-1]
-    assert told.headline.en == restart_told.NOT_TOUCHED.en
+    assert told.headline.en == restart.STOPPED_BEFORE_NODE.en
 
 
 @pytest.mark.parametrize("number", [0, 1])
-def test_a_bot_killed_in_mid_roll_is_taken_up_and_no_node_restarts_twice(lab: Lab, bot: Changing, number: int) -> None:
+def test_a_bot_killed_in_mid_roll_is_taken_up_and_no_node_restarts_twice(
+    lab: Lab, bot: ChangeDriver, number: int
+) -> None:
     before, request = starts(lab), bot.file(RESTART)
     bot.approve(request)
     begun = lambda: lab.wait_for((NODE, OTHER)[number], command=f'test "$({STARTS})" -gt {before[number]}')  # noqa: E731 - one use, one line
-    dies(bot, request, number, begun)
+    run_until_crash(bot, request, number, begun)
     ended = bot.run(request)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert [step.progress for step in ended.steps] == [Progress.DONE] * 2
     assert starts(lab) == once_more(before)
-    assert bot.reports[-1].headline.en == restart_told.ALL_THERE.en, "what was seen before died with the bot"
+    assert bot.reports[-1].headline.en == restart.ALL_ONLINE.en, "what was seen before died with the bot"

@@ -7,19 +7,18 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.actions.corosync.service import refusals_restart, refusals_start, refusals_stop, restart_told
-from bot.config import load
-from bot.request import State
+from bot.actions.corosync.service import restart, start, stop
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
+from tests.connectors.ssh.sshd import until
 from tests.lab import matrix, pve_files
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import settled, without_corosync
+from tests.lab.corosync_cases import wait_settled, without_corosync
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
-from tests.lab.service_breaks import RESTART_BREAKS, START_BREAKS, STOP_BREAKS
 from tests.lab.service_cases import (
-    ELSEWHERE,
     FIRST,
     RESTART,
     RESTART_REFUSALS,
@@ -28,30 +27,31 @@ from tests.lab.service_cases import (
     START_REFUSALS,
     STOP,
     STOP_REFUSALS,
+    TESTED_SEPARATELY,
     THIRD,
     edited,
 )
-from tests.ssh.sshd import until
+from tests.lab.service_failures import RESTART_FAILURES, START_FAILURES, STOP_FAILURES
 
 TABLES = {
-    "restart": (matrix.constants(refusals_restart), RESTART_REFUSALS),
-    "stop": (matrix.constants(refusals_stop), STOP_REFUSALS),
-    "start": (matrix.constants(refusals_start), START_REFUSALS),
+    "restart": (matrix.constants(restart), RESTART_REFUSALS),
+    "stop": (matrix.constants(stop), STOP_REFUSALS),
+    "start": (matrix.constants(start), START_REFUSALS),
 }
 CASES = [(verb, name) for verb, (_, cases) in TABLES.items() for name in cases]
-FAILS = [(number, name) for number, cases in RESTART_BREAKS.items() for name in cases]
+FAILS = [(number, name) for number, cases in RESTART_FAILURES.items() for name in cases]
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Lab:
+def lab(booted: Lab, bot: ChangeDriver) -> Lab:
     """All is well, and connections stand, as they do in a bot that runs."""
-    settled(booted)
+    wait_settled(booted)
     until(lambda: not bot.ask(f"{RESTART} --dry-run").blocked, within_s=90)
     return booted
 
@@ -71,13 +71,13 @@ def writes(lab: Lab, node: str) -> bool:
 
 @pytest.mark.parametrize("verb", TABLES)
 def test_nothing_that_forbids_it_is_without_a_case(verb: str) -> None:
-    assert matrix.gaps(*TABLES[verb], ELSEWHERE) == []
+    assert matrix.gaps(*TABLES[verb], TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize(("verb", "name"), CASES)
-def test_what_forbids_it(lab: Lab, bot: Changing, verb: str, name: str) -> None:
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
     constants, cases = TABLES[verb]
-    matrix.refuses(lab, bot, constants, name, cases[name])
+    matrix.assert_refused(lab, bot, constants, name, cases[name])
 
 
 @pytest.mark.parametrize("verb", TABLES)
@@ -87,7 +87,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
     line = RESTART if verb == "restart" else f"corosync {verb} --node {THIRD}"
-    with changing(load(path), connector(lab)) as ignorant:
+    with open_driver(load(path), connector(lab)) as ignorant:
         answer = ignorant.ask(line)
     assert matrix.names_of(answer, TABLES[verb][0]) == {"NOT_CONFIGURED"}
 
@@ -95,7 +95,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
 # What they do
 
 
-def test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum(lab: Lab, bot: Changing) -> None:
+def test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum(lab: Lab, bot: ChangeDriver) -> None:
     before, seen = starts(lab), list[int]()
 
     def all_there(number: int) -> None:
@@ -107,75 +107,75 @@ def test_one_node_after_the_other_is_restarted_and_the_others_keep_the_quorum(la
     assert [step.on for step in request.plan.steps] == [FIRST, SECOND, THIRD]
     bot.approve(request)
     ended = bot.run(request, after_step=all_there)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert seen == [0, 1, 2]
     assert not {*before} & {*starts(lab)}
-    assert (bot.reports[-1].level, bot.reports[-1].headline.en) == (Level.GOOD, restart_told.DONE.en)
+    assert (bot.reports[-1].level, bot.reports[-1].headline.en) == (Severity.GOOD, restart.DONE.en)
 
 
-def test_with_node_the_others_run_on(lab: Lab, bot: Changing) -> None:
+def test_with_node_the_others_run_on(lab: Lab, bot: ChangeDriver) -> None:
     before = starts(lab)
-    require(bot.change(f"{RESTART} --node {SECOND}"), State.SUCCEEDED)
+    assert_state(bot.change(f"{RESTART} --node {SECOND}"), State.SUCCEEDED)
     after = starts(lab)
     assert [old == new for old, new in zip(before, after, strict=True)] == [True, False, True]
 
 
-def test_ha_is_disarmed_around_each_restart_and_armed_again(lab: Lab, bot: Changing) -> None:
+def test_ha_is_disarmed_around_each_restart_and_armed_again(lab: Lab, bot: ChangeDriver) -> None:
     with pve_files.ha_services(lab, FIRST, "vm:100"):
         request = bot.file(f"{RESTART} --node {FIRST}")
         assert request.plan.statement is None
         bot.approve(request)
         ended = bot.run(request)
-        require(ended, State.SUCCEEDED)
-        assert "HA is told to arm again" in said(ended)
-        assert bot.reports[-1].level is Level.GOOD
+        assert_state(ended, State.SUCCEEDED)
+        assert "HA is told to arm again" in describe_run(ended)
+        assert bot.reports[-1].level is Severity.GOOD
         lab.wait_for(FIRST, command="ha-manager status | grep -q '^fencing armed'")
 
 
-def test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_started(lab: Lab, bot: Changing) -> None:
+def test_what_is_stopped_is_missed_by_the_others_and_joins_them_when_it_is_started(lab: Lab, bot: ChangeDriver) -> None:
     try:
-        require(bot.change(STOP), State.SUCCEEDED)
+        assert_state(bot.change(STOP), State.SUCCEEDED)
         stopped = bot.reports[-1]
         lab.wait_members(2, [FIRST, SECOND])
         assert not writes(lab, THIRD)
     finally:
         ended = bot.change(START)
-    require(ended, State.SUCCEEDED)
-    assert (stopped.level, bot.reports[-1].level) == (Level.GOOD, Level.GOOD)
+    assert_state(ended, State.SUCCEEDED)
+    assert (stopped.level, bot.reports[-1].level) == (Severity.GOOD, Severity.GOOD)
     lab.wait_members(3, timeout=2)
     assert writes(lab, THIRD)
 
 
 def test_on_a_cluster_that_is_stopped_the_first_to_start_has_no_quorum_and_the_second_brings_it(
-    lab: Lab, bot: Changing
+    lab: Lab, bot: ChangeDriver
 ) -> None:
     for node in lab.members:
         lab.exec(node, "systemctl", "stop", "corosync", check=True)
     try:
         for node in (FIRST, SECOND):
-            require(bot.change(f"corosync start --node {node}"), State.SUCCEEDED)
-        assert [report.level for report in bot.reports[-2:]] == [Level.WARNING, Level.GOOD]
+            assert_state(bot.change(f"corosync start --node {node}"), State.SUCCEEDED)
+        assert [report.level for report in bot.reports[-2:]] == [Severity.WARNING, Severity.GOOD]
     finally:
         for node in lab.members:
             lab.exec(node, "systemctl", "start", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
 
 
 @pytest.mark.parametrize("line", [RESTART, STOP])
-def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, bot: Changing, line: str) -> None:
+def test_a_member_that_is_lost_between_approval_and_run_supersedes_it(lab: Lab, bot: ChangeDriver, line: str) -> None:
     before, request = starts(lab), bot.file(line)
     bot.approve(request)
     with without_corosync(lab, SECOND):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
     assert (starts(lab)[0], starts(lab)[2]) == (before[0], before[2])
 
 
-def test_after_an_edit_by_hand_that_would_part_the_nodes_none_is_restarted(lab: Lab, bot: Changing) -> None:
+def test_after_an_edit_by_hand_that_would_part_the_nodes_none_is_restarted(lab: Lab, bot: ChangeDriver) -> None:
     """And right before the run it is seen too: with one link this would split the cluster."""
     before, request = starts(lab), bot.file(RESTART)
     bot.approve(request)
     with edited(r"s/linknumber: 1/&\n    mcastport: 5600/")(lab):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
         refused = bot.refused(RESTART)
     assert len(refused) == 3
     assert starts(lab) == before
@@ -184,48 +184,48 @@ def test_after_an_edit_by_hand_that_would_part_the_nodes_none_is_restarted(lab: 
 # Each step that fails: what is left, what to do
 
 
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Changing) -> None:
-    firsts = {number: next(iter(cases.values())) for number, cases in RESTART_BREAKS.items()}
-    assert matrix.gaps_of_steps(bot.file(RESTART), firsts) == []
-    assert matrix.gaps_of_steps(bot.file(STOP), {0: next(iter(STOP_BREAKS.values()))}) == []
+def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+    firsts = {number: next(iter(cases.values())) for number, cases in RESTART_FAILURES.items()}
+    assert matrix.step_gaps(bot.file(RESTART), firsts) == []
+    assert matrix.step_gaps(bot.file(STOP), {0: next(iter(STOP_FAILURES.values()))}) == []
     with without_corosync(lab, THIRD):
-        assert matrix.gaps_of_steps(bot.file(START), {0: next(iter(START_BREAKS.values()))}) == []
+        assert matrix.step_gaps(bot.file(START), {0: next(iter(START_FAILURES.values()))}) == []
 
 
 @pytest.mark.parametrize(("number", "name"), FAILS)
 def test_the_roll_stops_at_the_first_that_fails_and_says_what_is_next(
-    lab: Lab, bot: Changing, number: int, name: str
+    lab: Lab, bot: ChangeDriver, number: int, name: str
 ) -> None:
     before = starts(lab)
-    ended, report = matrix.breaks(lab, bot, RESTART, number, RESTART_BREAKS[number][name])
-    assert report.level is not Level.GOOD, said(ended)
-    told = [text.to("en") for text in report.next]
+    ended, report = matrix.assert_step_fails(lab, bot, RESTART, number, RESTART_FAILURES[number][name])
+    assert report.level is not Severity.GOOD, describe_run(ended)
+    told = [text.render("en") for text in report.next]
     assert [f"/pve-cluster corosync restart --node {node}" in told for node in lab.members[number + 1 :]] == [True] * (
         2 - number
     )
     assert starts(lab)[number + 1 :] == before[number + 1 :] or name == "another member is lost before"
 
 
-@pytest.mark.parametrize("name", STOP_BREAKS)
-def test_a_stop_that_fails_says_what_is_left(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.breaks(lab, bot, STOP, 0, STOP_BREAKS[name])
+@pytest.mark.parametrize("name", STOP_FAILURES)
+def test_a_stop_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_step_fails(lab, bot, STOP, 0, STOP_FAILURES[name])
 
 
-@pytest.mark.parametrize("name", START_BREAKS)
-def test_a_start_that_fails_says_what_is_left(lab: Lab, bot: Changing, name: str) -> None:
+@pytest.mark.parametrize("name", START_FAILURES)
+def test_a_start_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, name: str) -> None:
     lab.exec(THIRD, "systemctl", "stop", "corosync", check=True)
     lab.wait_members(2, [FIRST, SECOND])
     try:
-        matrix.breaks(lab, bot, START, 0, START_BREAKS[name])
+        matrix.assert_step_fails(lab, bot, START, 0, START_FAILURES[name])
     finally:
         lab.exec(THIRD, "systemctl", "start", "corosync", check=True)
-        settled(lab)
+        wait_settled(lab)
 
 
-def test_what_is_said_to_be_next_makes_it_whole(lab: Lab, bot: Changing) -> None:
-    matrix.breaks(lab, bot, RESTART, 1, RESTART_BREAKS[1]["it does not come back"])
+def test_what_is_said_to_be_next_makes_it_whole(lab: Lab, bot: ChangeDriver) -> None:
+    matrix.assert_step_fails(lab, bot, RESTART, 1, RESTART_FAILURES[1]["it does not come back"])
     lab.exec(SECOND, "systemctl", "stop", "corosync", check=True)
     lab.wait_members(2, [FIRST, THIRD])
-    require(bot.change(f"corosync start --node {SECOND}"), State.SUCCEEDED)
-    require(bot.change(f"{RESTART} --node {THIRD}"), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD
+    assert_state(bot.change(f"corosync start --node {SECOND}"), State.SUCCEEDED)
+    assert_state(bot.change(f"{RESTART} --node {THIRD}"), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD

@@ -7,32 +7,32 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.packed_conf import PackedConf
-from bot.config import load
+from bot.cluster.conf.packed import PackedConf
+from bot.config.loader import load
 from tests.lab import faults, matrix
+from tests.lab.change_driver import ChangeDriver, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import ELSEWHERE, LINE, OTHER, REFUSALS, THIRD
+from tests.lab.corosync_cases import LINE, OTHER, REFUSALS, TESTED_SEPARATELY, THIRD
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing
-from tests.lab.running_conf import CONSTANTS, calm, conf
+from tests.lab.running_conf import CONSTANTS, conf, wait_until_changeable
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, ELSEWHERE) == []
+    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(booted: Lab, bot: Changing, name: str) -> None:
-    calm(bot)
+def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
+    wait_until_changeable(bot)
     before = conf(booted)
-    matrix.refuses(booted, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(booted, bot, CONSTANTS, name, REFUSALS[name])
     if name != "OTHER_LOADED":
         assert conf(booted) == before
 
@@ -42,27 +42,27 @@ def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: La
     listed = f', {{ name = "{THIRD}", host = "{booted.address(THIRD)}" }}'
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
-    with changing(load(path), connector(booted)) as ignorant:
+    with open_driver(load(path), connector(booted)) as ignorant:
         answer = ignorant.ask(LINE)
     assert matrix.names_of(answer, CONSTANTS) == {"NOT_CONFIGURED"}
 
 
-def test_a_form_that_was_opened_before_somebody_elses_change_is_refused(booted: Lab, bot: Changing) -> None:
+def test_a_form_that_was_opened_before_somebody_elses_change_is_refused(booted: Lab, bot: ChangeDriver) -> None:
     opened = bot.ask("corosync edit").report
     assert opened is not None
-    faults.move_conf(booted, OTHER)
+    faults.bump_conf(booted, OTHER)
     edited = str(opened.data["text"]).replace("link_mode: passive\n", "link_mode: passive\n  hold: 180\n")
-    answer = bot.ask(f"corosync replace {PackedConf.of(edited)} --since {opened.data['since']}")
+    answer = bot.ask(f"corosync replace {PackedConf.pack(edited)} --since {opened.data['since']}")
     assert matrix.names_of(answer, CONSTANTS) == {"STALE"}
 
 
 def test_a_form_from_which_the_last_brace_was_lost_is_refused_and_nothing_is_written(
-    booted: Lab, bot: Changing
+    booted: Lab, bot: ChangeDriver
 ) -> None:
-    calm(bot)
+    wait_until_changeable(bot)
     opened, before = bot.ask("corosync edit").report, conf(booted)
     assert opened is not None
     cut = str(opened.data["text"]).rstrip().removesuffix("}")
-    answer = bot.ask(f"corosync replace {PackedConf.of(cut)} --since {opened.data['since']}")
+    answer = bot.ask(f"corosync replace {PackedConf.pack(cut)} --since {opened.data['since']}")
     assert matrix.names_of(answer, CONSTANTS) == {"FLAWED"}
     assert conf(booted) == before

@@ -12,57 +12,57 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 from cryptography.x509.oid import NameOID
 
-from bot.action import Finding, Level, Report
-from tests.lab import bad_cables, changes, faults
-from tests.lab.conftest import Bench
-from tests.ssh.sshd import until
+from bot.core.action import Finding, Report, Severity
+from tests.connectors.ssh.sshd import until
+from tests.lab import faults, network_faults, transitions
+from tests.lab.conftest import LabReader
 
 SLOW = " ms on average"
 
 
 @pytest.fixture(autouse=True)
-def whole_again(bench: Bench) -> Iterator[None]:
+def whole_again(bench: LabReader) -> Iterator[None]:
     """Each test finds and leaves three members that see each other over both links."""
     yield
     bench.lab.heal()
     bench.lab.start(*(node for node in bench.lab.members if not bench.lab.is_up(node)))
     for node in bench.lab.members:
         bench.lab.exec(node, "systemctl", "start", "corosync")
-    changes.whole(bench.lab)
+    transitions.wait_healthy(bench.lab)
 
 
-def diagnosed(bench: Bench, line: str = "diagnose") -> Report:
+def diagnosed(bench: LabReader, line: str = "diagnose") -> Report:
     answer = bench.answer(line)
     assert answer.report is not None, answer.refusal
     return answer.report
 
 
-def first(bench: Bench, line: str = "diagnose") -> Finding:
+def first(bench: LabReader, line: str = "diagnose") -> Finding:
     """But for the time that packets take, which is this machine's."""
     return next(one for one in diagnosed(bench, line).findings if SLOW not in said(one))
 
 
 def said(found: Finding) -> str:
-    return f"{found.text.to('en')}\n{found.fix.to('en') if found.fix else ''}"
+    return f"{found.text.render('en')}\n{found.fix.render('en') if found.fix else ''}"
 
 
 @pytest.mark.parametrize("line", ["diagnose", "diagnose quorum", "diagnose corosync pve02", "diagnose certs"])
-def test_a_healthy_cluster_has_nothing_bad_and_nothing_unknown(bench: Bench, line: str) -> None:
+def test_a_healthy_cluster_has_nothing_bad_and_nothing_unknown(bench: LabReader, line: str) -> None:
     until(lambda: not wrong(bench, line), within_s=120)  # on a busy machine its links are slow for a while
 
 
-def wrong(bench: Bench, line: str) -> list[str]:
+def wrong(bench: LabReader, line: str) -> list[str]:
     """All but the time that packets take must be well at once."""
-    found = [said(one) for one in diagnosed(bench, line).findings if one.level in {Level.BAD, Level.UNKNOWN}]
+    found = [said(one) for one in diagnosed(bench, line).findings if one.level in {Severity.BAD, Severity.UNKNOWN}]
     assert not [text for text in found if SLOW not in text]
     return found
 
 
-def test_a_member_has_joined(bench: Bench) -> None:
+def test_a_member_has_joined(bench: LabReader) -> None:
     assert "pve03 is a member of lab already" in said(first(bench, "diagnose join pve03"))
 
 
-def test_corosync_stopped(bench: Bench) -> None:
+def test_corosync_stopped(bench: LabReader) -> None:
     with faults.stopped(bench.lab, "pve03", "corosync"):
         bench.lab.wait_members(2, ["pve01", "pve02"])
         for line in ("diagnose", "diagnose corosync pve03"):
@@ -72,7 +72,7 @@ def test_corosync_stopped(bench: Bench) -> None:
             assert "systemctl start corosync" in told
 
 
-def test_stopped_pvestatd(bench: Bench) -> None:
+def test_stopped_pvestatd(bench: LabReader) -> None:
     assert {"daemons", "metrics", "disk", "pmxcfs", "host-keys"} <= {*diagnosed(bench).data["checked"]}
     with faults.stopped(bench.lab, "pve02", "pvestatd"):
         for line in ("diagnose", "status", "nodes"):
@@ -80,7 +80,7 @@ def test_stopped_pvestatd(bench: Bench) -> None:
             assert (found.text.values["node"], found.text.values["unit"]) == ("pve02", "pvestatd")
 
 
-def test_a_minority(bench: Bench) -> None:
+def test_a_minority(bench: LabReader) -> None:
     bench.lab.kill("pve02", "pve03")
     bench.lab.wait_members(1, ["pve01"], quorate=False)
     found = first(bench, "diagnose quorum")
@@ -88,10 +88,10 @@ def test_a_minority(bench: Bench) -> None:
     assert found.ask == "expected 1"
 
 
-def test_udp_of_corosync_that_a_firewall_drops(bench: Bench) -> None:
+def test_udp_of_corosync_that_a_firewall_drops(bench: LabReader) -> None:
     with ExitStack() as worn:
         for number, net in enumerate(("link0", "link1")):
-            worn.enter_context(bad_cables.picky(bench.lab, "pve03", net, f"udp:{5405 + number}"))
+            worn.enter_context(network_faults.drop_ports(bench.lab, "pve03", net, f"udp:{5405 + number}"))
         bench.lab.wait_members(2, ["pve01", "pve02"])
         bench.lab.wait_members(1, ["pve03"], quorate=False)
         # A link is given up after the ring is.
@@ -103,8 +103,8 @@ def test_udp_of_corosync_that_a_firewall_drops(bench: Bench) -> None:
     assert "Let UDP 5405 pass" in told
 
 
-def test_a_name_that_is_debians_loopback(bench: Bench) -> None:
-    with faults.name_is(bench.lab, "pve02", "127.0.1.1"):
+def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:
+    with faults.name_resolves_to(bench.lab, "pve02", "127.0.1.1"):
         told = said(first(bench))
     assert "pve02 resolves its own name to 127.0.1.1" in told
     assert "in /etc/hosts" in told
@@ -118,7 +118,7 @@ def expired(node: str) -> str:
     return built.sign(key, hashes.SHA256()).public_bytes(serialization.Encoding.PEM).decode()
 
 
-def test_a_certificate_that_is_over(bench: Bench) -> None:
+def test_a_certificate_that_is_over(bench: LabReader) -> None:
     swap = "cp /etc/pve/local/pve-ssl.pem /root/pve-ssl.before && cat >/etc/pve/local/pve-ssl.pem"
     bench.lab.exec("pve02", "sh", "-c", swap, input=expired("pve02"), check=True)
     try:

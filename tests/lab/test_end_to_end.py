@@ -10,14 +10,14 @@ from typing import Any
 
 import pytest
 
+from tests.lab.bot_server import serve_bot
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
-from tests.lab.served import served
 
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
 async def test_status_travels_from_slack_to_real_corosync_and_back(booted: Lab, tmp_path: Path, transport: str) -> None:
-    async with served(booted, tmp_path, transport=transport) as site:
+    async with serve_bot(booted, tmp_path, transport=transport) as site:
         said = await asyncio.to_thread(site.types, "status")
     assert "3 of 3 votes" in said
 

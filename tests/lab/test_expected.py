@@ -7,19 +7,19 @@ from dataclasses import dataclass
 
 import pytest
 
-from bot.action import Level
-from bot.config import load
-from bot.request import Progress, State
+from bot.approvals.request import Progress, State
+from bot.config.loader import load
+from bot.core.action import Severity
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
 
 
 @dataclass(frozen=True)
 class Minority:
     lab: Lab
-    bot: Changing
+    bot: ChangeDriver
 
     def expected(self) -> str:
         """What corosync on pve01 expects."""
@@ -28,14 +28,14 @@ class Minority:
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
-    with changing(config, connector(booted)) as parts:
+    with open_driver(config, connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def side(booted: Lab, bot: Changing) -> Iterator[Minority]:
+def side(booted: Lab, bot: ChangeDriver) -> Iterator[Minority]:
     """Each test finds and leaves three members."""
     yield Minority(booted, bot)
     booted.heal()
@@ -53,9 +53,9 @@ def test_a_minority_is_quorate_again_after_real_power_offs(side: Minority) -> No
     assert shown is not None
     assert shown.data["proposal"] == 1
     ended = side.bot.change("expected 1")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     report = side.bot.reports[-1]
-    assert (report.level, report.headline.to("en")) == (Level.GOOD, "Quorum: 1 vote of 1 expected, 1 needed")
+    assert (report.level, report.headline.render("en")) == (Severity.GOOD, "Quorum: 1 vote of 1 expected, 1 needed")
     assert ended.plan.statement is not None
     assert [step.argv for step in ended.plan.steps] == [("pvecm", "expected", "1")]
     side.lab.wait_for("pve01", command="test -w /etc/pve/priv", timeout=1)
@@ -94,7 +94,7 @@ def test_a_node_that_comes_back_after_the_approval_supersedes_it(side: Minority)
     side.lab.start("pve02")
     side.lab.wait_members(2, ["pve01", "pve02"])
     ended = side.bot.run(request)
-    require(ended, State.SUPERSEDED)
+    assert_state(ended, State.SUPERSEDED)
     assert ended.steps[0].progress is Progress.TODO
     assert side.expected() == "3"
 
@@ -111,8 +111,8 @@ def test_a_node_that_comes_back_in_the_last_moment_is_noticed_on_the_node_itself
         lab.wait_members(2, ["pve01", "pve02"])
 
     ended = side.bot.run(request, back)
-    require(ended, State.ABORTED)
-    assert "quorate: Yes; approved: No" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "quorate: Yes; approved: No" in describe_run(ended)
     assert side.expected() == "3"
 
 
@@ -122,7 +122,7 @@ def test_a_node_with_corosync_stopped_is_held_and_let_go(side: Minority) -> None
     lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
     lab.wait_members(1, ["pve01"], quorate=False)
     ended = side.bot.change("expected 1")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert [(step.on, step.argv[:2]) for step in ended.plan.steps] == [
         ("pve03", ("systemctl", "mask")),
         ("pve01", ("pvecm", "expected")),
@@ -140,6 +140,6 @@ def test_corosync_that_starts_in_the_last_moment_is_not_held(side: Minority) -> 
     request = side.bot.file("expected 1")
     side.bot.approve(request)
     ended = side.bot.run(request, lambda _step: lab.exec("pve03", "systemctl", "start", "corosync", check=True))
-    require(ended, State.ABORTED)
-    assert "corosync runs" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "corosync runs" in describe_run(ended)
     assert lab.exec("pve03", "systemctl", "is-enabled", "corosync").stdout != "masked-runtime\n"

@@ -7,28 +7,28 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from bot.action import Level
-from bot.config import load
-from bot.request import State
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import qdevice_cases
+from tests.lab.change_driver import ChangeDriver, assert_state, at_step, open_driver
 from tests.lab.conftest import TOKEN_MS, config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.plan import QNETD
-from tests.lab.running_changes import Changing, at, changing, require
+from tests.lab.topology import QNETD
 
 DISCONNECTED = "! corosync-qdevice-tool -s | grep -q 'State:.*Connected'"
 
 
 @contextmanager
-def cluster(count: int, folder: Path) -> Iterator[tuple[Lab, Changing]]:
+def cluster(count: int, folder: Path) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-expected-qdevice-{count}") as lab:
         lab.up(count, qnetd=True, token=TOKEN_MS)
-        qdevice_cases.known(lab)
+        qdevice_cases.install_known_hosts(lab)
         setup = lab.ssh("pve01", f"pvecm qdevice setup {lab.address(QNETD)} --force")
         assert setup.returncode == 0, setup.stderr
         wait_votes(lab, 2 * count - 1, *lab.members)
-        with changing(load(config_file(lab, folder)), connector(lab)) as bot:
+        with open_driver(load(config_file(lab, folder)), connector(lab)) as bot:
             yield lab, bot
 
 
@@ -44,15 +44,15 @@ def power_off(lab: Lab, *hosts: str) -> None:
     lab.wait_for(*survivors, command=DISCONNECTED)
 
 
-def offers(bot: Changing, line: str) -> dict[str, str]:
+def offers(bot: ChangeDriver, line: str) -> dict[str, str]:
     return {finding.code: finding.ask for finding in bot.ask(line).report.findings}
 
 
-def succeed(bot: Changing, line: str) -> None:
+def succeed(bot: ChangeDriver, line: str) -> None:
     """Run *line* and compare the plan's prediction with corosync's counts."""
     request = bot.change(line)
-    require(request, State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(request, State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
     data, predicted = bot.ask("expected").report.data, request.plan.after
     assert (data["votes"], data["expected"]) == (predicted.present, predicted.expected)
 
@@ -121,7 +121,7 @@ def test_denied_vote_is_refused_and_interrupted_run_can_be_repeated(tmp_path: Pa
         power_off(lab, QNETD, "pve01")
         request = bot.file("expected 1")
         bot.approve(request)
-        ended = bot.run(request, at(1, lambda: lab.exec("pve02", "hostname", "other", check=True)))
+        ended = bot.run(request, at_step(1, lambda: lab.exec("pve02", "hostname", "other", check=True)))
         assert ended.state is not State.SUCCEEDED
         assert [finding.code for finding in bot.reports[-1].findings] == ["qdevice.votes-suspended"]
         assert bot.reports[-1].asks == ("expected 1",)

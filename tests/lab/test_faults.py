@@ -6,9 +6,9 @@ import subprocess
 
 import pytest
 
-from tests.lab import bad_cables, faults, pve_files
-from tests.lab.changes import whole
+from tests.lab import faults, network_faults, pve_files
 from tests.lab.lab import Lab
+from tests.lab.transitions import wait_healthy
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 2, "links": 2}], indirect=True)
 ONE, TWO = "pve01", "pve02"
@@ -48,7 +48,7 @@ def test_a_held_lock_stops_another_pvecm_until_it_is_let_go(booted: Lab) -> None
 def test_a_conf_that_moved_is_taken_by_every_member(booted: Lab) -> None:
     version = "corosync-cmapctl -g totem.config_version | sed 's/.*= //'"
     before = int(said(booted, TWO, version))
-    faults.move_conf(booted, ONE)
+    faults.bump_conf(booted, ONE)
     assert int(said(booted, TWO, version)) == before + 1
 
 
@@ -57,7 +57,7 @@ def test_a_clock_that_is_off_is_off_by_so_much_for_the_bot(booted: Lab) -> None:
         shifted, right = booted.ssh(ONE, "date +%s.%N; /usr/bin/date +%s.%N").stdout.split()
         return float(shifted) - float(right)
 
-    with faults.clock_off(booted, ONE, -90):
+    with faults.clock_skew(booted, ONE, -90):
         assert offset() == pytest.approx(-90, abs=5)
     assert offset() == pytest.approx(0, abs=5)
 
@@ -66,7 +66,7 @@ def test_the_own_name_is_unknown_or_a_loopback_address(booted: Lab) -> None:
     address = booted.address(ONE)
     with faults.name_unknown(booted, ONE):
         assert not succeeds(booted, ONE, "hostname -i")
-    with faults.name_is(booted, ONE, "127.0.1.1"):
+    with faults.name_resolves_to(booted, ONE, "127.0.1.1"):
         assert said(booted, ONE, "hostname -i") == "127.0.1.1"
     assert said(booted, ONE, "hostname -i") == address
 
@@ -92,7 +92,7 @@ def test_guests_and_osds_are_there_and_gone(booted: Lab) -> None:
 
 def test_an_authkey_is_left_over_on_a_node_without_one(booted: Lab) -> None:
     booted.exec(ONE, "mv", faults.AUTHKEY, "/root/kept", check=True)
-    with faults.authkey_left(booted, ONE):
+    with faults.leftover_authkey(booted, ONE):
         assert said(booted, ONE, f"stat -c %s {faults.AUTHKEY}") == "256"
     assert not succeeds(booted, ONE, f"test -e {faults.AUTHKEY}")
     booted.exec(ONE, "mv", "/root/kept", faults.AUTHKEY, check=True)
@@ -111,7 +111,7 @@ def test_a_stopped_sshd_ends_who_was_in_and_lets_nobody_in(booted: Lab) -> None:
 def test_a_frozen_node_is_mute_and_comes_back(booted: Lab) -> None:
     with faults.frozen(booted, TWO):
         booted.wait_members(1, [ONE], quorate=False)
-    whole(booted)
+    wait_healthy(booted)
     booted.wait_for(ONE, TWO, command="test -w /etc/pve/priv")
 
 
@@ -152,14 +152,14 @@ def test_the_files_of_the_cluster_say_it_on_every_node_and_are_put_back(booted: 
 
 def test_a_slow_link_takes_longer_both_ways(booted: Lab) -> None:
     ping = f"ping -c 3 -i 0.2 -q {booted.address(TWO, 'link1')} | sed -n 's|.*= [0-9.]*/\\([0-9.]*\\)/.*|\\1|p'"
-    with bad_cables.slow(booted, TWO, "link1", 15):
+    with network_faults.latency(booted, TWO, "link1", 15):
         assert 30 <= float(said(booted, ONE, ping)) < 60
     assert float(said(booted, ONE, ping)) < 5
 
 
 def test_a_narrow_link_swallows_big_packets_only(booted: Lab) -> None:
     ping = f"ping -c 1 -W 1 -M do -s {{}} {booted.address(TWO, 'link1')}"
-    with bad_cables.narrow(booted, TWO, "link1", 1400):
+    with network_faults.drop_large_packets(booted, TWO, "link1", 1400):
         assert succeeds(booted, ONE, ping.format(1372))
         assert not succeeds(booted, ONE, ping.format(1472))
     assert succeeds(booted, ONE, ping.format(1472))
@@ -167,16 +167,16 @@ def test_a_narrow_link_swallows_big_packets_only(booted: Lab) -> None:
 
 def test_a_card_with_another_mtu(booted: Lab) -> None:
     mtu = r"ip -o link show eth2 | sed 's/.* mtu \([0-9]*\).*/\1/'"
-    with bad_cables.other_mtu(booted, TWO, "link1", 1400):
+    with network_faults.other_mtu(booted, TWO, "link1", 1400):
         assert said(booted, TWO, mtu) == "1400"
     assert said(booted, TWO, mtu) == "1500"
 
 
 def test_a_link_without_corosync_s_port_is_disconnected_though_it_answers_pings(booted: Lab) -> None:
     down = "corosync-cfgtool -s | grep -q disconnected"
-    with bad_cables.picky(booted, TWO, "link1", "udp:5406", "tcp:22"):
+    with network_faults.drop_ports(booted, TWO, "link1", "udp:5406", "tcp:22"):
         booted.wait_for(ONE, command=down)
         assert succeeds(booted, ONE, f"ping -c 1 -W 1 {booted.address(TWO, 'link1')}")
         assert not greets(booted, ONE, booted.address(TWO, "link1"), 22)
-    whole(booted)
+    wait_healthy(booted)
     assert greets(booted, ONE, booted.address(TWO, "link1"), 22)

@@ -4,24 +4,24 @@ from __future__ import annotations
 
 import pytest
 
-from bot.action import Level
-from bot.cluster.joining import refusals
-from bot.request import State
-from bot.text import Text
+from bot.approvals.request import State
+from bot.cluster.changes.join import messages
+from bot.core.action import Severity
+from bot.core.i18n import Text
+from tests.lab.change_driver import assert_state, describe_run
 from tests.lab.join_cases import CASES, NEW, OVER_API, OVER_SSH, Case
-from tests.lab.joining import Joining, joining, parts
-from tests.lab.plan import PASSWORD
-from tests.lab.running_changes import require, said
+from tests.lab.join_fixtures import JoinLab, joining, parts
+from tests.lab.topology import PASSWORD
 
 __all__ = ["joining", "parts"]
 
 
 def test_each_thing_that_forbids_it_has_its_case() -> None:
-    assert CASES.keys() == {name for name, text in vars(refusals).items() if isinstance(text, Text)}
+    assert CASES.keys() == {name for name, text in vars(messages).items() if isinstance(text, Text)}
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_forbids_it(joining: Joining, name: str) -> None:
+def test_what_forbids_it(joining: JoinLab, name: str) -> None:
     joining.bot.ask("status")  # connections that stand before a door is shut
     case: Case = CASES[name]
     case.enter(joining.lab)
@@ -34,7 +34,7 @@ def test_what_forbids_it(joining: Joining, name: str) -> None:
 
 @pytest.mark.parametrize(("name", "ask"), [("NAME_LOOPBACK", ""), ("HAS_CONF", f"reset {NEW}")])
 def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
-    joining: Joining, name: str, ask: str
+    joining: JoinLab, name: str, ask: str
 ) -> None:
     case = CASES[name]
     case.enter(joining.lab)
@@ -43,35 +43,35 @@ def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
     finally:
         case.leave(joining.lab)
     assert report is not None
-    assert [one.ask for one in report.findings if case.says in one.text.to("en")] == [ask], report
+    assert [one.ask for one in report.findings if case.says in one.text.render("en")] == [ask], report
 
 
-def test_nothing_forbids_it_where_all_is_well(joining: Joining) -> None:
+def test_nothing_forbids_it_where_all_is_well(joining: JoinLab) -> None:
     for line in (OVER_API, OVER_SSH):
         assert not joining.bot.ask(f"{line} --dry-run").blocked
 
 
-def test_a_node_joins_over_the_api_with_two_links_derived(joining: Joining) -> None:
+def test_a_node_joins_over_the_api_with_two_links_derived(joining: JoinLab) -> None:
     ended = joining.bot.change(OVER_API)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     report = joining.bot.reports[-1]
-    assert report.level is Level.GOOD, report
+    assert report.level is Severity.GOOD, report
     proof, step = ended.plan.steps
     assert (proof.on, proof.argv) == ("pve01", ("true",))
     assert step.argv[:4] == ("pvecm", "add", "10.77.0.11", "--fingerprint")
     assert step.argv[5:] == ("--link0", "10.77.1.13", "--link1", "10.77.2.13")
     joining.lab.wait_members(3)
     assert joining.lab.ssh(NEW, "true").returncode == 0, "a new login"
-    assert PASSWORD not in said(ended)
+    assert PASSWORD not in describe_run(ended)
     assert PASSWORD not in ended.plan.text
 
 
-def test_a_node_joins_over_ssh_and_the_trust_is_taken_back(joining: Joining) -> None:
+def test_a_node_joins_over_ssh_and_the_trust_is_taken_back(joining: JoinLab) -> None:
     lab = joining.lab
     ended = joining.bot.change(OVER_SSH)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     report = joining.bot.reports[-1]
-    assert report.level is Level.GOOD, report
+    assert report.level is Severity.GOOD, report
     lab.wait_members(3)
     keys = lab.exec("pve01", "cat", "/root/.ssh/authorized_keys").stdout
     assert "pve-cluster-bot join" not in keys

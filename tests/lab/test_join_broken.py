@@ -7,13 +7,13 @@ from functools import partial
 
 import pytest
 
-from bot.action import Level, Report
-from bot.request import Progress, State
-from tests.lab import bad_cables, faults
-from tests.lab.join_cases import NEW, OVER_API, OVER_SSH, instead, replaced, run
-from tests.lab.joining import Joining, impatient, joining, parts
-from tests.lab.plan import PASSWORD
-from tests.lab.running_changes import at, require, said
+from bot.approvals.request import Progress, State
+from bot.core.action import Report, Severity
+from tests.lab import faults, network_faults
+from tests.lab.change_driver import assert_state, at_step, describe_run
+from tests.lab.join_cases import NEW, OVER_API, OVER_SSH, failing_tool_case, run, stub_tool_case
+from tests.lab.join_fixtures import JoinLab, joining, parts, with_step_timeout
+from tests.lab.topology import PASSWORD
 
 __all__ = ["joining", "parts"]
 
@@ -40,33 +40,35 @@ STEPS = {
 }
 
 
-def test_each_step_has_a_case_in_which_it_fails(joining: Joining) -> None:
+def test_each_step_has_a_case_in_which_it_fails(joining: JoinLab) -> None:
     assert STEPS.keys() == set(range(len(joining.bot.file(OVER_SSH).plan.steps)))
 
 
-def test_the_proof_on_the_member_that_fails_keeps_pvecm_from_running(joining: Joining) -> None:
-    fault = instead("pve01", "true", "exit 9", "")
+def test_the_proof_on_the_member_that_fails_keeps_pvecm_from_running(joining: JoinLab) -> None:
+    fault = stub_tool_case("pve01", "true", "exit 9", "")
     request = joining.approved(OVER_API)
     assert len(request.plan.steps) == 2, "the other one fails below, by a wrong password, a lock, a wait"
     try:
-        ended = joining.bot.run(request, at(0, partial(fault.enter, joining.lab)))
+        ended = joining.bot.run(request, at_step(0, partial(fault.enter, joining.lab)))
     finally:
         fault.leave(joining.lab)
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     assert [step.progress for step in ended.steps] == [Progress.FAILED, Progress.TODO]
     assert joining.told.data["state"] == "nothing changed"
 
 
 @pytest.mark.parametrize("number", STEPS)
-def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: Joining, number: int) -> None:
+def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: JoinLab, number: int) -> None:
     broken, lab = STEPS[number], joining.lab
-    fault = replaced(NEW, broken.tool) if number == 2 else instead(broken.node, broken.tool, "exit 9", "")
+    fault = (
+        failing_tool_case(NEW, broken.tool) if number == 2 else stub_tool_case(broken.node, broken.tool, "exit 9", "")
+    )
     request = joining.approved(OVER_SSH)
     try:
-        ended = joining.bot.run(request, at(number, partial(fault.enter, lab)))
+        ended = joining.bot.run(request, at_step(number, partial(fault.enter, lab)))
     finally:
         fault.leave(lab)
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     assert [step.number for step in ended.steps if step.said or step.exit is not None][-1] <= number
     assert joining.told.data["state"] == broken.state, joining.told
     assert joining.told.data["step"] == number + 1
@@ -76,12 +78,12 @@ def test_a_step_over_ssh_that_fails_leaves_what_is_told(joining: Joining, number
     lab.exec("pve01", "sed", "-i", f"/{LINE}/d", KEYS, check=True)
 
 
-def test_the_trust_ends_by_itself(joining: Joining) -> None:
+def test_the_trust_ends_by_itself(joining: JoinLab) -> None:
     """What a broken run leaves lets nobody in once its hour is over."""
-    lab, fault = joining.lab, replaced(NEW, "ssh-copy-id")
+    lab, fault = joining.lab, failing_tool_case(NEW, "ssh-copy-id")
     request = joining.approved(OVER_SSH)
     try:
-        joining.bot.run(request, at(2, partial(fault.enter, lab)))
+        joining.bot.run(request, at_step(2, partial(fault.enter, lab)))
     finally:
         fault.leave(lab)
     login = (
@@ -103,15 +105,15 @@ def test_the_trust_ends_by_itself(joining: Joining) -> None:
     lab.exec("pve01", "sed", "-i", f"/{LINE}/d", KEYS, check=True)
 
 
-def test_a_wrong_password_changes_nothing_and_is_shown_nowhere(joining: Joining) -> None:
+def test_a_wrong_password_changes_nothing_and_is_shown_nowhere(joining: JoinLab) -> None:
     password = joining.folder / "root_password"
     password.write_text("open-sesame")
     try:
         ended = joining.bot.change(OVER_API)
     finally:
         password.write_text(PASSWORD)
-    require(ended, State.FAILED)
-    assert "401 authentication failure" in said(ended)
+    assert_state(ended, State.FAILED)
+    assert "401 authentication failure" in describe_run(ended)
     assert joining.told.data["state"] == "nothing changed"
     kept = {path: path.read_bytes() for path in joining.folder.rglob("*") if path.is_file() and path != password}
     assert any(b"401 authentication failure" in content for content in kept.values()), "the record is among them"
@@ -126,10 +128,10 @@ def test_a_wrong_password_changes_nothing_and_is_shown_nowhere(joining: Joining)
 # Bad luck
 
 
-def test_a_version_that_moved_since_the_approval_is_overtaken(joining: Joining) -> None:
+def test_a_version_that_moved_since_the_approval_is_overtaken(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
-    faults.move_conf(joining.lab, "pve01")
-    require(joining.bot.run(request), State.SUPERSEDED)
+    faults.bump_conf(joining.lab, "pve01")
+    assert_state(joining.bot.run(request), State.SUPERSEDED)
 
 
 ON_MEMBER = pytest.mark.parametrize(("line", "number"), [(OVER_API, 0), (OVER_SSH, 1)])
@@ -137,67 +139,67 @@ ON_MEMBER = pytest.mark.parametrize(("line", "number"), [(OVER_API, 0), (OVER_SS
 
 @ON_MEMBER
 def test_a_version_that_moves_in_the_last_moment_stops_it_on_the_member(
-    joining: Joining, line: str, number: int
+    joining: JoinLab, line: str, number: int
 ) -> None:
     request = joining.approved(line)
-    ended = joining.bot.run(request, at(number, lambda: faults.move_conf(joining.lab, "pve01")))
-    require(ended, State.ABORTED)
-    assert "version of corosync.conf" in said(ended)
+    ended = joining.bot.run(request, at_step(number, lambda: faults.bump_conf(joining.lab, "pve01")))
+    assert_state(ended, State.ABORTED)
+    assert "version of corosync.conf" in describe_run(ended)
     assert LINE not in joining.lab.exec("pve01", "cat", KEYS).stdout
 
 
-def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(joining: Joining) -> None:
+def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     try:
-        ended = joining.bot.run(request, at(1, lambda: joining.lab.guests(NEW, "vm:300")))
+        ended = joining.bot.run(request, at_step(1, lambda: joining.lab.guests(NEW, "vm:300")))
     finally:
         joining.lab.guests(NEW)
-    require(ended, State.ABORTED)
-    assert f"guests: /etc/pve/nodes/{NEW}/qemu-server/300.conf" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert f"guests: /etc/pve/nodes/{NEW}/qemu-server/300.conf" in describe_run(ended)
 
 
-def test_an_address_that_goes_in_the_last_moment_stops_it_on_the_node(joining: Joining) -> None:
+def test_an_address_that_goes_in_the_last_moment_stops_it_on_the_node(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     gone = partial(run(NEW, "ip addr del 10.77.2.13/24 dev eth2"), joining.lab)
     try:
-        ended = joining.bot.run(request, at(1, gone))
+        ended = joining.bot.run(request, at_step(1, gone))
     finally:
         run(NEW, "ip addr add 10.77.2.13/24 dev eth2")(joining.lab)
-    require(ended, State.ABORTED)
-    assert "no address 10.77.2.13 here" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "no address 10.77.2.13 here" in describe_run(ended)
 
 
 @ON_MEMBER
-def test_a_name_that_is_listed_in_the_last_moment_is_not_overwritten(joining: Joining, line: str, number: int) -> None:
+def test_a_name_that_is_listed_in_the_last_moment_is_not_overwritten(joining: JoinLab, line: str, number: int) -> None:
     """Over SSH, pvecm would take the place of a node of that name by force."""
     lab = joining.lab
     request = joining.approved(line)
     add = f"pvecm addnode {NEW} --link0 10.77.1.99 --link1 10.77.2.99"
-    ended = joining.bot.run(request, at(number, partial(run("pve01", add), lab)))
+    ended = joining.bot.run(request, at_step(number, partial(run("pve01", add), lab)))
     lab.exec("pve01", "sh", "-c", f"pvecm delnode {NEW}")
-    require(ended, State.ABORTED)
+    assert_state(ended, State.ABORTED)
 
 
-def test_a_member_that_went_since_the_approval_is_noticed(joining: Joining) -> None:
+def test_a_member_that_went_since_the_approval_is_noticed(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     joining.lab.kill("pve02")
     joining.lab.wait_members(1, ["pve01"], quorate=False)
     try:
-        require(joining.bot.run(request), State.SUPERSEDED)
+        assert_state(joining.bot.run(request), State.SUPERSEDED)
     finally:
         joining.lab.start("pve02")
 
 
-def test_the_lock_of_somebody_elses_pvecm_stops_it_cleanly(joining: Joining) -> None:
+def test_the_lock_of_somebody_elses_pvecm_stops_it_cleanly(joining: JoinLab) -> None:
     request = joining.approved(OVER_API)
     with faults.lock_held(joining.lab, "pve01"):
         ended = joining.bot.run(request)
-    require(ended, State.FAILED)
-    assert "got lock request timeout" in said(ended)
+    assert_state(ended, State.FAILED)
+    assert "got lock request timeout" in describe_run(ended)
     assert joining.told.data["state"] == "nothing changed"
 
 
-def test_a_full_disk_stops_it_before_anything_is_half_written(joining: Joining) -> None:
+def test_a_full_disk_stops_it_before_anything_is_half_written(joining: JoinLab) -> None:
     lab = joining.lab
     lab.exec(
         NEW, "sh", "-c", f"printf '#%04094d\\n' 0 >{KNOWN}", check=True
@@ -206,34 +208,34 @@ def test_a_full_disk_stops_it_before_anything_is_half_written(joining: Joining) 
     with faults.full_disk(lab, NEW, "/root/.ssh"):
         ended = joining.bot.run(request)
         assert len(lab.exec(NEW, "cat", KNOWN).stdout) == 4096
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     assert joining.told.data["state"] == "nothing changed"
 
 
-def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_anew(joining: Joining) -> None:
+def test_a_join_that_waits_for_quorum_is_ended_and_explained_and_can_be_begun_anew(joining: JoinLab) -> None:
     """UDP does not pass. (It would wait for two minutes here, and for ever by itself.)"""
-    lab, hurried = joining.lab, impatient(joining.bot, 20)
+    lab, hurried = joining.lab, with_step_timeout(joining.bot, 20)
     request = hurried.file(OVER_API)
     hurried.approve(request)
     with (
-        bad_cables.picky(lab, NEW, "link0", "udp:5405"),
-        bad_cables.picky(lab, NEW, "link1", "udp:5406"),
+        network_faults.drop_ports(lab, NEW, "link0", "udp:5405"),
+        network_faults.drop_ports(lab, NEW, "link1", "udp:5406"),
     ):
         ended = hurried.run(request)
         told = joining.told
-        require(ended, State.FAILED)
-        assert "waiting for quorum..." in said(ended)
+        assert_state(ended, State.FAILED)
+        assert "waiting for quorum..." in describe_run(ended)
         assert told.data["state"] == "listed, waits for quorum", told
-        assert told.level is Level.BAD
+        assert told.level is Severity.BAD
         assert any("UDP 5405, UDP 5406 does not pass" in text for text in texts(told))
         assert "lab has quorum: 2 of 3 votes, 2 in the ring" in texts(told)
         assert f"{NEW} has no quorum: 1 of 3 votes, 2 needed, 1 in the ring" in texts(told)
-        assert f"/pve-cluster reset {NEW}" in [each.to("en") for each in told.next]
-        require(joining.bot.change(f"reset {NEW}"), State.SUCCEEDED)
+        assert f"/pve-cluster reset {NEW}" in [each.render("en") for each in told.next]
+        assert_state(joining.bot.change(f"reset {NEW}"), State.SUCCEEDED)
     assert lab.ssh(NEW, "true").returncode == 0, "a new login"
     lab.exec("pve01", "pvecm", "delnode", NEW, check=True)
-    require(joining.bot.change(OVER_API), State.SUCCEEDED)
+    assert_state(joining.bot.change(OVER_API), State.SUCCEEDED)
 
 
 def texts(report: Report) -> list[str]:
-    return [found.text.to("en") for found in report.findings]
+    return [found.text.render("en") for found in report.findings]

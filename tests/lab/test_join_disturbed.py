@@ -7,12 +7,12 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from functools import partial
 
-from bot.action import Level
-from bot.request import State
+from bot.approvals.request import State
+from bot.core.action import Severity
+from tests.lab.change_driver import assert_state, at_step, describe_run
 from tests.lab.join_cases import NEW, OVER_API
-from tests.lab.joining import Joining, impatient, joining, parts, remove_and_join_again
+from tests.lab.join_fixtures import JoinLab, joining, parts, remove_and_join_again, with_step_timeout
 from tests.lab.lab import Lab
-from tests.lab.running_changes import at, require, said
 
 __all__ = ["joining", "parts"]
 
@@ -60,7 +60,7 @@ def open_gate(lab: Lab) -> None:
     lab.exec(MEMBER, "rm", GATE, check=True)
 
 
-def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joining: Joining) -> None:
+def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joining: JoinLab) -> None:
     """Two of three have quorum, the new one among them. It stays alone afterwards, and what is told brings it back."""
     lab = joining.lab
     request = joining.approved(OVER_API)
@@ -69,11 +69,11 @@ def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joinin
             ended = joining.bot.run(request)
     finally:
         lab.thaw(OTHER)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     told = joining.told
-    assert told.level is Level.WARNING, told
-    assert told.headline.to("en").startswith(f"{NEW} is a member of lab"), told
-    fixes = [found.fix.to("en") for found in told.findings if found.fix]
+    assert told.level is Severity.WARNING, told
+    assert told.headline.render("en").startswith(f"{NEW} is a member of lab"), told
+    fixes = [found.fix.render("en") for found in told.findings if found.fix]
     assert any(f"copy /etc/corosync/corosync.conf of {MEMBER} to it, then on {OTHER}: " in fix for fix in fixes), told
     lab.wait_members(1, [OTHER], quorate=False)
     conf = lab.exec(MEMBER, "cat", "/etc/corosync/corosync.conf", check=True).stdout
@@ -82,34 +82,34 @@ def test_a_member_that_freezes_meanwhile_does_not_keep_the_others_from_it(joinin
     lab.wait_members(3)
 
 
-def test_the_member_that_takes_it_in_freezes_and_nothing_is_left(joining: Joining) -> None:
-    lab, hurried = joining.lab, impatient(joining.bot, 30)
+def test_the_member_that_takes_it_in_freezes_and_nothing_is_left(joining: JoinLab) -> None:
+    lab, hurried = joining.lab, with_step_timeout(joining.bot, 30)
     request = hurried.file(OVER_API)
     hurried.approve(request)
     try:
-        ended = hurried.run(request, at(1, partial(lab.freeze, MEMBER)))
+        ended = hurried.run(request, at_step(1, partial(lab.freeze, MEMBER)))
         told = joining.told
     finally:
         lab.thaw(MEMBER)
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     assert told.data["state"] == "nothing changed", told
     lab.wait_members(2, [MEMBER, OTHER])
     lab.wait_for(MEMBER, OTHER, command="test -w /etc/pve/priv")
-    require(joining.bot.change(OVER_API), State.SUCCEEDED)
+    assert_state(joining.bot.change(OVER_API), State.SUCCEEDED)
 
 
-def test_the_bot_that_is_cut_off_meanwhile_reads_afterwards_how_it_ended(joining: Joining) -> None:
+def test_the_bot_that_is_cut_off_meanwhile_reads_afterwards_how_it_ended(joining: JoinLab) -> None:
     lab = joining.lab
     request = joining.approved(OVER_API)
     seen_by_all = partial(lab.wait_members, 3)
     with once(lab, NEW, BEGUN, partial(lab.cut_ssh, NEW), seen_by_all, lab.heal):
         ended = joining.bot.run(request)
-    require(ended, State.SUCCEEDED)
-    assert f"successfully added node '{NEW}' to cluster." in said(ended)
-    assert joining.told.level is Level.GOOD, joining.told
+    assert_state(ended, State.SUCCEEDED)
+    assert f"successfully added node '{NEW}' to cluster." in describe_run(ended)
+    assert joining.told.level is Severity.GOOD, joining.told
 
 
-def test_an_answer_that_is_lost_leaves_it_listed_and_what_is_said_brings_it_in(joining: Joining) -> None:
+def test_an_answer_that_is_lost_leaves_it_listed_and_what_is_said_brings_it_in(joining: JoinLab) -> None:
     """The network between the two goes when the cluster has listed the new node and has not told it so."""
     lab = joining.lab
     request = joining.approved(OVER_API)
@@ -117,9 +117,9 @@ def test_an_answer_that_is_lost_leaves_it_listed_and_what_is_said_brings_it_in(j
     after = (partial(lab.cut_ssh, NEW), ended_there, partial(open_gate, lab), lab.heal)
     with answer_held_back(lab), once(lab, MEMBER, LISTED, *after):
         ended = joining.bot.run(request)
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     assert joining.told.data["state"] == "listed, not begun", joining.told
-    assert [each.to("en") for each in joining.told.next] == [
+    assert [each.render("en") for each in joining.told.next] == [
         f"Power {NEW} off: a node that is up is not taken out of the list",
         f"/pve-cluster remove {NEW}",
         f"Power {NEW} on again",

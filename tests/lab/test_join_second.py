@@ -7,15 +7,15 @@ from dataclasses import dataclass
 
 import pytest
 
-from bot.config import load
-from bot.request import State
-from tests.lab import bad_cables, create_cases
+from bot.approvals.request import State
+from bot.config.loader import load
+from tests.lab import create_cases, network_faults
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.create_cases import FIRST
-from tests.lab.joining import impatient, remove_and_join_again
+from tests.lab.join_fixtures import remove_and_join_again, with_step_timeout
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 2, "links": 2, "standalone": True}], indirect=True)
 NEW = "pve02"
@@ -26,13 +26,13 @@ WINDOW = f"From the moment that the cluster lists {NEW} until it is up there is 
 @dataclass(frozen=True)
 class Pair:
     lab: Lab
-    bot: Changing
+    bot: ChangeDriver
 
     def told(self) -> list[str]:
-        return [found.text.to("en") for found in self.bot.reports[-1].findings]
+        return [found.text.render("en") for found in self.bot.reports[-1].findings]
 
     def next(self) -> list[str]:
-        return [each.to("en") for each in self.bot.reports[-1].next]
+        return [each.render("en") for each in self.bot.reports[-1].next]
 
 
 @pytest.fixture
@@ -40,28 +40,31 @@ def pair(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Pair
     """A cluster of one, and an empty node."""
     for node in (FIRST, NEW):
         create_cases.separate(booted, node)
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as bot:
-        require(bot.change(f"create lab --node {FIRST} {create_cases.LINKS}"), State.SUCCEEDED)
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as bot:
+        assert_state(bot.change(f"create lab --node {FIRST} {create_cases.LINKS}"), State.SUCCEEDED)
         yield Pair(booted, bot)
 
 
 def test_the_window_without_quorum_is_told_and_ends_with_the_join(pair: Pair) -> None:
     request = pair.bot.file(LINE)
-    assert [found for found in request.plan.findings if found.text.to("en").startswith(WINDOW)]
+    assert [found for found in request.plan.findings if found.text.render("en").startswith(WINDOW)]
     pair.bot.approve(request)
-    require(pair.bot.run(request), State.SUCCEEDED)
+    assert_state(pair.bot.run(request), State.SUCCEEDED)
     pair.lab.wait_members(2)
 
 
 def test_a_join_that_breaks_in_the_window_is_got_out_of_as_it_is_told(pair: Pair) -> None:
     """Corosync's packets do not pass: now neither of the two has quorum."""
-    lab, hurried = pair.lab, impatient(pair.bot, 20)
+    lab, hurried = pair.lab, with_step_timeout(pair.bot, 20)
     request = hurried.file(LINE)
     hurried.approve(request)
-    with bad_cables.picky(lab, NEW, "link0", "udp:5405"), bad_cables.picky(lab, NEW, "link1", "udp:5406"):
+    with (
+        network_faults.drop_ports(lab, NEW, "link0", "udp:5405"),
+        network_faults.drop_ports(lab, NEW, "link1", "udp:5406"),
+    ):
         ended = hurried.run(request)
-        require(ended, State.FAILED)
-        assert "waiting for quorum..." in said(ended)
+        assert_state(ended, State.FAILED)
+        assert "waiting for quorum..." in describe_run(ended)
         assert any("The cluster itself has no quorum now" in text for text in pair.told())
         assert pair.next() == [
             f"/pve-cluster corosync log {NEW}",
@@ -72,8 +75,8 @@ def test_a_join_that_breaks_in_the_window_is_got_out_of_as_it_is_told(pair: Pair
             f"Power {NEW} on again",
             f"/pve-cluster {LINE}",
         ]
-        require(pair.bot.change(f"reset {NEW}"), State.SUCCEEDED)
-        require(pair.bot.change("expected 1"), State.SUCCEEDED)
+        assert_state(pair.bot.change(f"reset {NEW}"), State.SUCCEEDED)
+        assert_state(pair.bot.change("expected 1"), State.SUCCEEDED)
     lab.wait_for(FIRST, command="test -w /etc/pve/priv")
     remove_and_join_again(lab, pair.bot, NEW, LINE)
     lab.wait_members(2)

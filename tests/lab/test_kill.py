@@ -7,9 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.chaos.lab import killed_in, office_in
-from tests.chaos.points import POINTS, Point
-from tests.dispatch.office import Office
+from tests.app.dispatch.harness import DispatchHarness
+from tests.chaos.crash_points import POINTS, CrashPoint
+from tests.chaos.kill_in_lab import check_lab_crash, lab_deployment
 from tests.lab.lab import Lab
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)
@@ -17,11 +17,13 @@ DRAWN = [point for point in POINTS if str(point) in {"after-start-1", "after-tra
 
 
 @pytest.fixture
-def office(booted: Lab, tmp_path: Path) -> Iterator[Office]:
-    with office_in(booted, tmp_path) as one:
+def office(booted: Lab, tmp_path: Path) -> Iterator[DispatchHarness]:
+    with lab_deployment(booted, tmp_path) as one:
         yield one
 
 
 @pytest.mark.parametrize("point", DRAWN, ids=str)
-def test_whatever_point_a_bot_is_killed_at_each_command_runs_once(office: Office, booted: Lab, point: Point) -> None:
-    killed_in(office, booted, point)
+def test_whatever_point_a_bot_is_killed_at_each_command_runs_once(
+    office: DispatchHarness, booted: Lab, point: CrashPoint
+) -> None:
+    check_lab_crash(office, booted, point)

@@ -7,8 +7,8 @@ import subprocess
 
 import pytest
 
-from tests.lab.changes import whole
 from tests.lab.lab import Lab
+from tests.lab.transitions import wait_healthy
 
 FOLDER = "/var/lib/lab-test"
 
@@ -79,7 +79,7 @@ def test_a_power_cut_ends_a_unit_without_a_result_and_keeps_the_disk(booted: Lab
     assert not booted.is_up("pve03")
     booted.wait_members(2)
     booted.start("pve03")
-    whole(booted)
+    wait_healthy(booted)
     after = booted.ssh("pve03", f"cat /proc/sys/kernel/random/boot_id; ls {FOLDER}; systemctl is-active lab-lost")
     assert before not in after.stdout
     assert "lost.spent" in after.stdout
@@ -112,4 +112,4 @@ def test_a_frozen_node_answers_nothing_until_it_is_thawed(booted: Lab) -> None:
         assert asked.poll() is None
         booted.thaw("pve03")
         assert asked.communicate()[0] == "alive\n"
-    whole(booted)
+    wait_healthy(booted)

@@ -6,7 +6,7 @@ import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from bot.cluster.link_cut import GONE, TABLE, Cut
+from bot.cluster.links.failover_test import DROP_TABLE, TABLE, FailoverTest
 from tests.lab.failover_cases import FIRST, NODE, THIRD
 from tests.lab.lab import Lab
 
@@ -44,7 +44,7 @@ def hears(lab: Lab, at: tuple[str, str, str], of: tuple[str, str, str]) -> bool:
 
 
 @contextmanager
-def placed(lab: Lab, cut: Cut) -> Iterator[None]:
+def placed(lab: Lab, cut: FailoverTest) -> Iterator[None]:
     lab.exec(NODE, "nft", "-f", "-", input=cut.rules, check=True)
     try:
         yield
@@ -69,7 +69,7 @@ def test_on_ipv6_it_cuts_that_port_between_those_addresses_both_ways_and_nothing
     with on_ipv6(booted) as own:
         here, there = (NODE, own[NODE]), (FIRST, own[FIRST])
         assert hears(booted, (*here, PORT), (*there, PORT))
-        with placed(booted, Cut(1, 30, own[NODE], (own[FIRST],), int(PORT), (1,))):
+        with placed(booted, FailoverTest(1, 30, own[NODE], (own[FIRST],), int(PORT), (1,))):
             assert not hears(booted, (*here, PORT), (*there, PORT))
             assert not hears(booted, (*there, PORT), (*here, PORT))
             assert hears(booted, (*here, BESIDE), (*there, BESIDE)), "another port"
@@ -78,8 +78,8 @@ def test_on_ipv6_it_cuts_that_port_between_those_addresses_both_ways_and_nothing
 
 
 def test_a_second_table_is_refused_and_deleting_the_first_twice_does_no_harm(booted: Lab) -> None:
-    cut = Cut(1, 30, "192.0.2.1", ("192.0.2.2",), 5406, (1,))
+    cut = FailoverTest(1, 30, "192.0.2.1", ("192.0.2.2",), 5406, (1,))
     with placed(booted, cut):
         assert booted.exec(NODE, "nft", "-f", "-", input=cut.rules).returncode == 1
     for _ in range(2):
-        booted.exec(NODE, "nft", GONE, check=True)
+        booted.exec(NODE, "nft", DROP_TABLE, check=True)

@@ -7,28 +7,38 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.actions.links import refusals, refusals_add, refusals_priority, refusals_remove
-from bot.actions.links.told import NOT_CONNECTED
-from bot.cluster.conf_change import LOCK
-from bot.cluster.conf_swap import BACKUPS
-from bot.config import load
-from bot.request import State
+from bot.actions.links import add, common, priority, remove
+from bot.actions.links.common import NOT_CONNECTED
+from bot.approvals.request import State
+from bot.cluster.changes.conf_lock import LOCK
+from bot.cluster.changes.conf_swap import BACKUPS
+from bot.config.loader import load
+from bot.core.action import Severity
+from tests.connectors.ssh.sshd import until
 from tests.lab import faults, matrix
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, settled
+from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, wait_settled
 from tests.lab.lab import Lab
-from tests.lab.links_cases import ADD, BREAKS, ELSEWHERE, NODES, RANK, REFUSALS, REMOVE, adding, udp_blocked
+from tests.lab.links_cases import (
+    ADD,
+    FAILURES,
+    NODES,
+    PRIORITY,
+    REFUSALS,
+    REMOVE,
+    TESTED_SEPARATELY,
+    add_command,
+    udp_blocked,
+)
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
-from tests.ssh.sshd import until
 
-CONSTANTS = matrix.constants(refusals, refusals_add, refusals_remove, refusals_priority)
+CONSTANTS = matrix.constants(common, add, remove, priority)
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
@@ -63,7 +73,7 @@ def is_whole(lab: Lab) -> None:
     assert lab.exec(EXECUTOR, "ls", f"{CONF}.new", LOCK).stdout == ""
 
 
-def calm(bot: Changing) -> None:
+def calm(bot: ChangeDriver) -> None:
     """Until nothing but the lack of a change would forbid one."""
     until(lambda: matrix.names_of(bot.ask("links priority 0=1"), CONSTANTS) == {"NOTHING_CHANGES"}, within_s=90)
 
@@ -72,14 +82,14 @@ def calm(bot: Changing) -> None:
 
 
 def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, ELSEWHERE) == []
+    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(booted: Lab, bot: Changing, name: str) -> None:
+def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
     calm(bot)
     before = conf(booted)
-    matrix.refuses(booted, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(booted, bot, CONSTANTS, name, REFUSALS[name])
     if name != "OTHER_LOADED":
         assert conf(booted) == before
 
@@ -89,20 +99,20 @@ def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: La
     listed = f', {{ name = "{THIRD}", host = "{booted.address(THIRD)}" }}'
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
-    with changing(load(path), connector(booted)) as ignorant:
-        answer = ignorant.ask(RANK)
+    with open_driver(load(path), connector(booted)) as ignorant:
+        answer = ignorant.ask(PRIORITY)
     assert matrix.names_of(answer, CONSTANTS) == {"NOT_CONFIGURED"}
 
 
 # The step that fails: what is left, what to do
 
 
-@pytest.mark.parametrize(("line", "name"), BREAKS)
-def test_a_step_that_fails_leaves_the_links_as_they_were(booted: Lab, bot: Changing, line: str, name: str) -> None:
+@pytest.mark.parametrize(("line", "name"), FAILURES)
+def test_a_step_that_fails_leaves_the_links_as_they_were(booted: Lab, bot: ChangeDriver, line: str, name: str) -> None:
     calm(bot)
     ring, links = rings(booted), [connected(booted, link) for link in range(3)]
-    matrix.breaks(booted, bot, line, 0, BREAKS[line, name])
-    settled(booted)
+    matrix.assert_step_fails(booted, bot, line, 0, FAILURES[line, name])
+    wait_settled(booted)
     is_whole(booted)
     assert [connected(booted, link) for link in range(3)] == links
     assert rings(booted) == ring
@@ -110,31 +120,31 @@ def test_a_step_that_fails_leaves_the_links_as_they_were(booted: Lab, bot: Chang
     assert "priority" not in conf(booted)
 
 
-@pytest.mark.parametrize("line", [ADD, REMOVE, RANK])
-def test_the_one_step_of_each_plan_is_the_one_that_fails_in_these_cases(bot: Changing, line: str) -> None:
+@pytest.mark.parametrize("line", [ADD, REMOVE, PRIORITY])
+def test_the_one_step_of_each_plan_is_the_one_that_fails_in_these_cases(bot: ChangeDriver, line: str) -> None:
     calm(bot)
-    first = next(case for (of, _), case in BREAKS.items() if of == line)
-    assert matrix.gaps_of_steps(bot.file(line), {0: first}) == []
+    first = next(case for (of, _), case in FAILURES.items() if of == line)
+    assert matrix.step_gaps(bot.file(line), {0: first}) == []
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(booted: Lab, bot: Changing) -> None:
+def test_what_moved_since_it_was_asked_supersedes_it(booted: Lab, bot: ChangeDriver) -> None:
     calm(bot)
     request = bot.file(ADD)
     bot.approve(request)
-    faults.move_conf(booted, EXECUTOR)
-    require(bot.run(request), State.SUPERSEDED)
+    faults.bump_conf(booted, EXECUTOR)
+    assert_state(bot.run(request), State.SUPERSEDED)
     assert "ring2_addr" not in conf(booted)
 
 
 # The change, in this order: each begins with what the one before it left
 
 
-def test_a_link_is_removed_and_then_the_last_one_stays(booted: Lab, bot: Changing) -> None:
+def test_a_link_is_removed_and_then_the_last_one_stays(booted: Lab, bot: ChangeDriver) -> None:
     calm(bot)
     ring = rings(booted), formed(booted)
     ended = bot.change(REMOVE)
-    require(ended, State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(ended, State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
     assert [connected(booted, link) for link in (0, 1)] == [[2, 2, 2], [0, 0, 0]]
     assert "ring1_addr" not in conf(booted)
     assert "linknumber: 1" not in conf(booted)
@@ -142,13 +152,13 @@ def test_a_link_is_removed_and_then_the_last_one_stays(booted: Lab, bot: Changin
     assert "LAST" in matrix.names_of(bot.ask("links remove 0"), CONSTANTS)
 
 
-def test_a_second_link_is_added_to_a_live_cluster_without_losing_a_member(booted: Lab, bot: Changing) -> None:
+def test_a_second_link_is_added_to_a_live_cluster_without_losing_a_member(booted: Lab, bot: ChangeDriver) -> None:
     ring = rings(booted), formed(booted)
-    line = adding(1, "link1")
+    line = add_command(1, "link1")
     ended = bot.change(line)
-    require(ended, State.SUCCEEDED)
-    assert "is in force" in said(ended)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(ended, State.SUCCEEDED)
+    assert "is in force" in describe_run(ended)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
     assert [row[:3] for row in bot.reports[-1].tables[0].rows] == [("0", "1", "3 / 3"), ("1", "1", "3 / 3")]
     assert [connected(booted, link) for link in (0, 1)] == [[2, 2, 2], [2, 2, 2]]
     assert "linknumber: 1" in conf(booted)
@@ -159,32 +169,32 @@ def test_a_second_link_is_added_to_a_live_cluster_without_losing_a_member(booted
     booted.wait_for(*NODES, command="corosync-cfgtool -s | grep -q disconnected")
     assert (rings(booted), formed(booted)) == ring, "the second link carries"
     booted.link(THIRD, 0, "up")
-    settled(booted)
+    wait_settled(booted)
 
 
-def test_the_traffic_moves_to_the_link_of_the_higher_priority(booted: Lab, bot: Changing) -> None:
+def test_the_traffic_moves_to_the_link_of_the_higher_priority(booted: Lab, bot: ChangeDriver) -> None:
     calm(bot)
     ring = rings(booted), formed(booted)
-    require(bot.change(RANK), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(bot.change(PRIORITY), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
     assert "knet_link_priority: 10" in conf(booted)
     assert (rings(booted), formed(booted)) == ring
     before = sent(booted, 0), sent(booted, 1)
     until(lambda: sent(booted, 1) > before[1] + 20)
     assert sent(booted, 0) == before[0], "what carries the ring is on link 1 alone"
-    require(bot.change("links priority 1=1"), State.SUCCEEDED)
+    assert_state(bot.change("links priority 1=1"), State.SUCCEEDED)
 
 
-def test_link_0_may_go_as_any_other_and_corosync_starts_without_it(booted: Lab, bot: Changing) -> None:
+def test_link_0_may_go_as_any_other_and_corosync_starts_without_it(booted: Lab, bot: ChangeDriver) -> None:
     calm(bot)
     ring = rings(booted), formed(booted)
-    require(bot.change("links remove 0"), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(bot.change("links remove 0"), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
     assert (rings(booted), formed(booted)) == ring
     booted.exec(THIRD, "systemctl", "restart", "corosync", check=True)
-    settled(booted)
+    wait_settled(booted)
     assert connected(booted, 1) == [2, 2, 2]
-    require(bot.change(adding(0, "link0")), State.SUCCEEDED)
+    assert_state(bot.change(add_command(0, "link0")), State.SUCCEEDED)
     assert connected(booted, 0) == [2, 2, 2]
 
 
@@ -195,17 +205,17 @@ def sent(lab: Lab, link: int) -> int:
     return int(said_.rpartition("= ")[2])
 
 
-def test_what_the_node_of_the_step_cannot_see_is_told_afterwards(booted: Lab, bot: Changing) -> None:
+def test_what_the_node_of_the_step_cannot_see_is_told_afterwards(booted: Lab, bot: ChangeDriver) -> None:
     """Its own ends are connected; two others do not reach each other on the new link."""
     calm(bot)
     with udp_blocked(booted, OTHER, THIRD), udp_blocked(booted, THIRD, OTHER):
         ended = bot.change(ADD)
-        assert "is in force" in said(ended), "its step holds"
+        assert "is in force" in describe_run(ended), "its step holds"
         report = bot.reports[-1]
-    require(ended, State.FAILED)
-    assert report.level is Level.BAD
+    assert_state(ended, State.FAILED)
+    assert report.level is Severity.BAD
     assert NOT_CONNECTED.code in {found.code for found in report.findings}
-    assert "pve02 ↔ pve03" in "\n".join(found.text.to("en") for found in report.findings)
+    assert "pve02 ↔ pve03" in "\n".join(found.text.render("en") for found in report.findings)
     until(lambda: connected(booted, 2) == [2, 2, 2], within_s=120)
-    require(bot.change("links remove 2"), State.SUCCEEDED)
+    assert_state(bot.change("links remove 2"), State.SUCCEEDED)
     is_whole(booted)

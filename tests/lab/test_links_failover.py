@@ -9,25 +9,35 @@ from pathlib import Path
 
 import pytest
 
-from bot.act import Deed
-from bot.action import Cell, Level
-from bot.actions.links import refusals_failover, told_failover
-from bot.cluster.link_cut import GONE, GRACE_S, TABLE, UNIT
-from bot.config import load
-from bot.request import Request, State
-from bot.run import ticket_id, unit_of
-from bot.text import Text
-from tests.lab import matrix, midst
+from bot.actions.links import failover
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Request, State
+from bot.cluster.links.failover_test import DROP_TABLE, GRACE_S, TABLE, UNIT
+from bot.config.loader import load
+from bot.core.action import Cell, Severity
+from bot.core.i18n import Text
+from bot.core.step_ticket import ticket_id, unit_name
+from tests.connectors.ssh.sshd import until
+from tests.lab import matrix, mid_step
+from tests.lab.bot_crash import SimulatedCrash
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import settled
-from tests.lab.dying import Died
-from tests.lab.failover_cases import BREAKS, ELSEWHERE, FIRST, LINE, NODE, REFUSALS, THIRD, patiently, rewritten
+from tests.lab.corosync_cases import wait_settled
+from tests.lab.failover_cases import (
+    FAILURES,
+    FIRST,
+    LINE,
+    NODE,
+    REFUSALS,
+    TESTED_SEPARATELY,
+    THIRD,
+    raise_token_retransmits,
+    rewritten,
+)
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_changes import Changing, changing, require, said
-from tests.ssh.sshd import until
 
-CONSTANTS = matrix.constants(refusals_failover)
+CONSTANTS = matrix.constants(failover)
 THERE = f"nft list table inet {TABLE}"
 DOWN = "corosync-cfgtool -n | grep 'LINK: {link} ' | grep -qv ' connected '"
 ARMED = f"systemctl is-active --quiet {UNIT}.timer"
@@ -42,19 +52,19 @@ def booted() -> Iterator[Lab]:
     """
     with Lab(f"bot-{os.getpid()}-failover") as lab:
         lab.up(3, links=2, token=3000)
-        patiently(lab)
+        raise_token_retransmits(lab)
         yield lab
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
-    with changing(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
+    with open_driver(load(config_file(booted, tmp_path_factory.mktemp("bot"))), connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Lab:
-    settled(booted)
+def lab(booted: Lab, bot: ChangeDriver) -> Lab:
+    wait_settled(booted)
     bot.ask("status")  # so that connections stand, as they do in a bot that runs
     return booted
 
@@ -72,20 +82,20 @@ def is_clean(lab: Lab) -> None:
     """No table, no timer, every link connected."""
     assert not is_so(lab, THERE)
     assert not is_so(lab, ARMED)
-    settled(lab)
+    wait_settled(lab)
 
 
 # What forbids it
 
 
 def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, ELSEWHERE) == []
+    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.refuses(lab, bot, CONSTANTS, name, REFUSALS[name])
-    settled(lab)
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    wait_settled(lab)
     # The bot's connection that was cut is given up by whoever uses it next.
     until(lambda: "SILENT" not in matrix.names_of(bot.ask(f"{LINE} --dry-run"), CONSTANTS), within_s=60)
 
@@ -95,25 +105,25 @@ def test_on_a_member_that_the_bot_was_not_told_of_nothing_is_cut(lab: Lab, tmp_p
     listed = f'{{ name = "{NODE}", host = "{lab.address(NODE)}" }}, '
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
-    with changing(load(path), connector(lab)) as ignorant:
+    with open_driver(load(path), connector(lab)) as ignorant:
         assert matrix.names_of(ignorant.ask(LINE), CONSTANTS) == {"NOT_CONFIGURED"}
 
 
 # The test
 
 
-def amid(bot: Changing, lab: Lab, happens: Callable[[Request], object], link: int = 0) -> Changing:
+def amid(bot: ChangeDriver, lab: Lab, happens: Callable[[Request], object], link: int = 0) -> ChangeDriver:
     """As soon as the node itself has seen the link go down."""
-    return midst.amid(bot, lab, NODE, f"{THERE} && {DOWN.format(link=link)}", happens)
+    return mid_step.with_mid_step_hook(bot, lab, NODE, f"{THERE} && {DOWN.format(link=link)}", happens)
 
 
-def run(bot: Changing, line: str = LINE) -> Request:
+def run(bot: ChangeDriver, line: str = LINE) -> Request:
     request = bot.file(line)
     bot.approve(request)
     return bot.run(request)
 
 
-def test_another_link_carries_and_no_node_loses_a_member(lab: Lab, bot: Changing) -> None:
+def test_another_link_carries_and_no_node_loses_a_member(lab: Lab, bot: ChangeDriver) -> None:
     before, seen = ring(lab), []
 
     def look(_request: Request) -> None:
@@ -122,13 +132,13 @@ def test_another_link_carries_and_no_node_loses_a_member(lab: Lab, bot: Changing
         seen.append(is_so(lab, DOWN.format(link=1)))
 
     ended = run(amid(bot, lab, look))
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert seen == [True, True, False], "armed; the network itself is not cut; nor is the other link"
     report = bot.reports[-1]
-    assert (report.level, report.headline.en) == (Level.GOOD, told_failover.SWITCHED.en), report
+    assert (report.level, report.headline.en) == (Severity.GOOD, failover.SWITCHED.en), report
     assert 100 < int(str(report.data["switched_ms"])) < 4000
     assert [row[0] for row in report.tables[0].rows] == [NODE, FIRST, THIRD]
-    assert all(row[3] == told_failover.HELD[True] for row in report.tables[0].rows)
+    assert all(row[3] == failover.HELD_LABELS[True] for row in report.tables[0].rows)
     times = [(_said(row[1]), _said(row[2])) for row in report.tables[0].rows]
     assert all(re.fullmatch(r"[0-3](\.\d)? s", down) and re.fullmatch(r"\d+(\.\d)? s", up) for down, up in times), times
     assert {ring(lab, node) for node in lab.members} == {before}
@@ -136,24 +146,24 @@ def test_another_link_carries_and_no_node_loses_a_member(lab: Lab, bot: Changing
 
 
 def _said(cell: Cell) -> str:
-    return cell.to("en") if isinstance(cell, Text) else cell
+    return cell.render("en") if isinstance(cell, Text) else cell
 
 
-def test_of_the_spare_link_no_switch_is_claimed(lab: Lab, bot: Changing) -> None:
-    require(bot.change(f"links test 1 --node {NODE} --seconds 4"), State.SUCCEEDED)
-    assert bot.reports[-1].headline.en == told_failover.SPARE.en
+def test_of_the_spare_link_no_switch_is_claimed(lab: Lab, bot: ChangeDriver) -> None:
+    assert_state(bot.change(f"links test 1 --node {NODE} --seconds 4"), State.SUCCEEDED)
+    assert bot.reports[-1].headline.en == failover.WAS_STANDBY.en
     is_clean(lab)
 
 
-def test_with_a_mode_in_which_several_links_carry_no_time_of_a_switch_is_claimed(lab: Lab, bot: Changing) -> None:
+def test_with_a_mode_in_which_several_links_carry_no_time_of_a_switch_is_claimed(lab: Lab, bot: ChangeDriver) -> None:
     try:
         with rewritten(lab, "s/link_mode: passive/link_mode: rr/"):
             restarted(lab)
-            require(bot.change(f"links test 0 --node {NODE} --seconds 4"), State.SUCCEEDED)
+            assert_state(bot.change(f"links test 0 --node {NODE} --seconds 4"), State.SUCCEEDED)
     finally:
         restarted(lab)
     report = bot.reports[-1]
-    assert report.headline.en == told_failover.SHARED.en
+    assert report.headline.en == failover.TRAFFIC_WAS_SHARED.en
     assert (report.data["shared_before"], report.data["switched_ms"]) == (True, None)
     is_clean(lab)
 
@@ -162,91 +172,91 @@ def restarted(lab: Lab) -> None:
     """The mode of the links is taken only at the start (seen)."""
     for node in lab.members:
         lab.exec(node, "systemctl", "restart", "corosync", check=True)
-    settled(lab)
+    wait_settled(lab)
 
 
 # The step that fails before it cuts
 
 
-@pytest.mark.parametrize("name", BREAKS)
-def test_a_step_that_fails_leaves_nothing_cut(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.breaks(lab, bot, LINE, 0, BREAKS[name])
+@pytest.mark.parametrize("name", FAILURES)
+def test_a_step_that_fails_leaves_nothing_cut(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_step_fails(lab, bot, LINE, 0, FAILURES[name])
     is_clean(lab)
 
 
-def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: Changing) -> None:
-    (first, *_) = BREAKS.values()
-    assert matrix.gaps_of_steps(bot.file(LINE), {0: first}) == []
+def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab, bot: ChangeDriver) -> None:
+    (first, *_) = FAILURES.values()
+    assert matrix.step_gaps(bot.file(LINE), {0: first}) == []
 
 
-def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
     with REFUSALS["NO_MARGIN"].world(lab):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
     is_clean(lab)
 
 
 # Whoever dies in its midst
 
 
-def test_it_switches_over_and_back_by_itself_with_the_bot_killed_in_the_middle(lab: Lab, bot: Changing) -> None:
+def test_it_switches_over_and_back_by_itself_with_the_bot_killed_in_the_middle(lab: Lab, bot: ChangeDriver) -> None:
     before = ring(lab)
     request = bot.file(LINE)
     bot.approve(request)
 
     def die(_request: Request) -> None:
-        raise Died
+        raise SimulatedCrash
 
-    with pytest.raises(Died):
+    with pytest.raises(SimulatedCrash):
         amid(bot, lab, die).run(request)
     assert bot.now(request).state is State.RUNNING
     assert is_so(lab, THERE)
     lab.wait_for(NODE, command=f"! {THERE} && ! {ARMED} && ! {DOWN.format(link=0)}")
     assert ring(lab) == before
     ended = bot.run(request)
-    require(ended, State.SUCCEEDED)
-    assert bot.reports[-1].headline.en == told_failover.SWITCHED.en
+    assert_state(ended, State.SUCCEEDED)
+    assert bot.reports[-1].headline.en == failover.SWITCHED.en
     is_clean(lab)
 
 
 def killed(lab: Lab, signal: str) -> Callable[[Request], object]:
     def kill(request: Request) -> None:
-        unit = unit_of(ticket_id(request.id, 0))
+        unit = unit_name(ticket_id(request.id, 0))
         lab.exec(NODE, "systemctl", "kill", f"--signal={signal}", f"{unit}.service", check=True)
 
     return kill
 
 
-def test_the_timer_ends_it_when_the_script_itself_is_killed_in_the_middle(lab: Lab, bot: Changing) -> None:
+def test_the_timer_ends_it_when_the_script_itself_is_killed_in_the_middle(lab: Lab, bot: ChangeDriver) -> None:
     before = ring(lab)
     ended = run(amid(bot, lab, killed(lab, "KILL")))
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     report = bot.reports[-1]
-    assert report.headline.en == told_failover.STILL_CUT.en, report
-    assert re.search(r"ends that at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", report.headline.to("en"))
+    assert report.headline.en == failover.STILL_CUT.en, report
+    assert re.search(r"ends that at \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC", report.headline.render("en"))
     assert report.code[0].lines == f"nft delete table inet {TABLE}"
     lab.wait_for(NODE, command=f"! {THERE} && ! {ARMED}", timeout=4 + GRACE_S + 2)
     assert ring(lab) == before
     is_clean(lab)
 
 
-def test_told_to_end_it_takes_its_table_along(lab: Lab, bot: Changing) -> None:
+def test_told_to_end_it_takes_its_table_along(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, killed(lab, "TERM")))
-    require(ended, State.FAILED)
-    assert "STOPPED with exit code 143 while watching" in said(ended)
-    assert bot.reports[-1].headline.en == told_failover.NOTHING_CUT.en
+    assert_state(ended, State.FAILED)
+    assert "STOPPED with exit code 143 while watching" in describe_run(ended)
+    assert bot.reports[-1].headline.en == failover.NOTHING_CUT.en
     is_clean(lab)
 
 
-def test_a_table_that_somebody_deletes_in_the_middle_does_no_harm(lab: Lab, bot: Changing) -> None:
+def test_a_table_that_somebody_deletes_in_the_middle_does_no_harm(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, lambda _request: lab.exec(NODE, "nft", "delete", "table", "inet", TABLE, check=True)))
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     is_clean(lab)
 
 
 def test_a_timer_that_is_stopped_and_a_script_that_is_killed_still_cut_for_so_long_only(
-    lab: Lab, bot: Changing
+    lab: Lab, bot: ChangeDriver
 ) -> None:
     """Nobody is left who would delete the table: its addresses go by themselves."""
 
@@ -255,45 +265,50 @@ def test_a_timer_that_is_stopped_and_a_script_that_is_killed_still_cut_for_so_lo
         killed(lab, "KILL")(request)
 
     ended = run(amid(bot, lab, kill_all))
-    require(ended, State.FAILED)
+    assert_state(ended, State.FAILED)
     report = bot.reports[-1]
-    assert (report.level, report.headline.en) == (Level.BAD, told_failover.NO_TIMER.en), report
+    assert (report.level, report.headline.en) == (Severity.BAD, failover.NO_TIMER.en), report
     lab.wait_for(NODE, command=f"{THERE} && ! {DOWN.format(link=0)}", timeout=4 + GRACE_S + 5)
     lab.exec(NODE, *str(report.code[0].lines).split(), check=True)
     is_clean(lab)
 
 
-def test_when_the_other_link_goes_too_the_cut_is_ended_at_once(lab: Lab, bot: Changing) -> None:
+def test_when_the_other_link_goes_too_the_cut_is_ended_at_once(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, lambda _request: lab.link(NODE, 1, "down")), LINE.replace("--seconds 4", "--seconds 30"))
-    require(ended, State.FAILED)
-    assert bot.reports[-1].headline.en in {told_failover.LOST["unreached"].en, told_failover.LOST["ring"].en}
+    assert_state(ended, State.FAILED)
+    assert bot.reports[-1].headline.en in {
+        failover.FAILURE_MESSAGES["unreached"].en,
+        failover.FAILURE_MESSAGES["ring"].en,
+    }
     assert not is_so(lab, THERE)
     lab.heal()
     is_clean(lab)
 
 
-def test_a_link_that_does_not_come_back_is_told(lab: Lab, bot: Changing) -> None:
+def test_a_link_that_does_not_come_back_is_told(lab: Lab, bot: ChangeDriver) -> None:
     ended = run(amid(bot, lab, lambda _request: lab.link(NODE, 0, "down")))
-    require(ended, State.FAILED)
-    assert bot.reports[-1].headline.en == told_failover.LOST["not-back"].en
+    assert_state(ended, State.FAILED)
+    assert bot.reports[-1].headline.en == failover.FAILURE_MESSAGES["not-back"].en
     assert not is_so(lab, THERE)
     lab.heal()
     is_clean(lab)
 
 
-def test_after_a_power_cut_in_the_middle_the_link_is_back_and_people_say_what_it_was(lab: Lab, bot: Changing) -> None:
+def test_after_a_power_cut_in_the_middle_the_link_is_back_and_people_say_what_it_was(
+    lab: Lab, bot: ChangeDriver
+) -> None:
     """In the lab a node's network outlives its power cut, and so does the table: it cuts nothing any more."""
 
     def off_and_on(_request: Request) -> None:
         lab.kill(NODE)
         lab.wait_members(2, [FIRST, THIRD])
         lab.start(NODE)
-        settled(lab)
+        wait_settled(lab)
 
     ended = run(amid(bot, lab, off_and_on))
-    require(ended, State.INDETERMINATE)
-    bot.settle(ended, Deed.DID)
-    require(bot.now(ended), State.RECONCILED)
+    assert_state(ended, State.INDETERMINATE)
+    bot.settle(ended, InteractionType.DID)
+    assert_state(bot.now(ended), State.RECONCILED)
     assert not is_so(lab, ARMED)
-    lab.exec(NODE, "nft", GONE, check=True)
+    lab.exec(NODE, "nft", DROP_TABLE, check=True)
     is_clean(lab)

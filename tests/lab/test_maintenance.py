@@ -7,26 +7,28 @@ from contextlib import contextmanager
 
 import pytest
 
-from bot.action import Level
-from bot.actions.maintenance import consequences, refusals_enter, refusals_leave, told
-from bot.config import Config, load
-from bot.demand import REQUESTER
-from bot.event import Kind
-from bot.lasting import Pace, Reminders
-from bot.request import Request, State
-from bot.steady import now_us
+from bot.actions.maintenance import enter, impact, leave, reporting
+from bot.approvals.request import Request, State
+from bot.approvals.requirements import REQUESTER
+from bot.config.loader import Config, load
+from bot.core.action import Severity
+from bot.core.events import EventType
+from bot.services.clock import now_us
+from bot.services.monitoring.post_run import Reminders, ReminderSchedule
+from tests.connectors.ssh.sshd import until
 from tests.lab import matrix
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import settled, without_corosync
+from tests.lab.corosync_cases import wait_settled, without_corosync
 from tests.lab.lab import Lab
 from tests.lab.maintenance_cases import (
     CONTAINER,
     ENTER,
-    ENTER_BREAKS,
+    ENTER_FAILURES,
     ENTER_REFUSALS,
     FIRST,
     LEAVE,
-    LEAVE_BREAKS,
+    LEAVE_FAILURES,
     LEAVE_REFUSALS,
     OWN,
     SECOND,
@@ -34,23 +36,21 @@ from tests.lab.maintenance_cases import (
     SHORT,
     THIRD,
     VM,
+    end_all_maintenance,
     entered,
-    everybody_out,
     with_services,
 )
 from tests.lab.network import connector
 from tests.lab.pve_files import RESOURCES, ha_rule, pve_file
-from tests.lab.running_changes import Changing, changing, require, said
-from tests.ssh.sshd import until
-from tests.world import HOUR_US
+from tests.support.runner_harness import HOUR_US
 
 TABLES = {
-    "enter": (matrix.constants(refusals_enter), ENTER_REFUSALS),
-    "leave": (matrix.constants(refusals_leave), LEAVE_REFUSALS),
+    "enter": (matrix.constants(enter), ENTER_REFUSALS),
+    "leave": (matrix.constants(leave), LEAVE_REFUSALS),
 }
 CASES = [(verb, name) for verb, (_, cases) in TABLES.items() for name in cases]
-FAILS = [(number, name) for number, cases in ENTER_BREAKS.items() for name in cases]
-ENDS = [(number, name) for number, cases in LEAVE_BREAKS.items() for name in cases]
+FAILS = [(number, name) for number, cases in ENTER_FAILURES.items() for name in cases]
+ENDS = [(number, name) for number, cases in LEAVE_FAILURES.items() for name in cases]
 
 
 @pytest.fixture(scope="module")
@@ -59,21 +59,21 @@ def config(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Config:
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, config: Config) -> Iterator[Changing]:
-    with changing(config, connector(booted)) as parts:
+def bot(booted: Lab, config: Config) -> Iterator[ChangeDriver]:
+    with open_driver(config, connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def lab(booted: Lab, bot: Changing) -> Iterator[Lab]:
+def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
     """All is well, with services of HA on THIRD; connections stand, as they do in a bot that runs."""
-    settled(booted)
+    wait_settled(booted)
     with with_services(booted):
         until(lambda: not bot.ask(f"{ENTER} --dry-run").blocked, within_s=90)
         yield booted
 
 
-def places(lab: Lab, bot: Changing) -> dict[str, list[str]]:
+def places(lab: Lab, bot: ChangeDriver) -> dict[str, list[str]]:
     answer = bot.ask("maintenance")
     assert answer.report is not None, answer.refusal
     services = answer.report.data["services"]
@@ -86,7 +86,7 @@ def has_guest(lab: Lab, node: str, sid: str) -> bool:
     return lab.exec(FIRST, "test", "-e", f"/etc/pve/nodes/{node}/{folder}/{sid.partition(':')[2]}.conf").returncode == 0
 
 
-def said_before(bot: Changing) -> set[str]:
+def said_before(bot: ChangeDriver) -> set[str]:
     """The findings of a request, by their templates."""
     answer = bot.ask(f"{ENTER} --dry-run")
     assert answer.report is not None, answer.refusal
@@ -102,49 +102,49 @@ def test_nothing_that_forbids_it_is_without_a_case(verb: str) -> None:
 
 
 @pytest.mark.parametrize(("verb", "name"), CASES)
-def test_what_forbids_it(lab: Lab, bot: Changing, verb: str, name: str) -> None:
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
     constants, cases = TABLES[verb]
-    matrix.refuses(lab, bot, constants, name, cases[name])
+    matrix.assert_refused(lab, bot, constants, name, cases[name])
 
 
 # What they do
 
 
-def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: Changing) -> None:
+def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: ChangeDriver) -> None:
     assert {
-        one.code for one in (consequences.MOVES, consequences.DOWNTIME, consequences.STAY, consequences.KEEPS)
+        one.code for one in (impact.MOVES, impact.DOWNTIME, impact.UNMANAGED_GUESTS, impact.KEEPS_QUORUM)
     } <= said_before(bot)
     request = bot.file(ENTER)
     assert [step.on for step in request.plan.steps] == [FIRST, FIRST]
     bot.approve(request)
     ended = bot.run(request)
-    require(ended, State.SUCCEEDED)
-    assert f"{VM} ({THIRD}, " in said(ended)
+    assert_state(ended, State.SUCCEEDED)
+    assert f"{VM} ({THIRD}, " in describe_run(ended)
     report = bot.reports[-1]
-    assert (report.level, report.headline.en) == (Level.GOOD, told.ENTERED.en)
+    assert (report.level, report.headline.en) == (Severity.GOOD, reporting.ENTERED.en)
     assert places(lab, bot)[THIRD] == []
     assert not has_guest(lab, THIRD, VM)
     assert has_guest(lab, THIRD, OWN)
     answer = bot.ask("maintenance")
     assert answer.report is not None
-    assert "since 20" in answer.report.findings[0].text.to("en")
-    require(bot.change(LEAVE), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD
+    assert "since 20" in answer.report.findings[0].text.render("en")
+    assert_state(bot.change(LEAVE), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD
     assert places(lab, bot)[THIRD] == [CONTAINER, VM]
     assert has_guest(lab, THIRD, VM)
     assert has_guest(lab, THIRD, CONTAINER)
 
 
-def test_leave_succeeds_when_a_service_has_no_failback(lab: Lab, bot: Changing) -> None:
+def test_leave_succeeds_when_a_service_has_no_failback(lab: Lab, bot: ChangeDriver) -> None:
     no_failback = SERVICES.replace("vm: 300\n", "vm: 300\n\tfailback 0\n")
     with entered(lab, THIRD), pve_file(lab, FIRST, RESOURCES, no_failback):
-        require(bot.change(f"{LEAVE} {SHORT}"), State.SUCCEEDED)
-        assert bot.reports[-1].level is Level.GOOD
+        assert_state(bot.change(f"{LEAVE} {SHORT}"), State.SUCCEEDED)
+        assert bot.reports[-1].level is Severity.GOOD
         assert "maintenance.services-stay-away" in [one.code for one in bot.reports[-1].findings]
         assert places(lab, bot)[THIRD] == [CONTAINER]
 
 
-def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: Changing) -> None:
+def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: ChangeDriver) -> None:
     with entered(lab, THIRD):
         with without_corosync(lab, THIRD):
             answer = bot.ask("maintenance")
@@ -154,89 +154,91 @@ def test_it_lasts_while_the_node_is_off_and_when_it_is_back(lab: Lab, bot: Chang
         assert places(lab, bot)[THIRD] == []
 
 
-def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bot: Changing) -> None:
+def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bot: ChangeDriver) -> None:
     with entered(lab, THIRD):
         with without_corosync(lab, THIRD):
             request = bot.change(LEAVE)
-            require(request, State.SUCCEEDED)
-            assert (len(request.steps), bot.reports[-1].headline.en) == (1, told.WHEN_BACK.en)
+            assert_state(request, State.SUCCEEDED)
+            assert (len(request.steps), bot.reports[-1].headline.en) == (1, reporting.LEAVES_AT_BOOT.en)
         lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^service {VM} ({THIRD}, started)'")
 
 
-def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, bot: Changing) -> None:
+def test_what_a_rule_keeps_there_is_said_before_and_named_afterwards(lab: Lab, bot: ChangeDriver) -> None:
     with ha_rule(lab, FIRST, "here", (THIRD,), VM, strict=True):
-        assert consequences.STUCK.code in said_before(bot)
+        assert impact.PINNED.code in said_before(bot)
         request = bot.file(ENTER)
         bot.approve(request)
-        require(bot.run(request), State.SUCCEEDED)
+        assert_state(bot.run(request), State.SUCCEEDED)
         report = bot.reports[-1]
-        assert report.level is Level.WARNING
+        assert report.level is Severity.WARNING
         pinned = next(one for one in report.findings if one.code == "maintenance.services-pinned")
         assert pinned.text.values == {"services": VM, "node": THIRD, "rules": "here"}
-        everybody_out(lab)
+        end_all_maintenance(lab)
 
 
-def test_who_asks_must_confirm_it_and_what_changed_meanwhile_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_who_asks_must_confirm_it_and_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(ENTER)
     assert [slot.group for slot in request.demand.slots] == [REQUESTER]
     bot.approve(request)
     with without_corosync(lab, SECOND):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
     assert places(lab, bot)[THIRD] == [CONTAINER, VM]
 
 
 # Each step that fails: what is left, what to do
 
 
-def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: Changing) -> None:
-    firsts = {number: next(iter(cases.values())) for number, cases in ENTER_BREAKS.items()}
-    assert matrix.gaps_of_steps(bot.file(ENTER), firsts) == []
-    ends = {number: next(iter(cases.values())) for number, cases in LEAVE_BREAKS.items()}
+def test_each_step_of_the_plan_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+    firsts = {number: next(iter(cases.values())) for number, cases in ENTER_FAILURES.items()}
+    assert matrix.step_gaps(bot.file(ENTER), firsts) == []
+    ends = {number: next(iter(cases.values())) for number, cases in LEAVE_FAILURES.items()}
     with entered(lab, THIRD):
-        assert matrix.gaps_of_steps(bot.file(LEAVE), ends) == []
+        assert matrix.step_gaps(bot.file(LEAVE), ends) == []
 
 
 @pytest.mark.parametrize(("number", "name"), FAILS)
-def test_an_enter_that_fails_says_what_is_left(lab: Lab, bot: Changing, number: int, name: str) -> None:
-    _ended, report = matrix.breaks(lab, bot, f"{ENTER} {SHORT}", number, ENTER_BREAKS[number][name])
-    assert report.level is not Level.GOOD
-    everybody_out(lab)
+def test_an_enter_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
+    _ended, report = matrix.assert_step_fails(lab, bot, f"{ENTER} {SHORT}", number, ENTER_FAILURES[number][name])
+    assert report.level is not Severity.GOOD
+    end_all_maintenance(lab)
 
 
 @pytest.mark.parametrize(("number", "name"), ENDS)
-def test_a_leave_that_fails_says_what_is_left(lab: Lab, bot: Changing, number: int, name: str) -> None:
+def test_a_leave_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int, name: str) -> None:
     with entered(lab, THIRD):
-        _ended, report = matrix.breaks(lab, bot, f"{LEAVE} {SHORT}", number, LEAVE_BREAKS[number][name])
-    assert report.level is not Level.GOOD
+        _ended, report = matrix.assert_step_fails(lab, bot, f"{LEAVE} {SHORT}", number, LEAVE_FAILURES[number][name])
+    assert report.level is not Severity.GOOD
 
 
 # The reminder
 
 
 @contextmanager
-def another_bot(lab: Lab, config: Config) -> Iterator[Changing]:
-    with changing(config, connector(lab)) as parts:
+def another_bot(lab: Lab, config: Config) -> Iterator[ChangeDriver]:
+    with open_driver(config, connector(lab)) as parts:
         until(lambda: not parts.ask("maintenance").unknown, within_s=90)
         yield parts
 
 
-def reminded(bot: Changing, hours: float) -> list[str]:
+def reminded(bot: ChangeDriver, hours: float) -> list[str]:
     bot.reports.clear()
     Reminders(
-        bot.docket, bot.workflow, bot.tell, lambda: now_us() + round(hours * HOUR_US), Pace(8 * 3600, 86400)
-    ).look()
-    return [report.headline.to("en") for report in bot.reports]
+        bot.docket, bot.workflow, bot.tell, lambda: now_us() + round(hours * HOUR_US), ReminderSchedule(8 * 3600, 86400)
+    ).check_all()
+    return [report.headline.render("en") for report in bot.reports]
 
 
-def kinds(bot: Changing, request: Request) -> list[str]:
-    return [one.kind for one in bot.docket.story(request.id) if one.kind in {Kind.RUN_REMINDED, Kind.RUN_OVER}]
+def kinds(bot: ChangeDriver, request: Request) -> list[str]:
+    return [
+        one.kind for one in bot.docket.story(request.id) if one.kind in {EventType.RUN_REMINDED, EventType.RUN_OVER}
+    ]
 
 
 def test_people_are_reminded_by_what_the_cluster_says_over_restarts_of_the_bot(
-    lab: Lab, bot: Changing, config: Config
+    lab: Lab, bot: ChangeDriver, config: Config
 ) -> None:
     request = bot.change(ENTER)
-    require(request, State.SUCCEEDED)
+    assert_state(request, State.SUCCEEDED)
     assert reminded(bot, 7.9) == []
     with another_bot(lab, config) as later:
         assert reminded(later, 8.1) == [f"{THIRD}, of lab, is still in maintenance: HA places nothing there"]
@@ -246,7 +248,7 @@ def test_people_are_reminded_by_what_the_cluster_says_over_restarts_of_the_bot(
         with without_corosync(lab, SECOND, THIRD):
             assert reminded(restarted, 56.1) == [], "without quorum nobody can say"
         assert len(reminded(restarted, 56.1)) == 1
-    everybody_out(lab)  # by hand: the bot was not told
+    end_all_maintenance(lab)  # by hand: the bot was not told
     assert reminded(bot, 80.1) == []
     assert reminded(bot, 200) == []
-    assert kinds(bot, request) == [*[Kind.RUN_REMINDED] * 3, Kind.RUN_OVER]
+    assert kinds(bot, request) == [*[EventType.RUN_REMINDED] * 3, EventType.RUN_OVER]

@@ -6,9 +6,9 @@ from types import ModuleType
 
 import pytest
 
-from bot.action import Finding, Level, Report
-from bot.answer import Answer
-from bot.text import Text
+from bot.commands.result import Response
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import Text
 from tests.lab.matrix import Refusal, constants, gaps, names_of
 
 GUESTS = Text(en="{node} has guests", fr="{node} a des machines", code="remove.has-guests")
@@ -42,11 +42,11 @@ def test_empty_superfluous_and_double_cells_are_named() -> None:
 
 
 def test_a_finding_is_known_by_its_template_whatever_fills_it() -> None:
-    stranger = Text(en="{node} burns", fr="{node} brûle").fill(node="pve03")
+    stranger = Text(en="{node} burns", fr="{node} brûle").format(node="pve03")
     found = (
-        Finding(Level.BAD, GUESTS.fill(node="is online"), blocks=True),
-        Finding(Level.BAD, stranger, blocks=True),
-        Finding(Level.BAD, ONLINE.fill(node="pve03")),
+        Finding(Severity.BAD, GUESTS.format(node="is online"), blocks=True),
+        Finding(Severity.BAD, stranger, blocks=True),
+        Finding(Severity.BAD, ONLINE.format(node="pve03")),
     )
-    report = Report(Level.BAD, Text(en="No", fr="Non"), findings=found)
-    assert names_of(Answer("remove pve03", report=report), REFUSALS) == {"GUESTS", "pve03 burns"}
+    report = Report(Severity.BAD, Text(en="No", fr="Non"), findings=found)
+    assert names_of(Response("remove pve03", report=report), REFUSALS) == {"GUESTS", "pve03 burns"}

@@ -1,40 +1,40 @@
 """On real corosync, joins, restarts and link tests cause no network warning, and a wrong key is not blamed on a firewall."""
 
-from bot.action import Level
-from bot.config import load
-from bot.request import State
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
+from tests.connectors.ssh.sshd import until
+from tests.lab.change_driver import assert_state, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import settled
+from tests.lab.corosync_cases import wait_settled
 from tests.lab.network import connector
-from tests.lab.running_changes import changing, require
-from tests.ssh.sshd import until
 
 KEY = "/etc/corosync/authkey"
 HOST_LOAD = {"link.high-latency", "corosync.log-scheduling-pause"}
 
 
 def alarms(bot, line="diagnose"):
-    codes = {one.code for one in bot.ask(line).report.findings if one.level in {Level.WARNING, Level.BAD}}
+    codes = {one.code for one in bot.ask(line).report.findings if one.level in {Severity.WARNING, Severity.BAD}}
     return {code for code in codes if code.startswith(("link.", "network.", "corosync.log-"))} - HOST_LOAD
 
 
 def test_restarts_do_not_warn_but_faults_do(booted, tmp_path):
     lab = booted
-    with changing(load(config_file(lab, tmp_path)), connector(lab)) as bot:
-        settled(lab)
+    with open_driver(load(config_file(lab, tmp_path)), connector(lab)) as bot:
+        wait_settled(lab)
         until(lambda: not bot.ask("corosync restart --dry-run").blocked, within_s=90)
         assert alarms(bot) == set()
 
-        require(bot.change("corosync restart"), State.SUCCEEDED)
+        assert_state(bot.change("corosync restart"), State.SUCCEEDED)
         assert alarms(bot) == set()
 
-        require(bot.change("corosync stop --node pve03"), State.SUCCEEDED)
+        assert_state(bot.change("corosync stop --node pve03"), State.SUCCEEDED)
         lab.wait_for("pve01", command="""[ "$(corosync-cfgtool -n | grep -c ' connected ')" -eq 2 ]""")
-        require(bot.change("corosync start --node pve03"), State.SUCCEEDED)
+        assert_state(bot.change("corosync start --node pve03"), State.SUCCEEDED)
         assert any(pair["orderly_downs"] for pair in bot.ask("links").report.data["pairs"])
         assert alarms(bot) == set()
 
-        require(bot.change("links test 1 --node pve02 --seconds 15"), State.SUCCEEDED)
+        assert_state(bot.change("links test 1 --node pve02 --seconds 15"), State.SUCCEEDED)
         assert alarms(bot) == set()
 
         lab.exec("pve03", "systemctl", "kill", "--signal=KILL", "corosync", check=True)

@@ -7,16 +7,16 @@ from pathlib import Path
 
 import pytest
 
-from bot.cluster.conf_change import LOCK
-from bot.run import KEPT
-from tests.demo.asking import until
+from bot.cluster.changes.conf_lock import LOCK
+from bot.core.step_ticket import NODE_STATE_DIR
+from tests.demo.request_cards import until
 from tests.lab import removal
+from tests.lab.bot_server import serve_bot
 from tests.lab.lab import Lab
-from tests.lab.plan import CLUSTER
-from tests.lab.remove_cases import instead
-from tests.lab.served import served
+from tests.lab.remove_cases import stub_tool
 from tests.lab.story import Story
 from tests.lab.test_whole_story import is_whole
+from tests.lab.topology import CLUSTER
 
 OLD_CONFIG = "nodes/pve03/qemu-server/100.conf"
 NAS = "nfs: nas\n\tpath /mnt/pve/nas\n\tserver 10.77.0.1\n\texport /nas\n\n"
@@ -39,21 +39,21 @@ class NodeLoss(Story):
         removal.power_off(lab)
         lab.wait_for("pve01", command="ha-manager status | grep -q 'vm:100 (pve01, started)'")
         lab.wait_for(*removal.MEMBERS, command="! grep -q pve03 /etc/pve/.vmlist")
-        self._done("remove pve03", "pve03")
+        self._run_request("remove pve03", "pve03")
 
         removal.power_on_as_it_was(lab)
         assert lab.exec("pve03", "test", "-f", f"/etc/pve/{OLD_CONFIG}").returncode == 0
         removal.run(lab, "pve03", "mkdir -p /mnt/pve/nas && mount -t tmpfs nas /mnt/pve/nas")
-        with instead("pve03", "findmnt", FINDMNT)(lab):
+        with stub_tool("pve03", "findmnt", FINDMNT)(lab):
             until(lambda: "100 (pve01)" in self.site.types("reset pve03 --dry-run") or None)
             lab.exec("pve03", "systemd-run", "--unit=pve-guests", "sh", "-c", STARTALL, check=True)
-            self._done("reset pve03", "pve03")
+            self._run_request("reset pve03", "pve03")
         assert removal.run(lab, "pve03", "cat /run/started") == ""
         assert "disable 1" in removal.run(lab, "pve03", "cat /etc/pve/storage.cfg")
         assert "/mnt/pve/nas" not in removal.run(lab, "pve03", "cat /proc/mounts")
         assert "vm100" in removal.run(lab, "pve03", f"cat /var/lib/pve-cluster-bot/backup-*/etc-pve/{OLD_CONFIG}")
 
-        self._joined("pve03", "")
+        self._join("pve03", "")
         lab.wait_members(3)
         assert removal.run(lab, "pve03", "cd /etc/pve/nodes; ls */qemu-server/*") == "pve01/qemu-server/100.conf\n"
         assert removal.run(lab, "pve03", "cat /etc/pve/storage.cfg") == NAS
@@ -69,16 +69,16 @@ class NodeLoss(Story):
         for node in ("pve02", "pve03"):
             removal.unplug(lab, node)
         lab.wait_members(1, ["pve01"], quorate=False)
-        self._done("expected 1", CLUSTER)
-        self._done("remove pve03", "pve03")
-        self._done("remove pve02", "pve02")
-        assert "\npve-cluster-bot: released the lock" in removal.run(lab, "pve01", f"cat {KEPT}/*.out")
+        self._run_request("expected 1", CLUSTER)
+        self._run_request("remove pve03", "pve03")
+        self._run_request("remove pve02", "pve02")
+        assert "\npve-cluster-bot: released the lock" in removal.run(lab, "pve01", f"cat {NODE_STATE_DIR}/*.out")
         lab.wait_for("pve01", command=f"{removal.QUORATE} && ! test -d {LOCK} && ! {requested}")
 
 
 @pytest.mark.parametrize("booted", [{"count": 3, "links": 2, "fence_delay": 2}], indirect=True)
 async def test_a_lost_node_rejoins_then_a_lone_survivor_removes_two_nodes(booted: Lab, tmp_path: Path) -> None:
-    async with served(booted, tmp_path) as site:
+    async with serve_bot(booted, tmp_path) as site:
         story = NodeLoss(booted, site)
         await asyncio.to_thread(story.replace_recovered_node)
         await asyncio.to_thread(story.remove_two_dead_nodes)

@@ -5,38 +5,38 @@ from pathlib import Path
 
 import pytest
 
-from bot import wiring
-from bot.config import load
-from tests.lab.conftest import ALICE, READS, TOKEN_MS, Bench, config_file
+from bot.app.factories import base
+from bot.config.loader import load
+from tests.lab.conftest import ALICE, READS, TOKEN_MS, LabReader, config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.plan import QNETD
 from tests.lab.qdevice import READY, set_up
+from tests.lab.topology import QNETD
 
 
 @pytest.fixture(scope="module")
-def bench(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Bench]:
+def bench(tmp_path_factory: pytest.TempPathFactory) -> Iterator[LabReader]:
     with Lab("bot-qdevice") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
         set_up(lab)
         config = load(config_file(lab, _folder(tmp_path_factory)))
-        with wiring.clusters(config, connector(lab)) as clusters:
-            workflow = wiring.workflow(config, clusters)
-            yield Bench(lab, config, lambda line: workflow.answer(line, ALICE, "C0OPS"))
+        with base.open_clusters(config, connector(lab)) as clusters:
+            workflow = base.build_processor(config, clusters)
+            yield LabReader(lab, config, lambda line: workflow.process(line, ALICE, "C0OPS"))
 
 
 def _folder(factory: pytest.TempPathFactory) -> Path:
     return factory.mktemp("bot")
 
 
-def test_a_healthy_qdevice(bench: Bench) -> None:
+def test_a_healthy_qdevice(bench: LabReader) -> None:
     told = bench.ask("qdevice")
     assert "A,V,NMW" in told
     assert "Connected" in told
     assert "3 of 3 votes" in bench.ask("status")
 
 
-def test_a_daemon_that_does_not_run_on_one_node(bench: Bench) -> None:
+def test_a_daemon_that_does_not_run_on_one_node(bench: LabReader) -> None:
     bench.lab.exec("pve02", "systemctl", "stop", "corosync-qdevice", check=True)
     try:
         bench.lab.wait_for("pve01", command="corosync-quorumtool -s | grep -q ' NR '")
@@ -48,7 +48,7 @@ def test_a_daemon_that_does_not_run_on_one_node(bench: Bench) -> None:
 
 
 @pytest.fixture(scope="module")
-def qnetd_gone(bench: Bench) -> Iterator[Bench]:
+def qnetd_gone(bench: LabReader) -> Iterator[LabReader]:
     bench.lab.exec(QNETD, "systemctl", "stop", "corosync-qnetd", check=True)
     try:
         bench.lab.wait_for("pve01", "pve02", command="corosync-quorumtool -s | grep -q 'A,NV,NMW'")
@@ -69,7 +69,7 @@ WITHOUT_QNETD = {
 
 
 @pytest.mark.parametrize("line", READS)
-def test_qnetd_gone_is_not_taken_for_healthy(qnetd_gone: Bench, line: str) -> None:
+def test_qnetd_gone_is_not_taken_for_healthy(qnetd_gone: LabReader, line: str) -> None:
     told = qnetd_gone.ask(line)
     assert "did not understand" not in told
     assert WITHOUT_QNETD.get(line, "") in told

@@ -15,20 +15,20 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.actions.qdevice import refusals, refusals_remove, refusals_setup, told_setup
-from bot.cluster.qdevice_store import FOLDER
-from bot.config import load
-from bot.request import State
+from bot.actions.qdevice import common, remove, setup
+from bot.approvals.request import State
+from bot.cluster.quorum.qdevice import NSS_DB
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import faults, matrix, qdevice, qdevice_cases
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import TOKEN_MS, config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.plan import QNETD
 from tests.lab.qdevice_cases import (
-    BREAKS_REMOVE,
-    BREAKS_SETUP,
-    BREAKS_UNDO,
+    FAILURES_REMOVE,
+    FAILURES_SETUP,
+    FAILURES_UNDO,
     NODE,
     OTHER,
     REFUSALS,
@@ -38,31 +38,31 @@ from tests.lab.qdevice_cases import (
     SETUP,
     run,
 )
-from tests.lab.running_changes import Changing, changing, require, said
+from tests.lab.topology import QNETD
 
-CONSTANTS = matrix.constants(refusals, refusals_setup, refusals_remove)
+CONSTANTS = matrix.constants(common, setup, remove)
 ALL = {**REFUSALS, **REFUSALS_SETUP, **REFUSALS_REMOVE}
 # Asked in another way than by a line of this bot on these two nodes: tests below, and in test_qdevice_odd.py.
 ELSEWHERE = {name: matrix.Refusal(SETUP) for name in ("NOT_CONFIGURED", "NO_QUORUM", "ODD", "SAME_NAME")}
 
 
 @pytest.fixture(scope="module")
-def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, Changing]]:
+def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-qdevice-change") as lab:
         lab.up(2, qnetd=True, token=TOKEN_MS)
-        qdevice_cases.known(lab)
+        qdevice_cases.install_known_hosts(lab)
         config = load(config_file(lab, tmp_path_factory.mktemp("bot")))
-        with changing(config, connector(lab)) as bot:
+        with open_driver(config, connector(lab)) as bot:
             yield lab, bot
 
 
 @pytest.fixture
-def lab(two: tuple[Lab, Changing]) -> Lab:
-    return qdevice_cases.fresh(*two)
+def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
+    return qdevice_cases.reset_lab(*two)
 
 
 @pytest.fixture
-def bot(two: tuple[Lab, Changing]) -> Changing:
+def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
     return two[1]
 
 
@@ -71,40 +71,40 @@ def test_nothing_that_forbids_it_is_without_a_case() -> None:
 
 
 @pytest.mark.parametrize("name", ALL)
-def test_what_forbids_it(lab: Lab, bot: Changing, name: str) -> None:
-    matrix.refuses(lab, bot, CONSTANTS, name, ALL[name])
+def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    matrix.assert_refused(lab, bot, CONSTANTS, name, ALL[name])
 
 
-def test_a_qdevice_comes_and_goes_on_two_nodes(lab: Lab, bot: Changing) -> None:
+def test_a_qdevice_comes_and_goes_on_two_nodes(lab: Lab, bot: ChangeDriver) -> None:
     ended = bot.change(SETUP)
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     report = bot.reports[-1]
-    assert report.level is Level.GOOD, (report, said(ended))
+    assert report.level is Severity.GOOD, (report, describe_run(ended))
     assert report.data["works"] is True
     lab.wait_for(NODE, OTHER, command=qdevice.READY)
     assert 'Cluster "lab":' in run(lab, QNETD, "corosync-qnetd-tool -l")
     assert (ended.plan.before.expected, ended.plan.after.expected, ended.plan.after.survives) == (2, 3, 1)  # type: ignore[union-attr]  # both are there
     away = bot.change(REMOVE)
-    require(away, State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, (bot.reports[-1], said(away))
+    assert_state(away, State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, (bot.reports[-1], describe_run(away))
     for node in (NODE, OTHER):
-        assert run(lab, node, f"ls -d {FOLDER} 2>/dev/null || true") == ""
+        assert run(lab, node, f"ls -d {NSS_DB} 2>/dev/null || true") == ""
         assert "Expected votes:   2\n" in run(lab, node, "corosync-quorumtool -s")
 
 
-def test_the_dead_node_of_a_pair_is_not_a_dead_end(lab: Lab, bot: Changing) -> None:
+def test_the_dead_node_of_a_pair_is_not_a_dead_end(lab: Lab, bot: ChangeDriver) -> None:
     with qdevice_cases.off_with_device(lab):
         found = bot.refused(REMOVE)
     assert any(text.startswith(f"{OTHER} is offline") for text in found)
 
 
-def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextManager[Changing]:
+def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextManager[ChangeDriver]:
     """One whose configuration says *new* where this one's says *old*."""
     path = config_file(lab, folder)
     text = path.read_text()
     assert old in text
     path.write_text(text.replace(old, new))
-    return changing(load(path), connector(lab))
+    return open_driver(load(path), connector(lab))
 
 
 def test_a_node_that_the_bot_was_not_told_of_forbids_it(lab: Lab, tmp_path: Path) -> None:
@@ -113,7 +113,7 @@ def test_a_node_that_the_bot_was_not_told_of_forbids_it(lab: Lab, tmp_path: Path
         assert matrix.names_of(bot.ask(SETUP), CONSTANTS) == {"NOT_CONFIGURED"}
 
 
-def test_without_quorum_nothing_is_changed(lab: Lab, bot: Changing) -> None:
+def test_without_quorum_nothing_is_changed(lab: Lab, bot: ChangeDriver) -> None:
     with qdevice_cases.off(lab):
         for line in (SETUP, REMOVE):
             assert "NO_QUORUM" in matrix.names_of(bot.ask(line), CONSTANTS)
@@ -123,22 +123,22 @@ def test_the_host_of_the_qdevice_is_asked_too_where_the_bot_has_a_login(lab: Lab
     table = f'[clusters.lab.qnetd]\nname = "{QNETD}"\nhost = "{qdevice_cases.ADDRESS}"\n[clusters.lab]\n'
     other = """printf 'Cluster "lab":\\n    Algorithm:\\tLMS\\n'"""
     with other_bot(lab, tmp_path, "[clusters.lab]\n", table) as bot:
-        with qdevice_cases.saying_instead(QNETD, "corosync-qnetd-tool", other)(lab):
+        with qdevice_cases.stub_tool(QNETD, "corosync-qnetd-tool", other)(lab):
             assert matrix.names_of(bot.ask(SETUP), CONSTANTS) == {"SAME_NAME"}
-        require(bot.change(SETUP), State.SUCCEEDED)
-        assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
-        require(bot.change(REMOVE), State.SUCCEEDED)
+        assert_state(bot.change(SETUP), State.SUCCEEDED)
+        assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
+        assert_state(bot.change(REMOVE), State.SUCCEEDED)
 
 
 # Each step that fails
 
 
-def test_each_step_of_the_plans_has_a_case_in_which_it_fails(lab: Lab, bot: Changing) -> None:
-    assert matrix.gaps_of_steps(bot.file(SETUP), {0: next(iter(BREAKS_SETUP.values()))}) == []
+def test_each_step_of_the_plans_has_a_case_in_which_it_fails(lab: Lab, bot: ChangeDriver) -> None:
+    assert matrix.step_gaps(bot.file(SETUP), {0: next(iter(FAILURES_SETUP.values()))}) == []
     with qdevice_cases.set_up(lab):
-        assert matrix.gaps_of_steps(bot.file(REMOVE), {0: next(iter(BREAKS_REMOVE.values()))}) == []
+        assert matrix.step_gaps(bot.file(REMOVE), {0: next(iter(FAILURES_REMOVE.values()))}) == []
     broken_off(lab)
-    assert matrix.gaps_of_steps(bot.file(REMOVE), BREAKS_UNDO) == []
+    assert matrix.step_gaps(bot.file(REMOVE), FAILURES_UNDO) == []
 
 
 def broken_off(lab: Lab) -> None:
@@ -146,59 +146,59 @@ def broken_off(lab: Lab) -> None:
         run(lab, node, qdevice_cases.MAKE_STORE)
 
 
-@pytest.mark.parametrize("name", BREAKS_SETUP)
-def test_a_setup_that_fails_says_what_is_left_and_can_be_undone(lab: Lab, bot: Changing, name: str) -> None:
-    ended, report = matrix.breaks(lab, bot, SETUP, 0, BREAKS_SETUP[name])
-    assert report.level is not Level.GOOD, said(ended)
+@pytest.mark.parametrize("name", FAILURES_SETUP)
+def test_a_setup_that_fails_says_what_is_left_and_can_be_undone(lab: Lab, bot: ChangeDriver, name: str) -> None:
+    ended, report = matrix.assert_step_fails(lab, bot, SETUP, 0, FAILURES_SETUP[name])
+    assert report.level is not Severity.GOOD, describe_run(ended)
     assert report.next
-    if report.data["state"] == told_setup.State.NOTHING:
+    if report.data["state"] == setup.SetupProgress.NOTHING:
         return
-    require(bot.change(REMOVE), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
-    require(bot.change(SETUP), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(bot.change(REMOVE), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
+    assert_state(bot.change(SETUP), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
 
 
-@pytest.mark.parametrize("name", BREAKS_REMOVE)
+@pytest.mark.parametrize("name", FAILURES_REMOVE)
 def test_a_removal_that_fails_says_what_is_left_and_goes_on_when_asked_again(
-    lab: Lab, bot: Changing, name: str
+    lab: Lab, bot: ChangeDriver, name: str
 ) -> None:
     with qdevice_cases.set_up(lab):
-        ended, report = matrix.breaks(lab, bot, REMOVE, 0, BREAKS_REMOVE[name])
-        assert report.level is not Level.GOOD, said(ended)
-        require(bot.change(REMOVE), State.SUCCEEDED)
-        assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+        ended, report = matrix.assert_step_fails(lab, bot, REMOVE, 0, FAILURES_REMOVE[name])
+        assert report.level is not Severity.GOOD, describe_run(ended)
+        assert_state(bot.change(REMOVE), State.SUCCEEDED)
+        assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
 
 
-@pytest.mark.parametrize("number", BREAKS_UNDO)
-def test_an_undo_that_fails_says_what_is_left(lab: Lab, bot: Changing, number: int) -> None:
+@pytest.mark.parametrize("number", FAILURES_UNDO)
+def test_an_undo_that_fails_says_what_is_left(lab: Lab, bot: ChangeDriver, number: int) -> None:
     broken_off(lab)
-    _, report = matrix.breaks(lab, bot, REMOVE, number, BREAKS_UNDO[number])
+    _, report = matrix.assert_step_fails(lab, bot, REMOVE, number, FAILURES_UNDO[number])
     assert report.next
-    require(bot.change(REMOVE), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(bot.change(REMOVE), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
 
 
-def test_force_sets_up_over_what_is_left(lab: Lab, bot: Changing) -> None:
+def test_force_sets_up_over_what_is_left(lab: Lab, bot: ChangeDriver) -> None:
     broken_off(lab)
     ended = bot.change(f"{SETUP} --force")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert len(ended.steps) == 3
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
 
 
-def test_a_node_that_goes_between_approval_and_run_supersedes_it(lab: Lab, bot: Changing) -> None:
+def test_a_node_that_goes_between_approval_and_run_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(SETUP)
     bot.approve(request)
     with qdevice_cases.off(lab):
-        require(bot.run(request), State.SUPERSEDED)
+        assert_state(bot.run(request), State.SUPERSEDED)
 
 
-def test_a_dry_run_changes_nothing(lab: Lab, bot: Changing) -> None:
+def test_a_dry_run_changes_nothing(lab: Lab, bot: ChangeDriver) -> None:
     answer = bot.ask(f"{SETUP} --dry-run")
     assert answer.proposal is None
     assert not answer.blocked
-    assert run(lab, NODE, f"ls -d {FOLDER} 2>/dev/null || true") == ""
+    assert run(lab, NODE, f"ls -d {NSS_DB} 2>/dev/null || true") == ""
     with faults.stopped(lab, QNETD, "corosync-qnetd"):
         assert bot.ask(f"{SETUP} --dry-run").blocked
 

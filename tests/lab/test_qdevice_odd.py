@@ -7,42 +7,42 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.action import Level
-from bot.actions.qdevice import refusals_setup as refusals
-from bot.config import load
-from bot.request import State
+from bot.actions.qdevice import setup
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import qdevice_cases
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import TOKEN_MS, config_file
 from tests.lab.lab import Lab
 from tests.lab.matrix import constants, names_of
 from tests.lab.network import connector
 from tests.lab.qdevice_cases import NODE, REMOVE, SETUP, run
-from tests.lab.running_changes import Changing, changing, require, said
 
 
 @pytest.fixture(scope="module")
-def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, Changing]]:
+def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeDriver]]:
     with Lab(f"bot-{os.getpid()}-qdevice-odd") as lab:
         lab.up(3, qnetd=True, token=TOKEN_MS)
-        qdevice_cases.known(lab)
-        with changing(load(config_file(lab, tmp_path_factory.mktemp("bot"))), connector(lab)) as bot:
+        qdevice_cases.install_known_hosts(lab)
+        with open_driver(load(config_file(lab, tmp_path_factory.mktemp("bot"))), connector(lab)) as bot:
             yield lab, bot
 
 
-def test_an_odd_number_is_refused(three: tuple[Lab, Changing]) -> None:
-    assert names_of(three[1].ask(SETUP), constants(refusals)) == {"ODD"}
+def test_an_odd_number_is_refused(three: tuple[Lab, ChangeDriver]) -> None:
+    assert names_of(three[1].ask(SETUP), constants(setup)) == {"ODD"}
 
 
-def test_forced_it_counts_as_was_said_and_goes_again(three: tuple[Lab, Changing]) -> None:
+def test_forced_it_counts_as_was_said_and_goes_again(three: tuple[Lab, ChangeDriver]) -> None:
     lab, bot = three
     ended = bot.change(f"{SETUP} --force")
-    require(ended, State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, (bot.reports[-1], said(ended))
+    assert_state(ended, State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, (bot.reports[-1], describe_run(ended))
     after = ended.plan.after
     assert after is not None
     assert (after.expected, after.needed) == (5, 3)
     shown = run(lab, NODE, "corosync-quorumtool -s")
     assert "Expected votes:   5\n" in shown
     assert "Total votes:      5\n" in shown
-    require(bot.change(REMOVE), State.SUCCEEDED)
-    assert bot.reports[-1].level is Level.GOOD, bot.reports[-1]
+    assert_state(bot.change(REMOVE), State.SUCCEEDED)
+    assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]

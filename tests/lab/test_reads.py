@@ -2,11 +2,11 @@
 
 import pytest
 
-from tests.lab.conftest import READS, Bench
+from tests.lab.conftest import READS, LabReader
 
 
 @pytest.fixture(autouse=True)
-def whole_again(bench: Bench):
+def whole_again(bench: LabReader):
     """Each test finds and leaves three members."""
     yield
     bench.lab.heal()
@@ -17,20 +17,20 @@ def whole_again(bench: Bench):
 
 
 @pytest.mark.parametrize("line", READS)
-def test_a_healthy_cluster_answers_everything(bench: Bench, line: str) -> None:
+def test_a_healthy_cluster_answers_everything(bench: LabReader, line: str) -> None:
     told = bench.ask(line)
     assert "did not understand" not in told
     assert "no answer" not in told
 
 
-def test_a_healthy_status(bench: Bench) -> None:
+def test_a_healthy_status(bench: LabReader) -> None:
     told = bench.ask("status")
     assert "3 of 3 votes" in told
     assert "survives 1 more failure" in told
     assert told.count("online") == 3
 
 
-def test_a_node_that_is_off(bench: Bench) -> None:
+def test_a_node_that_is_off(bench: LabReader) -> None:
     bench.lab.kill("pve03")
     bench.lab.wait_members(2)
     told = bench.ask("status")
@@ -39,14 +39,14 @@ def test_a_node_that_is_off(bench: Bench) -> None:
     assert "offline" in told
 
 
-def test_no_quorum(bench: Bench) -> None:
+def test_no_quorum(bench: LabReader) -> None:
     bench.lab.kill("pve02", "pve03")
     bench.lab.wait_members(1, quorate=False)
     assert "no quorum" in bench.ask("status").lower()
     assert "accepted" in bench.ask("expected")
 
 
-def test_a_link_that_is_down(bench: Bench) -> None:
+def test_a_link_that_is_down(bench: LabReader) -> None:
     bench.lab.link("pve03", 1, "down")
     bench.lab.wait_for("pve01", "pve02", command="corosync-cfgtool -s | grep -q '3:.*disconnected'")
     bench.lab.wait_for("pve03", command="test $(corosync-cfgtool -s | grep -c disconnected) = 2")
@@ -56,7 +56,7 @@ def test_a_link_that_is_down(bench: Bench) -> None:
     assert "3 of 3 votes" in bench.ask("status")
 
 
-def test_corosync_stopped_on_one_node(bench: Bench) -> None:
+def test_corosync_stopped_on_one_node(bench: LabReader) -> None:
     bench.lab.exec("pve03", "systemctl", "stop", "corosync", check=True)
     bench.lab.wait_members(2, ["pve01", "pve02"])
     told = bench.ask("status")
@@ -64,14 +64,14 @@ def test_corosync_stopped_on_one_node(bench: Bench) -> None:
     assert "corosync" in told
 
 
-def test_a_partition_shows_that_the_views_disagree(bench: Bench) -> None:
+def test_a_partition_shows_that_the_views_disagree(bench: LabReader) -> None:
     bench.lab.partition("pve03")
     bench.lab.wait_members(2, ["pve01", "pve02"])
     bench.lab.wait_members(1, ["pve03"], quorate=False)
     assert "pve03 runs corosync in another partition" in bench.ask("status")
 
 
-def test_a_changed_host_key_is_refused_with_both_fingerprints(bench: Bench) -> None:
+def test_a_changed_host_key_is_refused_with_both_fingerprints(bench: LabReader) -> None:
     lab = bench.lab
     lab.kill("pve02")
     known = lab.known_hosts_file()
@@ -95,7 +95,7 @@ def _with_key(line: str, key: str) -> str:
     return f"{names} {kind} {key}"
 
 
-def test_a_node_that_hangs_delays_nothing_beyond_its_own_limit(bench: Bench) -> None:
+def test_a_node_that_hangs_delays_nothing_beyond_its_own_limit(bench: LabReader) -> None:
     lab = bench.lab
     bench.ask("status")
     lab.exec("pve03", "sh", "-c", "systemctl stop ssh.socket ssh; pkill -STOP sshd; true")

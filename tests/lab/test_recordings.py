@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from tests.lab.lab import READY, Lab, lab_up
-from tests.lab.plan import QNETD
 from tests.lab.recordings import recordings, replay
+from tests.lab.topology import QNETD
 
 RECORDED = recordings()
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"

@@ -4,17 +4,26 @@ from __future__ import annotations
 
 import pytest
 
-from bot.action import Level, Votes
 from bot.actions.remove import refusals
-from bot.actions.remove.left import LOST_QUORUM
-from bot.actions.remove.outcome import NOT_EVERYWHERE
-from bot.request import State
+from bot.actions.remove.report import LOST_QUORUM, NOT_EVERYWHERE
+from bot.approvals.request import State
+from bot.core.action import Severity, Votes
 from tests.lab import faults, matrix, removal
+from tests.lab.change_driver import assert_state, at_step, describe_run
 from tests.lab.matrix import Refusal
 from tests.lab.removal import EXECUTOR, FOLDER, MEMBERS, NODE, run
-from tests.lab.remove_cases import BACK, BREAKS, CLEANUP, NO_QUORUM, PLUGGED_IN, REFUSALS, REMOVE, done, saying
-from tests.lab.removing import Off, dead, off
-from tests.lab.running_changes import at, require, said
+from tests.lab.remove_cases import (
+    BACK,
+    CLEANUP,
+    FAILURES,
+    NO_QUORUM,
+    PLUGGED_IN,
+    REFUSALS,
+    REMOVE,
+    script_scenario,
+    with_pve_file,
+)
+from tests.lab.remove_fixtures import RemovalLab, dead, off
 
 __all__ = ["dead", "off"]
 CONSTANTS = matrix.constants(refusals)
@@ -26,33 +35,33 @@ def test_nothing_that_forbids_it_is_without_a_case() -> None:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(dead: Off, name: str) -> None:
-    matrix.refuses(dead.lab, getattr(dead, ASKED.get(name, "bot")), CONSTANTS, name, REFUSALS[name])
+def test_what_forbids_it(dead: RemovalLab, name: str) -> None:
+    matrix.assert_refused(dead.lab, getattr(dead, ASKED.get(name, "bot")), CONSTANTS, name, REFUSALS[name])
 
 
-def test_a_corosync_conf_that_is_being_prepared_is_a_change_in_progress(dead: Off) -> None:
-    prepared = Refusal(REMOVE, saying("corosync.conf.new", ""))
-    matrix.refuses(dead.lab, dead.bot, CONSTANTS, "CHANGING", prepared)
+def test_a_corosync_conf_that_is_being_prepared_is_a_change_in_progress(dead: RemovalLab) -> None:
+    prepared = Refusal(REMOVE, with_pve_file("corosync.conf.new", ""))
+    matrix.assert_refused(dead.lab, dead.bot, CONSTANTS, "CHANGING", prepared)
 
 
 # The removal
 
 
-def test_a_dead_node_is_removed_and_what_is_left_is_told(dead: Off) -> None:
+def test_a_dead_node_is_removed_and_what_is_left_is_told(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
     plan = request.plan
     assert [(step.on, step.argv) for step in plan.steps] == [(EXECUTOR, ("pvecm", "delnode", NODE))]
     assert (plan.confirm, plan.statement is not None) == (NODE, True)
     assert (plan.before, plan.after) == (_votes(expected=3), _votes(expected=2))
     ended = dead.bot.run(request)
-    require(ended, State.SUCCEEDED)
-    assert "Killing node 3" in said(ended)
-    assert "Could not kill node (error = CS_ERR_NOT_EXIST)" in said(ended), "harmless"
-    assert dead.told.level is Level.GOOD
+    assert_state(ended, State.SUCCEEDED)
+    assert "Killing node 3" in describe_run(ended)
+    assert "Could not kill node (error = CS_ERR_NOT_EXIST)" in describe_run(ended), "harmless"
+    assert dead.told.level is Severity.GOOD
     assert dead.told.data["config_version"] == int(str(plan.rests_on["config_version"])) + 1
     assert [row[2] for row in dead.told.tables[0].rows] == ["pve01, pve02", "pve01, pve02"]
-    assert dead.told.next[0].to("en") == f"/pve-cluster {CLEANUP}"
-    assert any(f"{FOLDER} is still there" in found.text.to("en") for found in dead.told.findings)
+    assert dead.told.next[0].render("en") == f"/pve-cluster {CLEANUP}"
+    assert any(f"{FOLDER} is still there" in found.text.render("en") for found in dead.told.findings)
     assert not removal.is_listed(dead.lab)
 
 
@@ -63,90 +72,90 @@ def _votes(expected: int) -> Votes:
 # What happens between approval and run, and in the last moment
 
 
-def test_a_node_that_comes_back_after_the_approval_supersedes_it(dead: Off) -> None:
+def test_a_node_that_comes_back_after_the_approval_supersedes_it(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
     with BACK(dead.lab):
         ended = dead.bot.run(request)
-    require(ended, State.SUPERSEDED)
-    assert "pve03 is online, say pve01, pve02" in said(ended)
+    assert_state(ended, State.SUPERSEDED)
+    assert "pve03 is online, say pve01, pve02" in describe_run(ended)
 
 
-def test_a_node_that_answers_in_the_last_moment_stops_it_on_the_node(dead: Off) -> None:
+def test_a_node_that_answers_in_the_last_moment_stops_it_on_the_node(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
     world = PLUGGED_IN(dead.lab)
     try:
-        ended = dead.bot.run(request, at(0, world.__enter__))
+        ended = dead.bot.run(request, at_step(0, world.__enter__))
     finally:
         world.__exit__(None, None, None)
-    require(ended, State.ABORTED)
-    assert " answers" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert " answers" in describe_run(ended)
     assert removal.is_listed(dead.lab)
 
 
-def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(dead: Off) -> None:
+def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(dead: RemovalLab) -> None:
     guest = f"{FOLDER}/qemu-server/300.conf"
-    ended = dead.bot.run(dead.approved(REMOVE), at(0, lambda: run(dead.lab, EXECUTOR, f"touch {guest}")))
-    require(ended, State.ABORTED)
-    assert f"guests: {guest}" in said(ended)
+    ended = dead.bot.run(dead.approved(REMOVE), at_step(0, lambda: run(dead.lab, EXECUTOR, f"touch {guest}")))
+    assert_state(ended, State.ABORTED)
+    assert f"guests: {guest}" in describe_run(ended)
 
 
-def test_another_member_that_vanishes_after_the_approval_supersedes_it(dead: Off) -> None:
+def test_another_member_that_vanishes_after_the_approval_supersedes_it(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
     with NO_QUORUM(dead.lab):
         ended = dead.bot.run(request)
-    require(ended, State.SUPERSEDED)
-    assert "There is no quorum (1 of 2 votes)" in said(ended)
+    assert_state(ended, State.SUPERSEDED)
+    assert "There is no quorum (1 of 2 votes)" in describe_run(ended)
 
 
-def test_without_quorum_in_the_last_moment_it_stops_on_the_node(dead: Off) -> None:
+def test_without_quorum_in_the_last_moment_it_stops_on_the_node(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
     world = NO_QUORUM(dead.lab)
     try:
-        ended = dead.bot.run(request, at(0, world.__enter__))
+        ended = dead.bot.run(request, at_step(0, world.__enter__))
     finally:
         world.__exit__(None, None, None)
-    require(ended, State.ABORTED)
-    assert "quorate: No; approved: Yes" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "quorate: No; approved: Yes" in describe_run(ended)
     assert dead.told.headline.en == LOST_QUORUM.en
 
 
-def test_another_version_of_corosync_conf_after_the_approval_supersedes_it(dead: Off) -> None:
+def test_another_version_of_corosync_conf_after_the_approval_supersedes_it(dead: RemovalLab) -> None:
     request = dead.approved(REMOVE)
-    faults.move_conf(dead.lab, EXECUTOR)
+    faults.bump_conf(dead.lab, EXECUTOR)
     ended = dead.bot.run(request)
-    require(ended, State.SUPERSEDED)
-    assert "config_version" in said(ended)
+    assert_state(ended, State.SUPERSEDED)
+    assert "config_version" in describe_run(ended)
 
 
-def test_another_version_of_corosync_conf_in_the_last_moment_stops_it_on_the_node(dead: Off) -> None:
-    ended = dead.bot.run(dead.approved(REMOVE), at(0, lambda: faults.move_conf(dead.lab, EXECUTOR)))
-    require(ended, State.ABORTED)
-    assert "version of corosync.conf" in said(ended)
+def test_another_version_of_corosync_conf_in_the_last_moment_stops_it_on_the_node(dead: RemovalLab) -> None:
+    ended = dead.bot.run(dead.approved(REMOVE), at_step(0, lambda: faults.bump_conf(dead.lab, EXECUTOR)))
+    assert_state(ended, State.ABORTED)
+    assert "version of corosync.conf" in describe_run(ended)
 
 
 # The step that fails: what is left, what to do
 
 
-def test_each_step_has_a_case_in_which_it_fails(dead: Off) -> None:
-    assert matrix.gaps_of_steps(dead.bot.file(REMOVE), BREAKS) == []
+def test_each_step_has_a_case_in_which_it_fails(dead: RemovalLab) -> None:
+    assert matrix.step_gaps(dead.bot.file(REMOVE), FAILURES) == []
 
 
-@pytest.mark.parametrize("number", BREAKS)
-def test_a_lock_that_somebody_else_holds_leaves_all_as_it_was(dead: Off, number: int) -> None:
-    ended, told = matrix.breaks(dead.lab, dead.bot, REMOVE, number, BREAKS[number])
-    assert "got lock request timeout" in said(ended)
-    assert told.next[0].to("en") == f"/pve-cluster {REMOVE}"
+@pytest.mark.parametrize("number", FAILURES)
+def test_a_lock_that_somebody_else_holds_leaves_all_as_it_was(dead: RemovalLab, number: int) -> None:
+    ended, told = matrix.assert_step_fails(dead.lab, dead.bot, REMOVE, number, FAILURES[number])
+    assert "got lock request timeout" in describe_run(ended)
+    assert told.next[0].render("en") == f"/pve-cluster {REMOVE}"
     assert removal.is_listed(dead.lab)
 
 
-def test_a_file_that_was_written_and_not_reloaded_is_told_as_half_done(dead: Off) -> None:
+def test_a_file_that_was_written_and_not_reloaded_is_told_as_half_done(dead: RemovalLab) -> None:
     """Nobody tells corosync on either member."""
-    worlds = [done(DEAF, "mv /usr/sbin/kept /usr/sbin/corosync-cfgtool", node)(dead.lab) for node in MEMBERS]
+    worlds = [script_scenario(DEAF, "mv /usr/sbin/kept /usr/sbin/corosync-cfgtool", node)(dead.lab) for node in MEMBERS]
     with worlds[0], worlds[1]:
         ended = dead.bot.change(REMOVE)
     run(dead.lab, EXECUTOR, "corosync-cfgtool -R")
-    removal.settled(dead.lab)
-    require(ended, State.FAILED)
+    removal.wait_settled(dead.lab)
+    assert_state(ended, State.FAILED)
     assert dead.told.headline.en == NOT_EVERYWHERE.en
     assert dead.told.headline.values["nodes"] == "pve01, pve02"
     assert [code.lines for code in dead.told.code] == ["corosync-cfgtool -R"]

@@ -8,29 +8,29 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.config import load
-from bot.request import State
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import qdevice, removal
+from tests.lab.change_driver import ChangeDriver, assert_state, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.plan import QNETD
-from tests.lab.running_changes import Changing, changing, require
 from tests.lab.test_expected_qdevice import cluster, power_off, succeed
+from tests.lab.topology import QNETD
 
 
 @dataclass(frozen=True)
 class Beside:
     lab: Lab
-    bot: Changing
+    bot: ChangeDriver
 
 
 @pytest.fixture
 def beside(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Beside]:
     qdevice.set_up(booted)
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
-    with changing(config, connector(booted)) as bot:
+    with open_driver(config, connector(booted)) as bot:
         yield Beside(booted, bot)
 
 
@@ -51,22 +51,25 @@ def test_the_dead_node_of_a_pair_goes_first_while_the_qdevice_stays(beside: Besi
     first = lab.exec("pve01", "pvecm", "qdevice", "remove")
     assert "All nodes must be online! Node pve02 is offline, aborting." in first.stderr
     request = beside.bot.file("remove pve02")
-    assert any("So the node goes first" in found.text.to("en") for found in request.plan.findings)
+    assert any("So the node goes first" in found.text.render("en") for found in request.plan.findings)
     assert request.plan.after is not None
     assert (request.plan.after.expected, request.plan.after.quorate) == (2, True)
     beside.bot.approve(request)
     ended = beside.bot.run(request)
-    require(ended, State.SUCCEEDED)
-    assert beside.bot.reports[-1].level is Level.GOOD
-    assert beside.bot.reports[-1].headline.to("en").endswith("2 votes of 2 expected, 2 needed")
+    assert_state(ended, State.SUCCEEDED)
+    assert beside.bot.reports[-1].level is Severity.GOOD
+    assert beside.bot.reports[-1].headline.render("en").endswith("2 votes of 2 expected, 2 needed")
 
 
 @pytest.mark.parametrize("booted", [{"count": 4, "qnetd": True}], indirect=True)
 def test_one_of_two_dead_nodes_goes_and_all_is_told_to_be_well(beside: Beside) -> None:
     powered_off(beside.lab, "pve03", "pve04")
-    require(beside.bot.change("remove pve04"), State.SUCCEEDED)
+    assert_state(beside.bot.change("remove pve04"), State.SUCCEEDED)
     told = beside.bot.reports[-1]
-    assert (told.level, told.headline.to("en").endswith("3 votes of 3 expected, 2 needed")) == (Level.GOOD, True), told
+    assert (told.level, told.headline.render("en").endswith("3 votes of 3 expected, 2 needed")) == (
+        Severity.GOOD,
+        True,
+    ), told
 
 
 @pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])

@@ -7,15 +7,15 @@ from dataclasses import dataclass
 
 import pytest
 
-from bot.action import Level
-from bot.config import load
-from bot.request import State
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.core.action import Severity
 from tests.lab import faults
+from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.remove_cases import instead
-from tests.lab.running_changes import Changing, changing, require, said
+from tests.lab.remove_cases import stub_tool
 
 NODE = "pve03"
 BACKUP = "/var/lib/pve-cluster-bot/backup-*"
@@ -24,20 +24,20 @@ BACKUP = "/var/lib/pve-cluster-bot/backup-*"
 @dataclass(frozen=True)
 class Stuck:
     lab: Lab
-    bot: Changing
+    bot: ChangeDriver
 
 
 @pytest.fixture(scope="module")
-def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Changing]:
+def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
     booted.guests("pve01", "vm:100")
     booted.wait_for(NODE, command="test -e /var/lib/pve-cluster/db/nodes/pve01/qemu-server/100.conf")
     config = load(config_file(booted, tmp_path_factory.mktemp("bot")))
-    with changing(config, connector(booted)) as parts:
+    with open_driver(config, connector(booted)) as parts:
         yield parts
 
 
 @pytest.fixture
-def stuck(booted: Lab, bot: Changing) -> Stuck:
+def stuck(booted: Lab, bot: ChangeDriver) -> Stuck:
     """Three nodes, the third with its corosync stopped; pve01 has a guest."""
     booted.exec(NODE, "systemctl", "stop", "corosync", check=True)
     booted.wait_members(2, ["pve01", "pve02"])
@@ -62,7 +62,7 @@ def test_a_healthy_member_is_refused_and_what_the_rest_would_lose_is_said(stuck:
 
 
 def test_a_clock_that_would_find_every_step_too_late_is_refused(stuck: Stuck) -> None:
-    with faults.clock_off(stuck.lab, NODE, 90):
+    with faults.clock_skew(stuck.lab, NODE, 90):
         (said,) = stuck.bot.refused(f"reset {NODE}")
     assert said.startswith("The clock of pve03 is 90 s ahead of the bot's")
 
@@ -70,8 +70,8 @@ def test_a_clock_that_would_find_every_step_too_late_is_refused(stuck: Stuck) ->
 def test_a_clock_that_jumps_after_the_approval_supersedes_it(stuck: Stuck) -> None:
     request = stuck.bot.file(f"reset {NODE}")
     stuck.bot.approve(request)
-    with faults.clock_off(stuck.lab, NODE, 90):
-        require(stuck.bot.run(request), State.SUPERSEDED)
+    with faults.clock_skew(stuck.lab, NODE, 90):
+        assert_state(stuck.bot.run(request), State.SUPERSEDED)
 
 
 def test_guests_of_its_own_copy_are_refused(stuck: Stuck) -> None:
@@ -139,8 +139,8 @@ def test_a_guest_that_comes_in_the_last_moment_stops_it_on_the_node(stuck: Stuck
     stuck.bot.approve(request)
     ended = stuck.bot.run(request, lambda _step: in_db(stuck.lab, f"touch nodes/{NODE}/qemu-server/300.conf"))
     in_db(stuck.lab, f"rm nodes/{NODE}/qemu-server/300.conf")
-    require(ended, State.ABORTED)
-    assert "guests: /etc/pve/nodes/pve03/qemu-server/300.conf" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "guests: /etc/pve/nodes/pve03/qemu-server/300.conf" in describe_run(ended)
     assert stuck.lab.exec(NODE, "sh", "-c", f"ls -d {BACKUP}").returncode != 0
 
 
@@ -152,9 +152,9 @@ def test_a_script_that_breaks_says_where_and_leaves_the_door_open(stuck: Stuck) 
         ended = stuck.bot.change(f"reset {NODE}")
     finally:
         lab.exec(NODE, "umount", "/etc/corosync/authkey", check=True)
-    require(ended, State.FAILED)
-    assert "STOPPED with exit code 1 while removing what makes it a member; backup in /var/lib/" in said(ended)
-    assert "what to do: put the backup back, or finish by hand" in said(ended)
+    assert_state(ended, State.FAILED)
+    assert "STOPPED with exit code 1 while removing what makes it a member; backup in /var/lib/" in describe_run(ended)
+    assert "what to do: put the backup back, or finish by hand" in describe_run(ended)
     assert lab.ssh(NODE, "true").returncode == 0
     put_back(lab)
 
@@ -165,19 +165,19 @@ def test_an_armed_watchdog_aborts_the_step(stuck: Stuck) -> None:
         ended = stuck.bot.change(f"reset {NODE}")
     finally:
         stuck.lab.exec(NODE, "rmdir", "/run/watchdog-mux.active", check=True)
-    require(ended, State.ABORTED)
-    assert "the HA watchdog is armed" in said(ended)
+    assert_state(ended, State.ABORTED)
+    assert "the HA watchdog is armed" in describe_run(ended)
 
 
 def test_a_failure_in_local_mode_resumes_the_daemons_and_keeps_the_node_out_of_the_ring(stuck: Stuck) -> None:
     lab = stuck.lab
     lab.exec(NODE, "systemd-run", "--unit=pvescheduler", "sleep", "600", check=True)
     state = "grep State /proc/$(systemctl show --value -p MainPID pvescheduler)/status"
-    with instead(NODE, "rm", f'[ "$2" != /etc/pve/corosync.conf ] || {{ {state}; exit 1; }}; exec /bin/rm "$@"')(lab):
+    with stub_tool(NODE, "rm", f'[ "$2" != /etc/pve/corosync.conf ] || {{ {state}; exit 1; }}; exec /bin/rm "$@"')(lab):
         ended = stuck.bot.change(f"reset {NODE}")
     try:
-        require(ended, State.FAILED)
-        assert "(stopped)" in said(ended)
+        assert_state(ended, State.FAILED)
+        assert "(stopped)" in describe_run(ended)
         assert "(sleeping)" in lab.ssh(NODE, state).stdout
         assert lab.exec(NODE, "systemctl", "start", "corosync").returncode != 0
         assert not stuck.bot.ask(f"reset {NODE} --dry-run").blocked
@@ -189,14 +189,17 @@ def test_a_failure_in_local_mode_resumes_the_daemons_and_keeps_the_node_out_of_t
 def test_a_node_is_separated_and_joins_again_by_hand(stuck: Stuck) -> None:
     lab = stuck.lab
     ended = stuck.bot.change(f"reset {NODE}")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert (
         "pve03 stands alone; 4 keys may log in again, and one did; backup in /var/lib/pve-cluster-bot/backup-"
-        in said(ended)
+        in describe_run(ended)
     )
     report = stuck.bot.reports[-1]
-    assert (report.level, report.headline.to("en")) == (Level.GOOD, "pve03 stands alone, and 4 keys may log in there")
-    assert "/pve-cluster remove pve03" in [each.to("en") for each in report.next]
+    assert (report.level, report.headline.render("en")) == (
+        Severity.GOOD,
+        "pve03 stands alone, and 4 keys may log in there",
+    )
+    assert "/pve-cluster remove pve03" in [each.render("en") for each in report.next]
     assert lab.ssh(NODE, "true").returncode == 0, "a new login"
     assert lab.ssh(NODE, "ls /etc/pve/nodes").stdout == "pve03\n"
     assert lab.ssh(NODE, "ls /etc/corosync /var/lib/corosync").stdout.split() == [
@@ -223,7 +226,7 @@ def test_a_node_that_was_removed_while_it_ran_is_separated_and_joins_again(stuck
     lab.exec(NODE, "systemctl", "restart", "corosync", check=True)
     lab.wait_members(1, [NODE], quorate=False)
     ended = stuck.bot.change(f"reset {NODE}")
-    require(ended, State.SUCCEEDED)
+    assert_state(ended, State.SUCCEEDED)
     assert ended.plan.rests_on["rest_lists_it"] is False
     assert ended.plan.rests_on["ring"] == [3]
     assert stuck.bot.reports[-1].code == ()

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 import pytest
 
-from bot.run import KEPT, Fate, Outcome
-from bot.ssh import run_once
+from bot.connectors.ssh import step_unit
+from bot.core.step_ticket import NODE_STATE_DIR, StepOutcome, StepResult
+from tests.connectors.ssh.sshd import until
 from tests.lab.one_step import PVE01, REFUSED, SUCCEEDED, UNKNOWN, Node
-from tests.ssh.sshd import until
-from tests.test_typed_in_documents import PAGES, blocks
+from tests.project.test_doc_examples import PAGES, blocks
 
 pytestmark = [pytest.mark.smoke, pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)]
 
@@ -30,7 +30,7 @@ def test_what_a_step_prints_is_never_taken_for_the_bots_own_lines(node: Node, li
 
 
 def test_an_exit_code_is_read_as_it_was(node: Node) -> None:
-    assert node.ran(node.ticket("sh", "-c", "exit 3"))[0] == Outcome(Fate.FAILED, 3)
+    assert node.ran(node.ticket("sh", "-c", "exit 3"))[0] == StepResult(StepOutcome.FAILED, 3)
 
 
 def test_what_the_guard_refuses_never_runs(node: Node) -> None:
@@ -42,23 +42,23 @@ def test_what_the_guard_refuses_never_runs(node: Node) -> None:
 
 def test_what_takes_too_long_is_killed(node: Node) -> None:
     found, trace = node.ran(node.ticket("sh", "-c", "echo begun; exec sleep 31.25", timeout_s=1))
-    assert (found.fate, trace.out) == (Fate.TIMED_OUT, "begun\n")
+    assert (found.fate, trace.out) == (StepOutcome.TIMED_OUT, "begun\n")
     assert node.sh("pgrep -xf 'sleep 31.25' || true") == ""
 
 
 def test_what_is_killed_by_a_signal_failed(node: Node) -> None:
-    assert node.ran(node.ticket("sh", "-c", "kill -9 $$"))[0] == Outcome(Fate.FAILED)
+    assert node.ran(node.ticket("sh", "-c", "kill -9 $$"))[0] == StepResult(StepOutcome.FAILED)
 
 
 def test_a_program_that_there_is_not_fails_and_the_node_says_why(node: Node) -> None:
     found, trace = node.ran(node.ticket("no-such-program"))
-    assert found == Outcome(Fate.FAILED, 127)
+    assert found == StepResult(StepOutcome.FAILED, 127)
     assert "no-such-program: not found" in trace.err
 
 
 def test_a_program_that_cannot_be_executed_fails(node: Node) -> None:
     node.sh("echo garbage >/root/garbled; chmod 644 /root/garbled")
-    assert node.ran(node.ticket("/root/garbled"))[0] == Outcome(Fate.FAILED, 126)  # sh(1)
+    assert node.ran(node.ticket("/root/garbled"))[0] == StepResult(StepOutcome.FAILED, 126)  # sh(1)
 
 
 def test_a_step_outlives_that_systemd_reads_its_units_again(node: Node) -> None:
@@ -118,7 +118,7 @@ def test_a_ticket_that_was_used_cannot_be_burnt(node: Node) -> None:
 def test_a_second_start_after_a_run_that_left_no_result_does_not_say_that_it_never_ran(node: Node) -> None:
     ticket = node.ticket("true")
     node.ran(ticket)
-    node.sh(f"rm {KEPT}/{ticket.id}.result")  # as a node that died in the middle
+    node.sh(f"rm {NODE_STATE_DIR}/{ticket.id}.result")  # as a node that died in the middle
     node.nodes.start(ticket)
     node.ended(ticket)
     assert node.found(ticket).fate is UNKNOWN
@@ -127,7 +127,7 @@ def test_a_second_start_after_a_run_that_left_no_result_does_not_say_that_it_nev
 def test_nothing_starts_after_its_last_moment(node: Node) -> None:
     late = replace(node.ticket("touch", "/root/late"), not_after_s=int(time.time()) - 1)
     found, trace = node.ran(late)
-    assert (found.fate, trace.err) == (REFUSED, f"{run_once.TOO_LATE}\n")
+    assert (found.fate, trace.err) == (REFUSED, f"{step_unit.TOO_LATE}\n")
     assert node.sh("ls /root/late 2>&1 || true").endswith("No such file or directory\n")
 
 

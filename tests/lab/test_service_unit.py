@@ -16,8 +16,8 @@ from pathlib import Path
 import pytest
 
 from tests.lab.lab import Lab
-from tests.lab.plan import QNETD
-from tests.wheel import ROOT, install
+from tests.lab.topology import QNETD
+from tests.support.wheel import ROOT, install
 
 DEPLOY, PYTHON = ROOT / "deploy", "/usr/bin/python3"
 UNIT, CONFIG = "pve-cluster-bot", "/etc/pve-cluster-bot/config.toml"

@@ -9,12 +9,12 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
-from bot.action import Unreachable
-from bot.names import Secret
-from bot.run import KEPT, outcome
-from bot.ssh import run_once
-from bot.ssh.run_once import KEPT_BYTES, SECRETS
-from tests.lab.one_step import NEVER, PASSWORD, PVE01, SUCCEEDED, Node, reached
+from bot.connectors.ssh import step_unit
+from bot.connectors.ssh.step_unit import FINAL_OUTPUT_BYTES, SECRETS_DIR
+from bot.core.action import NodeUnreachableError
+from bot.core.names import Secret
+from bot.core.step_ticket import NODE_STATE_DIR, interpret_status
+from tests.lab.one_step import NEVER, PASSWORD, PVE01, SUCCEEDED, Node, connect_node
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)
 
@@ -45,12 +45,12 @@ def test_a_guard_arrives_byte_for_byte(node: Node) -> None:
     guard = "# é ' \" $HOME \\ %s\ntrue"
     ticket = node.ticket("true", guard=guard)
     assert node.ran(ticket)[0] == SUCCEEDED
-    assert node.sh(f"cat {KEPT}/{ticket.id}.guard") == guard
+    assert node.sh(f"cat {NODE_STATE_DIR}/{ticket.id}.guard") == guard
 
 
 def test_what_is_printed_is_capped_and_keeps_its_bytes(node: Node) -> None:
     _, trace = node.ran(node.ticket("sh", "-c", "head -c 300000 /dev/zero | tr '\\0' x; printf '\\377end'"))
-    assert trace.out.encode(errors="surrogateescape") == b"x" * (KEPT_BYTES - 4) + b"\xffend"
+    assert trace.out.encode(errors="surrogateescape") == b"x" * (FINAL_OUTPUT_BYTES - 4) + b"\xffend"
 
 
 def test_a_secret_arrives_and_shows_nowhere_and_is_gone_afterwards(node: Node) -> None:
@@ -62,13 +62,13 @@ def test_a_secret_arrives_and_shows_nowhere_and_is_gone_afterwards(node: Node) -
     node.sh("touch /root/seen")
     trace = node.ended(ticket)
     shown += node.sh(
-        f"journalctl --no-pager -o export | tr -d '\\200-\\377'; cat {KEPT}/{ticket.id}.out {KEPT}/{ticket.id}.err {KEPT}/*.guard"
+        f"journalctl --no-pager -o export | tr -d '\\200-\\377'; cat {NODE_STATE_DIR}/{ticket.id}.out {NODE_STATE_DIR}/{ticket.id}.err {NODE_STATE_DIR}/*.guard"
     )
     assert trace.result == "success exited 0"
     assert node.sh("cat /root/got") == PASSWORD.reveal()
     assert "pw-7c1e" not in shown
     assert unit in shown
-    assert node.sh(f"ls {SECRETS}") == ""
+    assert node.sh(f"ls {SECRETS_DIR}") == ""
 
 
 @pytest.mark.parametrize("how", ["refused", "burnt", "used before"])
@@ -80,25 +80,25 @@ def test_a_secret_that_nobody_read_is_gone_too(node: Node, how: str) -> None:
         node.nodes.burn(ticket)
     node.nodes.start(ticket)
     node.ended(ticket)
-    assert node.sh(f"ls {SECRETS}") == ""
+    assert node.sh(f"ls {SECRETS_DIR}") == ""
 
 
 def test_a_secret_of_a_step_that_could_not_start_goes_when_its_ticket_is_burnt(node: Node) -> None:
     ticket = node.ticket("true", secret=PASSWORD, timeout_s=-1)
     assert "TimeoutStartSec" in node.nodes.start(ticket)
-    assert node.sh(f"cat {SECRETS}/{ticket.id}.in") == PASSWORD.reveal()
+    assert node.sh(f"cat {SECRETS_DIR}/{ticket.id}.in") == PASSWORD.reveal()
     assert node.nodes.burn(ticket)
-    assert node.sh(f"ls {SECRETS}") == ""
+    assert node.sh(f"ls {SECRETS_DIR}") == ""
 
 
 @pytest.mark.parametrize("missing", [1, 4, 5 + 6])
 def test_what_is_cut_off_on_its_way_starts_nothing_and_leaves_no_secret(node: Node, missing: int) -> None:
     ticket = node.ticket("touch", "/root/cut", guard="true\n", secret=Secret("s3cret"))
-    argv, stdin = run_once.start(ticket)
+    argv, stdin = step_unit.start_command(ticket)
     line = shlex.join(("env", "LC_ALL=C", *argv))
     assert node.lab.ssh(PVE01, line, input=stdin.decode()[:-missing]).returncode == 1
     assert node.found(ticket).fate is NEVER
-    assert node.sh(f"ls {SECRETS}") == ""
+    assert node.sh(f"ls {SECRETS_DIR}") == ""
     assert {*node.kept(ticket)} <= {f"{ticket.id}.guard", f"{ticket.id}.run"}
 
 
@@ -108,19 +108,19 @@ def test_a_sudo_login_runs_it_as_root(node: Node) -> None:
         "install -o keeper -m 600 /root/.ssh/authorized_keys /home/keeper/.ssh/authorized_keys; "
         "echo 'keeper ALL=(root) NOPASSWD: ALL' >/etc/sudoers.d/keeper"
     )
-    with reached(node.lab, user="keeper", sudo=True) as nodes:
+    with connect_node(node.lab, user="keeper", sudo=True) as nodes:
         ticket = node.ticket("sh", "-c", "id -u; cat; echo $HOME", secret=Secret("word\n"))
         assert nodes.host(PVE01).login.startswith("keeper@")
         assert nodes.start(ticket) == ""
         assert node.ended(ticket).out == "0\nword\n/root\n"
-        assert outcome(nodes.trace(ticket), nodes.boot_id(PVE01)) == SUCCEEDED
+        assert interpret_status(nodes.trace(ticket), nodes.boot_id(PVE01)) == SUCCEEDED
         assert not nodes.burn(ticket)
 
 
 def test_a_node_that_shows_another_key_than_the_approved_one_is_sent_nothing(node: Node) -> None:
     ticket = replace(node.ticket("true"), fingerprint="SHA256:approved")
-    with pytest.raises(Unreachable, match="nothing was sent"):
+    with pytest.raises(NodeUnreachableError, match="nothing was sent"):
         node.nodes.start(ticket)
-    with pytest.raises(Unreachable, match="nothing was sent"):
+    with pytest.raises(NodeUnreachableError, match="nothing was sent"):
         node.nodes.burn(ticket)
     assert node.kept(ticket) == []

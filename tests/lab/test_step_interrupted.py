@@ -7,10 +7,10 @@ from contextlib import contextmanager
 
 import pytest
 
-from bot.action import Unreachable
-from bot.run import KEPT, outcome
-from tests.lab.one_step import NEVER, PVE01, SUCCEEDED, UNKNOWN, Node, reached
-from tests.ssh.sshd import until
+from bot.core.action import NodeUnreachableError
+from bot.core.step_ticket import NODE_STATE_DIR, interpret_status
+from tests.connectors.ssh.sshd import until
+from tests.lab.one_step import NEVER, PVE01, SUCCEEDED, UNKNOWN, Node, connect_node
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 1, "links": 1}], indirect=True)
 
@@ -21,7 +21,7 @@ def test_a_run_whose_ssh_was_cut_is_found_ended_afterwards(node: Node) -> None:
     node.lab.cut_ssh(PVE01)
     try:
         node.sh("touch /root/cut-now")
-        node.lab.wait_for(PVE01, command=f"test -s {KEPT}/{ticket.id}.result")
+        node.lab.wait_for(PVE01, command=f"test -s {NODE_STATE_DIR}/{ticket.id}.result")
     finally:
         node.lab.heal()
     assert node.ended(ticket).out == "done\n"
@@ -34,8 +34,8 @@ def test_a_run_goes_on_without_the_bot_and_without_sshd(node: Node) -> None:
     node.nodes.close()
     node.sh("pkill -9 sshd; touch /root/no-sshd")
     node.sh("systemctl restart ssh.socket ssh 2>/dev/null || systemctl restart ssh")
-    with reached(node.lab) as again:
-        until(lambda: outcome(again.trace(ticket), node.boot_id) == SUCCEEDED)
+    with connect_node(node.lab) as again:
+        until(lambda: interpret_status(again.trace(ticket), node.boot_id) == SUCCEEDED)
 
 
 @pytest.mark.parametrize("moment", ["running", "not sent"])
@@ -55,17 +55,17 @@ def test_after_a_power_cut_nobody_says_that_it_never_ran(node: Node, moment: str
 
 @contextmanager
 def over_kept(node: Node, mount: str) -> Iterator[None]:
-    node.sh(f"mkdir -p {KEPT}; {mount}")
+    node.sh(f"mkdir -p {NODE_STATE_DIR}; {mount}")
     try:
         yield
     finally:
-        node.sh(f"umount {KEPT}")
+        node.sh(f"umount {NODE_STATE_DIR}")
 
 
-READ_ONLY = f"mount --bind {KEPT} {KEPT}; mount -o remount,bind,ro {KEPT}"
+READ_ONLY = f"mount --bind {NODE_STATE_DIR} {NODE_STATE_DIR}; mount -o remount,bind,ro {NODE_STATE_DIR}"
 
 
-FULL = f"mount -t tmpfs -o size=64k,nr_inodes=1 full {KEPT}"
+FULL = f"mount -t tmpfs -o size=64k,nr_inodes=1 full {NODE_STATE_DIR}"
 
 
 @pytest.mark.parametrize(("mount", "why"), [(READ_ONLY, "Read-only file system"), (FULL, "No space left on device")])
@@ -75,7 +75,7 @@ def test_a_node_that_cannot_write_starts_nothing_and_never_is_not_claimed_of_it(
     ticket = node.ticket("touch", "/root/unwritten")
     with over_kept(node, mount):
         assert why in node.nodes.start(ticket)
-        with pytest.raises(Unreachable, match=why):
+        with pytest.raises(NodeUnreachableError, match=why):
             node.nodes.burn(ticket)
     assert node.sh("ls /root/unwritten 2>&1 || true").endswith("No such file or directory\n")
     assert node.nodes.burn(ticket)
@@ -88,7 +88,7 @@ def test_a_ticket_that_cannot_be_burnt_runs_nothing(node: Node) -> None:
         assert node.nodes.start(ticket) == ""
         node.ended(ticket)
         assert node.found(ticket).fate is NEVER
-        with pytest.raises(Unreachable, match="No space left"):
+        with pytest.raises(NodeUnreachableError, match="No space left"):
             node.nodes.burn(ticket)
     assert node.sh("ls /root/unburnt 2>&1 || true").endswith("No such file or directory\n")
 
@@ -107,7 +107,7 @@ def test_a_node_whose_systemd_does_not_answer_proves_nothing(node: Node) -> None
     ticket = node.ticket("true")
     node.sh("mv /usr/bin/systemctl /usr/bin/systemctl.away")
     try:
-        with pytest.raises(Unreachable, match="cannot tell whether the unit runs"):
+        with pytest.raises(NodeUnreachableError, match="cannot tell whether the unit runs"):
             node.nodes.trace(ticket)
     finally:
         node.sh("mv /usr/bin/systemctl.away /usr/bin/systemctl")
@@ -117,4 +117,6 @@ def test_a_node_that_can_run_changes_is_found_able_and_one_that_cannot_write_is_
     assert [probe.obstacles for probe in node.nodes.probes()] == [()]
     with over_kept(node, READ_ONLY):
         (probe,) = node.nodes.probes()
-    assert [text.to("en") for text in probe.obstacles] == [f"{KEPT} on {node.lab.address(PVE01)} cannot be written"]
+    assert [text.render("en") for text in probe.obstacles] == [
+        f"{NODE_STATE_DIR} on {node.lab.address(PVE01)} cannot be written"
+    ]

@@ -14,16 +14,16 @@ from pathlib import Path
 
 import pytest
 
-from bot.action import Level
-from bot.config import load
-from bot.request import Request, State
-from bot.steady import now_us
-from bot.watch import Watch
+from bot.approvals.request import Request, State
+from bot.config.loader import load
+from bot.core.action import Severity
+from bot.services.clock import now_us
+from bot.services.monitoring.post_run import DriftCheck
+from tests.lab.change_driver import ChangeDriver, assert_state, open_driver
 from tests.lab.conftest import config_file
 from tests.lab.lab import READY, Lab
 from tests.lab.network import connector
 from tests.lab.removal import power_off, power_on_as_it_was
-from tests.lab.running_changes import Changing, changing, require
 
 pytestmark = pytest.mark.parametrize("booted", [{"count": 3, "links": 2, "standalone": True}], indirect=True)
 STORY = (
@@ -40,21 +40,21 @@ STORY = (
 @dataclass(frozen=True)
 class Site:
     lab: Lab
-    bot: Changing
+    bot: ChangeDriver
     config: Path
 
     def done(self, line: str) -> Request:
         """Asked for by alice, approved by bob, run; and what was seen afterwards is good."""
         ended = self.bot.change(line)
-        require(ended, State.SUCCEEDED)
-        assert self.bot.reports[-1].level is Level.GOOD, self.bot.reports[-1]
+        assert_state(ended, State.SUCCEEDED)
+        assert self.bot.reports[-1].level is Severity.GOOD, self.bot.reports[-1]
         return ended
 
     def links(self, node: str) -> str:
         return " ".join(f"--link{n} {self.lab.address(node, f'link{n}')}" for n in range(2))
 
     def watch(self) -> None:
-        Watch(self.bot.docket, self.bot.workflow, self.bot.tell, now_us).look()
+        DriftCheck(self.bot.docket, self.bot.workflow, self.bot.tell, now_us).check_all()
 
     def story(self, request: Request) -> list[str]:
         """What `audit show` tells of it."""
@@ -66,7 +66,7 @@ class Site:
 @pytest.fixture
 def site(booted: Lab, tmp_path: Path) -> Iterator[Site]:
     path = config_file(booted, tmp_path)
-    with changing(load(path), connector(booted)) as bot:
+    with open_driver(load(path), connector(booted)) as bot:
         yield Site(booted, bot, path)
 
 
@@ -78,7 +78,7 @@ def comes_back(site: Site) -> None:
     site.lab.wait_members(1, ["pve03"], quorate=False)
     site.watch()
     site.watch()
-    assert [report.level for report in site.bot.reports[reported:]] == [Level.BAD]
+    assert [report.level for report in site.bot.reports[reported:]] == [Severity.BAD]
 
 
 def test_a_cluster_is_built_loses_a_node_and_gets_it_back(site: Site) -> None:
@@ -102,7 +102,7 @@ def test_a_cluster_is_built_loses_a_node_and_gets_it_back(site: Site) -> None:
     lab.wait_members(3)
     answer = site.bot.ask("status")
     assert answer.report is not None
-    assert answer.report.level is Level.GOOD, answer.report
+    assert answer.report.level is Severity.GOOD, answer.report
 
     for request in requests:
         told = [kind for kind in dict.fromkeys(site.story(request)) if kind in STORY]

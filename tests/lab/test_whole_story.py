@@ -9,11 +9,11 @@ from typing import Any
 
 import pytest
 
-from tests.demo.running import Site
+from tests.demo.demo_process import Site
 from tests.lab import story
+from tests.lab.bot_server import serve_bot
 from tests.lab.lab import Lab
-from tests.lab.served import served
-from tests.lab.story import GOOD, STATEMENT, Chapter, Story
+from tests.lab.story import GOOD, STATEMENT, CompletedRequest, Story
 
 pytestmark = [pytest.mark.smoke, pytest.mark.parametrize("booted", [story.NODES], indirect=True)]
 ALICE, BOB, BOT = "T0LOCAL/U0ALICE", "T0LOCAL/U0BOB", "bot"
@@ -42,7 +42,7 @@ TOLD = (
 async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quorum_and_gets_both_back(
     booted: Lab, tmp_path: Path
 ) -> None:
-    async with served(booted, tmp_path, tables=story.qnetd_table(booted)) as site:
+    async with serve_bot(booted, tmp_path, tables=story.qnetd_table(booted)) as site:
         told = Story(booted, site)
         await asyncio.to_thread(told.tell)
         await asyncio.to_thread(is_healthy, site)
@@ -64,7 +64,7 @@ def is_healthy(site: Site) -> None:
         assert not {"⛔", "❔"} & {*site.types(line)}
 
 
-def is_in_the_ledger(site: Site, chapters: list[Chapter]) -> None:
+def is_in_the_ledger(site: Site, chapters: list[CompletedRequest]) -> None:
     """From the first question to the last success, each in its turn, and nothing that did not go well."""
     events: list[dict[str, Any]] = site.ask("audit", "list", "--json", "--limit", "10000")["events"]
     kinds = {event["kind"] for event in events}

@@ -10,7 +10,7 @@ from tests.lab.kernel import LabError
 PAUSE_S = 0.1
 
 
-def wait_out(problem: Callable[[str], str], nodes: Iterable[str], timeout_s: float) -> None:
+def wait_until_clear(problem: Callable[[str], str], nodes: Iterable[str], timeout_s: float) -> None:
     """Until *problem* says "" of each of *nodes*. Raise `LabError` with what it says of one after *timeout_s* seconds.
 
     Between two looks it rests for twice as long as one takes.

@@ -20,7 +20,7 @@ class Clock:
         self.is_postgres = self.engine.dialect.name == "postgresql"
         if self.is_postgres:
             with self.engine.begin() as connection:
-                for statement in _OVERSHADOW:
+                for statement in _OVERRIDE_CLOCK:
                     connection.execute(text(statement))
             self.engine.dispose()  # the search path holds for new connections
         self.set(self.at_us)
@@ -35,7 +35,7 @@ class Clock:
                 connection.execute(text("UPDATE test_clock SET at_us = :at_us"), {"at_us": at_us})
 
 
-_OVERSHADOW = (
+_OVERRIDE_CLOCK = (
     "CREATE TABLE test_clock (at_us bigint)",
     "INSERT INTO test_clock VALUES (0)",
     (

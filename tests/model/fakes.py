@@ -5,14 +5,14 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 
-from bot.action import Call, Output, Unreachable
-from bot.names import NodeName
-from bot.people import Account, Standing, Who
-from bot.plan import Host
-from bot.run import Ticket, Trace
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import NodeName
+from bot.core.plan import Host
+from bot.core.step_ticket import StepStatus, StepTicket
 from tests.model.flow import GROUPS, PERSON
-from tests.model.hands import Hand
-from tests.numbered import PVE01
+from tests.model.stepping import SteppedWorker
+from tests.support.counter_action import PVE01
 
 
 def account(name: str) -> Account:
@@ -25,26 +25,32 @@ class FakePeople:
 
     gone: bool = False
 
-    def who_now(self, account: Account) -> Who:
+    def who_now(self, account: Account) -> User:
         name = account.user
         person, groups = PERSON[name], frozenset(GROUPS[PERSON[name]])
         is_gone = name == "m" and self.gone
-        standing = Standing.EXTERNAL if name == "x" else Standing.DEACTIVATED if is_gone else Standing.MEMBER
-        return Who(account, person, name, standing, "en", groups)
+        standing = (
+            MembershipStatus.EXTERNAL
+            if name == "x"
+            else MembershipStatus.DEACTIVATED
+            if is_gone
+            else MembershipStatus.MEMBER
+        )
+        return User(account, person, name, standing, "en", groups)
 
     def require_ours_now(self, channel: str) -> None:
         assert channel == "C1"
 
 
 @dataclass(frozen=True)
-class LookingNodes:
+class ReadOnlyNodes:
     """What workflow and filing ask: the number, and who the node is."""
 
     node: FakeNode
     names: tuple[NodeName, ...] = (PVE01,)
 
-    def ask(self, calls: Sequence[Call]) -> list[Output | Unreachable]:
-        return [Output(call.node, 0, str(self.node.number)) for call in calls]
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        return [CommandResult(call.node, 0, str(self.node.number)) for call in calls]
 
     def host(self, _node: NodeName) -> Host:
         return Host("root@192.0.2.1:22", "SHA256:key")
@@ -59,13 +65,13 @@ class FakeNode:
 
     number: int = 0
     boots: int = 0
-    tickets: dict[str, Trace] = field(default_factory=dict)
+    tickets: dict[str, StepStatus] = field(default_factory=dict)
     runs: list[str] = field(default_factory=list)
 
     def boot_id(self, _node: NodeName) -> str:
         return f"boot-{self.boots}"
 
-    def start(self, ticket: Ticket) -> str:
+    def start(self, ticket: StepTicket) -> str:
         if ticket.id in self.tickets:
             return ""
         if ticket.guard != str(self.number):
@@ -75,10 +81,10 @@ class FakeNode:
         self.tickets[ticket.id] = self._trace(spent=True, is_active=True)
         return ""
 
-    def trace(self, ticket: Ticket) -> Trace:
+    def trace(self, ticket: StepTicket) -> StepStatus:
         return replace(self.tickets.get(ticket.id, self._trace()), boot_id=f"boot-{self.boots}")
 
-    def burn(self, ticket: Ticket) -> bool:
+    def burn(self, ticket: StepTicket) -> bool:
         if ticket.id in self.tickets:
             return False
         self.tickets[ticket.id] = self._trace(spent=True)
@@ -94,28 +100,28 @@ class FakeNode:
         self.end("")
         self.boots += 1
 
-    def _trace(self, *, spent: bool = False, is_active: bool = False, result: str = "") -> Trace:
-        return Trace(f"boot-{self.boots}", spent, is_active, result)
+    def _trace(self, *, spent: bool = False, is_active: bool = False, result: str = "") -> StepStatus:
+        return StepStatus(f"boot-{self.boots}", spent, is_active, result)
 
 
 @dataclass(frozen=True)
-class WaitingNodes:
+class SteppedNodes:
     """The nodes of one worker: start, trace and burn are acts."""
 
     node: FakeNode
-    hand: Hand
+    hand: SteppedWorker
 
     def boot_id(self, node: NodeName) -> str:
         return self.node.boot_id(node)
 
-    def start(self, ticket: Ticket) -> str:
+    def start(self, ticket: StepTicket) -> str:
         self.hand.wait("start")
         return self.node.start(ticket)
 
-    def trace(self, ticket: Ticket) -> Trace:
+    def trace(self, ticket: StepTicket) -> StepStatus:
         self.hand.wait("follow")
         return self.node.trace(ticket)
 
-    def burn(self, ticket: Ticket) -> bool:
+    def burn(self, ticket: StepTicket) -> bool:
         self.hand.wait("burn")
         return self.node.burn(ticket)

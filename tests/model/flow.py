@@ -12,21 +12,21 @@ from enum import StrEnum
 from itertools import chain
 from typing import NamedTuple
 
-from bot.request import State
+from bot.approvals.request import State
 
 PERSON = {"r": "r", "r2": "r", "a": "a", "b": "b", "m": "m", "x": "x"}  # r2: the requester's other account
 GROUPS = {"r": {"g1"}, "a": {"g1", "g2"}, "b": {"g2"}, "m": {"g1"}, "x": {"g1"}}  # m leaves; x is an outsider
-NEED = ("g1", "g2")
+REQUIRED_GROUPS = ("g1", "g2")
 APPROVE_BY, RUN_WITHIN, LAST_TICK = 2, 1, 3
-MOST_CLAIMS, MOST_CRASHES = 3, 2
+MAX_CLAIMS, MAX_CRASHES = 3, 2
 
 CLOSED = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED})
 
 Bugs = frozenset[str]
-NONE: Bugs = frozenset()
+NO_BUGS: Bugs = frozenset()
 
 
-class At(StrEnum):
+class Phase(StrEnum):
     """What a worker will do next."""
 
     IDLE = "idle"
@@ -40,7 +40,7 @@ class At(StrEnum):
     TELL = "tell"
 
 
-class Node(StrEnum):
+class TicketState(StrEnum):
     """What became of the ticket on the node."""
 
     WHOLE = "whole"
@@ -55,13 +55,13 @@ class Node(StrEnum):
 class Worker(NamedTuple):
     """*fence*: of its claim, or the one it saw. *found*: what it will record. *valid*: the approvers, when it looked."""
 
-    at: At = At.IDLE
+    at: Phase = Phase.IDLE
     fence: int = 0
     found: str = ""
     valid: bool = True
 
 
-class Flow(NamedTuple):
+class ModelState(NamedTuple):
     """*flaw*, *broken*: the invariant that the claim, then the run, went against."""
 
     state: State = State.PENDING
@@ -74,7 +74,7 @@ class Flow(NamedTuple):
     fence: int = 0
     progress: str = "todo"
     stopping: bool = False
-    node: Node = Node.WHOLE
+    node: TicketState = TicketState.WHOLE
     rebooted: bool = False  # since the step was begun
     workers: tuple[Worker, ...] = (Worker(), Worker())
     crashes: int = 0
@@ -99,37 +99,37 @@ class Step(NamedTuple):
         return f"{self.who} {self.what}".strip()
 
 
-Next = tuple[Step, Flow]
+Successor = tuple[Step, ModelState]
 
 
-def following(flow: Flow, bugs: Bugs = NONE) -> Iterator[Next]:
-    from tests.model.people import by_people
-    from tests.model.workers import by_workers
+def successors(flow: ModelState, bugs: Bugs = NO_BUGS) -> Iterator[Successor]:
+    from tests.model.people import user_steps
+    from tests.model.workers import worker_steps
 
-    for step, after in chain(_by_the_world(flow), by_people(flow, bugs), by_workers(flow, bugs)):
+    for step, after in chain(_environment_steps(flow), user_steps(flow, bugs), worker_steps(flow, bugs)):
         yield step, after._replace(closed=True) if after.state in CLOSED else after
 
 
-def _by_the_world(flow: Flow) -> Iterator[Next]:
+def _environment_steps(flow: ModelState) -> Iterator[Successor]:
     """Only where it can still matter: time and people until the step is begun, the cluster until the ticket is spent."""
     waits = flow.state is State.PENDING or flow.is_untouched
     if waits and flow.tick < LAST_TICK:
         yield Step("tick"), flow._replace(tick=flow.tick + 1)
     if waits and not flow.gone:
         yield Step("is deactivated", "m"), flow._replace(gone=True)
-    if not flow.changed and (waits or flow.state is State.RUNNING) and flow.node is Node.WHOLE:
+    if not flow.changed and (waits or flow.state is State.RUNNING) and flow.node is TicketState.WHOLE:
         yield Step("cluster changes"), flow._replace(changed=True)
     if (flow.state is State.PENDING and flow.tick >= APPROVE_BY) or (
         flow.state is State.APPROVED and flow.tick >= flow.run_by
     ):
         yield Step("sweep"), flow._replace(state=State.EXPIRED)
-    yield from _by_the_node(flow)
+    yield from _node_steps(flow)
 
 
-def _by_the_node(flow: Flow) -> Iterator[Next]:
-    if flow.node is Node.ACTIVE:
-        yield Step("node ends well"), flow._replace(node=Node.DONE)
-        yield Step("node ends badly"), flow._replace(node=Node.FAILED)
+def _node_steps(flow: ModelState) -> Iterator[Successor]:
+    if flow.node is TicketState.ACTIVE:
+        yield Step("node ends well"), flow._replace(node=TicketState.DONE)
+        yield Step("node ends badly"), flow._replace(node=TicketState.FAILED)
     if flow.progress == "started" and not flow.rebooted:
-        node = Node.LOST if flow.node is Node.ACTIVE else flow.node
+        node = TicketState.LOST if flow.node is TicketState.ACTIVE else flow.node
         yield Step("node reboots"), flow._replace(node=node, rebooted=True)

@@ -4,32 +4,48 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from bot.request import State
-from tests.model.flow import APPROVE_BY, CLOSED, GROUPS, NEED, NONE, PERSON, RUN_WITHIN, Bugs, Flow, Next, Step
+from bot.approvals.request import State
+from tests.model.flow import (
+    APPROVE_BY,
+    CLOSED,
+    GROUPS,
+    NO_BUGS,
+    PERSON,
+    REQUIRED_GROUPS,
+    RUN_WITHIN,
+    Bugs,
+    ModelState,
+    Step,
+    Successor,
+)
 
 
-def enough(accounts: Iterable[str], bugs: Bugs = NONE) -> bool:
+def meets_quota(accounts: Iterable[str], bugs: Bugs = NO_BUGS) -> bool:
     """Whether distinct people, none of them the requester, fill both places."""
     people = {account if "accounts" in bugs else PERSON[account] for account in accounts}
-    able = {p: GROUPS[PERSON[p]] | ({*NEED} if "self" in bugs else set()) for p in people if p != "r" or "self" in bugs}
+    able = {
+        p: GROUPS[PERSON[p]] | ({*REQUIRED_GROUPS} if "self" in bugs else set())
+        for p in people
+        if p != "r" or "self" in bugs
+    }
     if "flat" in bugs:  # any one of the reviewers will do
         return bool(able)
     if "slots" in bugs:  # one person fills two places
-        return {*NEED} <= set().union(*able.values())
-    return any(NEED[0] in able[p] and NEED[1] in able[q] for p in able for q in able if p != q)
+        return {*REQUIRED_GROUPS} <= set().union(*able.values())
+    return any(REQUIRED_GROUPS[0] in able[p] and REQUIRED_GROUPS[1] in able[q] for p in able for q in able if p != q)
 
 
-def present(flow: Flow, accounts: frozenset[str]) -> frozenset[str]:
+def active_accounts(flow: ModelState, accounts: frozenset[str]) -> frozenset[str]:
     return accounts - {"m"} if flow.gone else accounts
 
 
-def truly_enough(accounts: frozenset[str]) -> bool:
+def meets_correct_quota(accounts: frozenset[str]) -> bool:
     """What must hold, whatever mistake the rules have."""
-    return enough(accounts - {"x"})
+    return meets_quota(accounts - {"x"})
 
 
-def by_people(flow: Flow, bugs: Bugs) -> Iterator[Next]:
-    yield from _approving(flow, bugs)
+def user_steps(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
+    yield from _approval_steps(flow, bugs)
     if flow.state is State.PENDING and (flow.tick < APPROVE_BY):
         yield Step("denies", "b"), flow._replace(state=State.DENIED)
     if flow.state in {State.PENDING, State.APPROVED}:
@@ -38,10 +54,10 @@ def by_people(flow: Flow, bugs: Bugs) -> Iterator[Next]:
         yield Step("stops", "a"), flow._replace(state=State.DENIED)
     if flow.state is State.RUNNING and flow.progress == "todo" and not flow.stopping:
         yield Step("stops", "a"), flow._replace(stopping=True)
-    yield from _settling(flow)
+    yield from _reconcile_steps(flow)
 
 
-def _approving(flow: Flow, bugs: Bugs) -> Iterator[Next]:
+def _approval_steps(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
     late = "late" in bugs and flow.state in CLOSED
     if not (flow.state is State.PENDING or late) or (flow.tick >= APPROVE_BY and "noexpiry" not in bugs):
         return
@@ -49,10 +65,10 @@ def _approving(flow: Flow, bugs: Bugs) -> Iterator[Next]:
     for account, person in PERSON.items():
         is_new = account not in flow.votes if "accounts" in bugs else person not in voted
         if is_new and _may_vote(account, flow, bugs):
-            yield Step("approves", account), _counted(flow, account, bugs)
+            yield Step("approves", account), _add_vote(flow, account, bugs)
 
 
-def _may_vote(account: str, flow: Flow, bugs: Bugs) -> bool:
+def _may_vote(account: str, flow: ModelState, bugs: Bugs) -> bool:
     if account == "x":
         return "external" in bugs
     if account == "m" and flow.gone:
@@ -62,20 +78,20 @@ def _may_vote(account: str, flow: Flow, bugs: Bugs) -> bool:
     return True
 
 
-def _counted(flow: Flow, account: str, bugs: Bugs) -> Flow:
+def _add_vote(flow: ModelState, account: str, bugs: Bugs) -> ModelState:
     votes = flow.votes | {account}
-    counted = votes if "deactivated" in bugs else present(flow, votes)
-    if not enough(counted, bugs):
+    counted = votes if "deactivated" in bugs else active_accounts(flow, votes)
+    if not meets_quota(counted, bugs):
         return flow._replace(votes=votes)
     return flow._replace(votes=votes, state=State.APPROVED, run_by=flow.tick + RUN_WITHIN)
 
 
-def _settling(flow: Flow) -> Iterator[Next]:
+def _reconcile_steps(flow: ModelState) -> Iterator[Successor]:
     if flow.state is State.INDETERMINATE:
         for account in sorted({"a", "b"} - flow.said):
             said = flow.said | {account}
-            yield Step("says it did", account), flow._replace(said=said, state=_settled(said))
+            yield Step("says it did", account), flow._replace(said=said, state=_reconciled_state(said))
 
 
-def _settled(said: frozenset[str]) -> State:
-    return State.RECONCILED if enough(said) else State.INDETERMINATE
+def _reconciled_state(said: frozenset[str]) -> State:
+    return State.RECONCILED if meets_quota(said) else State.INDETERMINATE

@@ -9,52 +9,51 @@ from typing import cast
 
 from sqlalchemy import Engine
 
-from bot.act import Act, Deed
-from bot.demand import Slot
-from bot.docket import Docket
-from bot.filing import filed
-from bot.follow import Follower
-from bot.judge import Judge
-from bot.look import Hands, Nodes
-from bot.message import Asked
-from bot.names import ClusterName, Secret
-from bot.policy import Rule
-from bot.request import Progress, Request, State, Verdict
-from bot.runner import Runner
-from bot.store.docket import SqlDocket, file
-from bot.store.engine import writing
-from bot.store.ledger import SqlLedger
-from bot.sweep import Called, Sweep
-from bot.text import Refused
-from bot.workflow import Cluster, Workflow
-from tests.model.fakes import FakeNode, FakePeople, LookingNodes, WaitingNodes, account
-from tests.model.flow import APPROVE_BY, RUN_WITHIN, At, Flow, Node, Step
-from tests.model.hands import Hand, WaitingDocket
-from tests.model.turn import TURN
+from bot.approvals.messages import InboundCommand, Interaction, InteractionType
+from bot.approvals.repository import RequestRepository
+from bot.approvals.request import Progress, Request, State, Verdict
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.gather import NodeReader, StepExecutor
+from bot.commands.policy import Rule
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.submission import build_request
+from bot.core.i18n import UserError
+from bot.core.names import ClusterName, Secret
+from bot.services.approval_service import ApprovalService
+from bot.services.execution.runner import Runner
+from bot.services.execution.step_monitor import StepMonitor
+from bot.services.request_timers import GroupMembers, RequestTimers
+from bot.store.db.engine import write_tx
+from bot.store.ledger.chain import SqlLedger
+from bot.store.repositories.requests import SqlRequestRepository, insert_request
+from tests.model.fakes import FakeNode, FakePeople, ReadOnlyNodes, SteppedNodes, account
+from tests.model.flow import APPROVE_BY, RUN_WITHIN, ModelState, Phase, Step, TicketState
+from tests.model.sample_action import TURN
+from tests.model.stepping import SteppedRepository, SteppedWorker
 
 TICK_US = 900_000_000
 RULE = Rule(
-    approvals=(Slot("g1"), Slot("g2")),
+    approvals=(ApproverQuota("g1"), ApproverQuota("g2")),
     approve_within_s=APPROVE_BY * TICK_US // 1_000_000,
     execute_within_s=RUN_WITHIN * TICK_US // 1_000_000,
 )
-CHANGES = frozenset({At.SUPERSEDE, At.CLAIM, At.BEGIN, At.RECORD, At.TELL})
-DEEDS = {
-    "approves": Deed.APPROVE,
-    "denies": Deed.DENY,
-    "cancels": Deed.CANCEL,
-    "stops": Deed.STOP,
-    "says it did": Deed.DID,
+CHANGES = frozenset({Phase.SUPERSEDE, Phase.CLAIM, Phase.BEGIN, Phase.RECORD, Phase.TELL})
+INTERACTIONS = {
+    "approves": InteractionType.APPROVE,
+    "denies": InteractionType.DENY,
+    "cancels": InteractionType.CANCEL,
+    "stops": InteractionType.STOP,
+    "says it did": InteractionType.DID,
 }
 ENDS = {"node ends well": "success exited 0", "node ends badly": "exit-code exited 3"}
 PROGRESS = {Progress.NEVER: Progress.REFUSED}  # the model has one word for both
 NODES = {
-    (False, False, ""): {Node.WHOLE},
-    (True, False, ""): {Node.BURNT, Node.LOST},
-    (True, True, ""): {Node.ACTIVE},
-    (True, False, "success exited 0"): {Node.DONE},
-    (True, False, "exit-code exited 3"): {Node.FAILED},
-    (True, False, "exit-code"): {Node.REFUSED},
+    (False, False, ""): {TicketState.WHOLE},
+    (True, False, ""): {TicketState.BURNT, TicketState.LOST},
+    (True, True, ""): {TicketState.ACTIVE},
+    (True, False, "success exited 0"): {TicketState.DONE},
+    (True, False, "exit-code exited 3"): {TicketState.FAILED},
+    (True, False, "exit-code"): {TicketState.REFUSED},
 }
 
 
@@ -70,24 +69,26 @@ class Replay:
     people: FakePeople = field(default_factory=FakePeople)
 
     def __post_init__(self) -> None:
-        looking = cast("Nodes", LookingNodes(self.node))
-        hands = cast("Hands", looking)
+        looking = cast("NodeReader", ReadOnlyNodes(self.node))
+        hands = cast("StepExecutor", looking)
         cluster = Cluster(ClusterName(self.name), looking, frozenset({"C1"}), hands=hands)
-        self.workflow = Workflow({cluster.name: cluster}, {"turn": TURN}, (RULE,))
-        self.docket = SqlDocket(self.engine, self.now_us)
+        self.workflow = CommandProcessor({cluster.name: cluster}, {"turn": TURN}, (RULE,))
+        self.docket = SqlRequestRepository(self.engine, self.now_us)
         ledger = SqlLedger(self.engine, self.now_us)
         alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line
-        self.judge = Judge(self.docket, self.people, ledger.record, alarm, rules=self.workflow, channels=self.people)
-        self.sweep = Sweep(
-            self.docket, self.workflow, lambda _request, _due: (), lambda _group: Called(), lambda _id: ()
+        self.judge = ApprovalService(
+            self.docket, self.people, ledger.record, alarm, rules=self.workflow, channels=self.people
         )
-        self.hands = [Hand(partial(self._work, f"worker-{number}")) for number in (0, 1)]
-        self._file()
+        self.sweep = RequestTimers(
+            self.docket, self.workflow, lambda _request, _due: (), lambda _group: GroupMembers(), lambda _id: ()
+        )
+        self.hands = [SteppedWorker(partial(self._work, f"worker-{number}")) for number in (0, 1)]
+        self._submit()
 
-    def take(self, step: Step) -> Refused | None:
+    def take(self, step: Step) -> UserError | None:
         """What the step does here; the refusal, if a person may not."""
-        if step.what in DEEDS:
-            return self._act(DEEDS[step.what], step.who)
+        if step.what in INTERACTIONS:
+            return self._act(INTERACTIONS[step.what], step.who)
         if step.who.isdecimal():
             hand = self.hands[int(step.who)]
             hand.kill() if step.what == "crashes" else hand.go()
@@ -95,10 +96,10 @@ class Replay:
             self._world(step)
         return None
 
-    def differences(self, flow: Flow) -> list[str]:
+    def differences(self, flow: ModelState) -> list[str]:
         """Where what is differs from what the model says."""
         request = self.request
-        is_, says = self._seen(request), self._said(flow, request)
+        is_, says = self._actual(request), self._expected(flow, request)
         return [f"{key}: {is_[key]!r}, the model says {says[key]!r}" for key in is_ if is_[key] != says[key]]
 
     def close(self) -> None:
@@ -111,11 +112,11 @@ class Replay:
         assert request is not None
         return request
 
-    def _seen(self, request: Request) -> dict[str, object]:
+    def _actual(self, request: Request) -> dict[str, object]:
         return {
             "state": request.state,
-            "votes": {vote.account.user for vote in request.said(Verdict.APPROVE)},
-            "said": {vote.account.user for vote in request.said(Verdict.DID)},
+            "votes": {vote.account.user for vote in request.votes_for(Verdict.APPROVE)},
+            "said": {vote.account.user for vote in request.votes_for(Verdict.DID)},
             "fence": request.fence,
             "progress": PROGRESS.get(request.steps[0].progress, request.steps[0].progress),
             "stopping": bool(request.stop_by),
@@ -125,7 +126,7 @@ class Replay:
             "workers": [hand.at for hand in self.hands],
         }
 
-    def _said(self, flow: Flow, request: Request) -> dict[str, object]:
+    def _expected(self, flow: ModelState, request: Request) -> dict[str, object]:
         trace = self.node.tickets.get(f"{request.id}-0")
         is_ = (trace.spent, trace.is_active, trace.result) if trace else (False, False, "")
         return {
@@ -141,10 +142,10 @@ class Replay:
             "workers": ["change" if worker.at in CHANGES else str(worker.at) for worker in flow.workers],
         }
 
-    def _act(self, deed: Deed, name: str) -> Refused | None:
+    def _act(self, deed: InteractionType, name: str) -> UserError | None:
         try:
-            self.judge.hear(Act(deed, self.name, "button", self.request.plan_hash), account(name))
-        except Refused as refused:
+            self.judge.handle(Interaction(deed, self.name, "button", self.request.plan_hash), account(name))
+        except UserError as refused:
             return refused
         return None
 
@@ -157,28 +158,28 @@ class Replay:
             case "is deactivated":
                 self.people.gone = True
             case "sweep":
-                self.sweep.by_time()
+                self.sweep.fire_due_timers()
             case "node reboots":
                 self.node.reboot()
             case _:
                 self.node.end(ENDS[step.what])
 
-    def _work(self, owner: str, hand: Hand) -> None:
-        docket = cast("Docket", WaitingDocket(self.docket, hand))
-        hands = cast("Hands", WaitingNodes(self.node, hand))
-        follower = Follower({ClusterName(self.name): hands}, self.now_us, lambda _s: None, Secret)
+    def _work(self, owner: str, hand: SteppedWorker) -> None:
+        docket = cast("RequestRepository", SteppedRepository(self.docket, hand))
+        hands = cast("StepExecutor", SteppedNodes(self.node, hand))
+        follower = StepMonitor({ClusterName(self.name): hands}, self.now_us, lambda _s: None, Secret)
         runner = Runner(
             docket, self.workflow, self.people, lambda _request, _report: (), follower, lambda _s: None, owner
         )
         runner.run(self.name)
 
-    def _file(self) -> None:
+    def _submit(self) -> None:
         asker = self.people.who_now(account("r"))
-        answer = self.workflow.answer("turn", asker, "C1")
+        answer = self.workflow.process("turn", asker, "C1")
         assert answer.proposal is not None, answer
         self.start_us = self.now_us()
-        asked = Asked(self.name, "turn", asker.account, "slack", self.start_us, "C1")
-        request = filed(answer.proposal, asked, asker, self.name, "C1", self.start_us)
+        asked = InboundCommand(self.name, "turn", asker.account, "slack", self.start_us, "C1")
+        request = build_request(answer.proposal, asked, asker, self.name, "C1", self.start_us)
         assert request.state is State.PENDING
-        with writing(self.engine) as connection:
-            file(connection, request, ("C1",), self.start_us)
+        with write_tx(self.engine) as connection:
+            insert_request(connection, request, ("C1",), self.start_us)

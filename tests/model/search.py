@@ -6,42 +6,42 @@ from collections import deque
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 
-from bot.request import OPEN, State
-from tests.model.flow import NONE, Bugs, Flow, Next, Step, following
+from bot.approvals.request import OPEN, State
+from tests.model.flow import NO_BUGS, Bugs, ModelState, Step, Successor, successors
 
 NEVER_RAN = frozenset({State.DENIED, State.CANCELLED, State.EXPIRED, State.SUPERSEDED, State.ABORTED})
-MOST_STATES = 500_000
+MAX_STATES = 500_000
 
-Came = tuple[Step, Flow] | None
+Predecessor = tuple[Step, ModelState] | None
 
 
 @dataclass(frozen=True)
-class Found:
+class SearchResult:
     """*broken*: the invariant, "" for none; *path*: the shortest way there. *states*: all that can be reached."""
 
     broken: str
     path: tuple[Step, ...]
-    states: Mapping[Flow, Came]
+    states: Mapping[ModelState, Predecessor]
 
 
-def search(bugs: Bugs = NONE) -> Found:
-    start = Flow()
-    seen: dict[Flow, Came] = {start: None}
+def search(bugs: Bugs = NO_BUGS) -> SearchResult:
+    start = ModelState()
+    seen: dict[ModelState, Predecessor] = {start: None}
     waiting = deque([start])
     while waiting:
         flow = waiting.popleft()
-        if broken := wrong(flow):
-            return Found(broken, _path(seen, flow), seen)
-        for step, after in _following(flow, bugs):
+        if broken := violated_invariant(flow):
+            return SearchResult(broken, _path(seen, flow), seen)
+        for step, after in _canonical_successors(flow, bugs):
             if after not in seen:
                 seen[after] = (step, flow)
                 waiting.append(after)
-        if len(seen) > MOST_STATES:
+        if len(seen) > MAX_STATES:
             raise AssertionError(f"{flow} the model has grown beyond its bounds")
-    return Found("", (), seen)
+    return SearchResult("", (), seen)
 
 
-def wrong(flow: Flow) -> str:
+def violated_invariant(flow: ModelState) -> str:
     """The invariant that does not hold here. I9: what is told is what happened."""
     if flow.broken:
         return flow.broken
@@ -49,11 +49,11 @@ def wrong(flow: Flow) -> str:
     return "I9" if told_wrongly else ""
 
 
-def stuck(states: Mapping[Flow, Came], bugs: Bugs = NONE) -> list[Flow]:
+def stuck_states(states: Mapping[ModelState, Predecessor], bugs: Bugs = NO_BUGS) -> list[ModelState]:
     """Those from which no end can be reached any more."""
-    before: dict[Flow, list[Flow]] = {}
+    before: dict[ModelState, list[ModelState]] = {}
     for flow in states:
-        for _, after in _following(flow, bugs):
+        for _, after in _canonical_successors(flow, bugs):
             before.setdefault(after, []).append(flow)
     good = {flow for flow in states if flow.state not in OPEN}
     waiting = list(good)
@@ -65,13 +65,13 @@ def stuck(states: Mapping[Flow, Came], bugs: Bugs = NONE) -> list[Flow]:
     return [flow for flow in states if flow not in good]
 
 
-def _following(flow: Flow, bugs: Bugs) -> Iterator[Next]:
+def _canonical_successors(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
     """Two workers that change places are the same state."""
-    for step, after in following(flow, bugs):
+    for step, after in successors(flow, bugs):
         yield step, after._replace(workers=tuple(sorted(after.workers)))
 
 
-def _path(seen: Mapping[Flow, Came], flow: Flow) -> tuple[Step, ...]:
+def _path(seen: Mapping[ModelState, Predecessor], flow: ModelState) -> tuple[Step, ...]:
     path: list[Step] = []
     came = seen[flow]
     while came is not None:

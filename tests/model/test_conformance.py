@@ -5,12 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from bot.request import State
-from bot.store.ledger import SqlLedger
+from bot.approvals.request import State
+from bot.store.ledger.chain import SqlLedger
 from tests.model.clock import Clock
-from tests.model.flow import At
+from tests.model.flow import Phase
 from tests.model.replay import TICK_US, Replay
-from tests.model.walks import Passed, walk
+from tests.model.walks import WalkStep, walk
 
 WALKS = 150
 
@@ -35,11 +35,18 @@ def test_the_real_code_does_what_the_model_does(clock: Clock) -> None:
                 seen.add(passed.after.state)
                 done.add(passed.step.what)
     assert seen == set(State) - {State.REFUSED}
-    assert done >= set(At) - {At.IDLE} | {"crashes", "node reboots", "node ends badly", "stops", "says it did", "sweep"}
-    assert SqlLedger(clock.engine, clock.now_us).verify().is_whole
+    assert done >= set(Phase) - {Phase.IDLE} | {
+        "crashes",
+        "node reboots",
+        "node ends badly",
+        "stops",
+        "says it did",
+        "sweep",
+    }
+    assert SqlLedger(clock.engine, clock.now_us).verify().is_intact
 
 
-def _replayed(replay: Replay, seed: int) -> Iterator[Passed]:
+def _replayed(replay: Replay, seed: int) -> Iterator[WalkStep]:
     taken: list[str] = []
     for passed in walk(seed):
         refused = replay.take(passed.step)

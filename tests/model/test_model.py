@@ -6,8 +6,8 @@ run. About 80,000 states, a few seconds; beyond 500,000 the search gives up and 
 
 import pytest
 
-from bot.request import State
-from tests.model.search import NEVER_RAN, Found, search, stuck
+from bot.approvals.request import State
+from tests.model.search import NEVER_RAN, SearchResult, search, stuck_states
 
 # Each a habit of real systems, and the invariant that it breaks (see flow.py, workers.py, search.py).
 MUTANTS = {
@@ -35,28 +35,28 @@ MUTANTS = {
 
 
 @pytest.fixture(scope="module")
-def design() -> Found:
+def design() -> SearchResult:
     return search()
 
 
-def test_the_design_has_no_counterexample(design: Found) -> None:
+def test_the_design_has_no_counterexample(design: SearchResult) -> None:
     assert design.broken == "", " → ".join(map(str, design.path))
 
 
-def test_from_every_state_an_end_can_be_reached(design: Found) -> None:
-    assert stuck(design.states) == []
+def test_from_every_state_an_end_can_be_reached(design: SearchResult) -> None:
+    assert stuck_states(design.states) == []
 
 
 def test_a_run_that_nobody_takes_over_would_be_stuck() -> None:
     abandoned = frozenset({"abandon"})
-    assert {flow.state for flow in stuck(search(abandoned).states, abandoned)} == {State.RUNNING}
+    assert {flow.state for flow in stuck_states(search(abandoned).states, abandoned)} == {State.RUNNING}
 
 
-def test_the_model_reaches_every_state_but_that_in_which_nobody_is_asked(design: Found) -> None:
+def test_the_model_reaches_every_state_but_that_in_which_nobody_is_asked(design: SearchResult) -> None:
     assert {flow.state for flow in design.states} == set(State) - {State.REFUSED}
 
 
-def test_a_run_can_succeed_after_two_crashes_a_reboot_excepted(design: Found) -> None:
+def test_a_run_can_succeed_after_two_crashes_a_reboot_excepted(design: SearchResult) -> None:
     assert any(flow.state is State.SUCCEEDED and flow.crashes == 2 for flow in design.states)
     assert not any(flow.runs for flow in design.states if flow.state in NEVER_RAN)
 

@@ -11,8 +11,8 @@ import pytest
 
 from bot.demo.slack.methods.call import SCOPES
 from bot.demo.slack.server import LocalSlack
-from tests.demo.slack.running import running_slack
-from tests.peers.node import answers, free_port, need, node
+from tests.demo.slack.helpers import running_slack
+from tests.peers.node import free_port, node, require_package, wait_for_server
 from tests.peers.relay import relaying
 
 TOKEN = "xoxb-peer"
@@ -34,13 +34,13 @@ def local_slack() -> Iterator[LocalSlack]:
 
 @pytest.fixture(scope="session")
 def emulate(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Emulate]:
-    need("emulate")
+    require_package("emulate")
     port = free_port()
     seed = tmp_path_factory.mktemp("emulate") / "seed.json"
     _write_seed(seed)
     words = ("start", "--service", "slack", "--port", str(port), "--seed", str(seed))
     with node("node_modules/emulate/dist/index.js", *words):
-        answers(f"http://127.0.0.1:{port}/api/api.test")
+        wait_for_server(f"http://127.0.0.1:{port}/api/api.test")
         with relaying(f"http://127.0.0.1:{port}") as url:
             yield Emulate(url)
 

@@ -22,7 +22,7 @@ FOLDER = Path(__file__).parent
 START_S = 30
 
 
-def need(package: str) -> None:
+def require_package(package: str) -> None:
     """Skip the test unless Node and *package* are there, and this Node is one on which it runs: Debian 12's is 18."""
     if shutil.which("node") is None:
         pytest.skip("node is not installed")
@@ -70,7 +70,7 @@ def free_port() -> int:
         return port
 
 
-def answers(url: str) -> None:
+def wait_for_server(url: str) -> None:
     """Wait until somebody answers at *url*. Raise `TimeoutError` if nobody does."""
     deadline = time.monotonic() + START_S
     while time.monotonic() < deadline:

@@ -12,9 +12,9 @@ import slackblocks
 from blockkit.core import FieldValidationError, RawText, Table
 from hypothesis import given, settings
 
-from bot.action import Report
-from tests.slack.reports import REPORTS, blocks_of, brought
-from tests.slack.shown import messages, views
+from bot.core.action import Report
+from tests.slack.large_samples import messages, views
+from tests.slack.report_strategies import REPORTS, blocks_of, replies_for
 
 pytestmark = pytest.mark.peer
 Object = dict[str, Any]
@@ -120,7 +120,7 @@ def without_defaults(value: Any) -> Any:
 @settings(max_examples=40, deadline=None)
 @given(report=REPORTS)
 def test_others_take_every_block_that_any_report_becomes(peer: Callable[[Object], Any], report: Report) -> None:
-    for letter in brought(report):
+    for letter in replies_for(report):
         for block in blocks_of(letter):
             assert without_defaults(peer(block)) == without_defaults(block)
 

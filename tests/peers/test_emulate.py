@@ -10,7 +10,7 @@ from slack_bolt.async_app import AsyncApp
 from slack_sdk.errors import SlackApiError
 from slack_sdk.web.async_client import AsyncWebClient
 
-from tests.demo.slack.running import Person, client_of, connected
+from tests.demo.slack.helpers import Person, client_of, connected
 
 pytestmark = pytest.mark.peer
 

@@ -8,8 +8,8 @@ import pytest
 from jsonschema import Draft7Validator
 from jsonschema.validators import validator_for
 
-from bot.action import Json
-from bot.slack.manifest import BOT_SCOPES, SCOPES, manifest
+from bot.core.action import Json
+from bot.slack.api.manifest import BOT_SCOPES, SCOPES, manifest
 from tests.peers.slack_data import manifest_schema, methods
 
 pytestmark = pytest.mark.peer

@@ -10,7 +10,7 @@ import pytest
 import bot.demo.slack
 from bot.demo.slack.methods.call import SCOPES
 from bot.demo.slack.methods.registry import METHODS
-from tests.demo.slack.running import call, running_slack
+from tests.demo.slack.helpers import call, running_slack
 from tests.peers.slack_data import methods
 
 pytestmark = pytest.mark.peer

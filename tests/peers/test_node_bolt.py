@@ -6,15 +6,15 @@ from contextlib import contextmanager
 
 import pytest
 
-from tests.demo.slack.running import Patient, Person, running_slack, sim
-from tests.peers.node import first_line, need, node
+from tests.demo.slack.helpers import Person, SlowClock, running_slack, sim
+from tests.peers.node import first_line, node, require_package
 
 pytestmark = pytest.mark.peer
 
 
 @contextmanager
 def _bolt(slack, transport):
-    need("@slack/bolt")
+    require_package("@slack/bolt")
     env = {"SLACK_URL": slack.url, "BOT_TOKEN": slack.bot_token, "APP_TOKEN": slack.app_token}
     with node("bolt.cjs", env=env | {"SECRET": slack.signing_secret, "TRANSPORT": transport}) as process:
         port = first_line(process).split()[1]
@@ -25,7 +25,7 @@ def _bolt(slack, transport):
 
 @pytest.mark.parametrize("transport", ["socket", "http"])
 def test_node_bolt_takes_a_command_a_click_and_a_modal(transport):
-    with running_slack(clock=Patient()) as slack, _bolt(slack, transport):
+    with running_slack(clock=SlowClock()) as slack, _bolt(slack, transport):
         alice = Person(slack)
         message = alice.types("status")["messages"][0]
         assert message["text"] == "node heard status"
@@ -38,7 +38,7 @@ def test_node_bolt_takes_a_command_a_click_and_a_modal(transport):
 
 @pytest.mark.parametrize("fault", ["disconnect_refresh_requested", "disconnect_warning", "cut_sockets"])
 def test_node_bolt_comes_back_after_a_disconnect(fault):
-    with running_slack(clock=Patient()) as slack, _bolt(slack, "socket"):
+    with running_slack(clock=SlowClock()) as slack, _bolt(slack, "socket"):
         sim(slack, "fault", {"name": fault, "on": True})
         assert slack.run(slack.workspace.changes.until(lambda: slack.socket_mode.greeted == 2, 60))
         assert Person(slack).types("again")["messages"][0]["text"] == "node heard again"

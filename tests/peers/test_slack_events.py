@@ -14,7 +14,7 @@ from slack_events.payloads import (
 )
 from slack_events.validation import get_adapter
 
-from tests.demo.slack.running import BUTTON, Person, app_of, connected, sim
+from tests.demo.slack.helpers import BUTTON, Person, app_of, connected, sim
 
 pytestmark = pytest.mark.peer
 MODAL = {

@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
-from bot.text import Language
-from tests.peers.node import FOLDER, need
-from tests.slack.any_request import LANGUAGES
-from tests.slack.shown import Object, messages, views
+from bot.core.i18n import Language
+from tests.peers.node import FOLDER, require_package
+from tests.slack.large_samples import Object, messages, views
+from tests.slack.request_strategies import LANGUAGES
 
 pytestmark = pytest.mark.peer
 COMPILER = FOLDER / "node_modules/typescript/bin/tsc"
@@ -19,7 +19,7 @@ FLAGS = ("--noEmit", "--strict", "--skipLibCheck", "--module", "nodenext", "--ty
 
 
 def complaints(folder: Path, blocks: list[list[Object]], shown: list[Object]) -> str:
-    need("typescript")
+    require_package("typescript")
     lines = ['import type { KnownBlock, View } from "@slack/types";']
     lines += [f"export const m{number}: KnownBlock[] = {json.dumps(one)};" for number, one in enumerate(blocks)]
     lines += [f"export const v{number}: View = {json.dumps(one)};" for number, one in enumerate(shown)]

@@ -12,10 +12,10 @@ from pkgutil import walk_packages
 
 import bot.actions
 import bot.cluster
-from bot.action import Call, Output
-from bot.cluster.move_conditions import MoveConditions
-from bot.cluster.served_certificate import ServedCertificate
-from bot.names import NodeName
+from bot.cluster.certs.facts import ServedCertificate
+from bot.cluster.pve.migration import MoveConditions
+from bot.core.action import CommandResult, RemoteCommand
+from bot.core.names import NodeName
 from tests.real_pve.replay import DATA, ReplayedNodes
 
 NODE = NodeName("pve01")
@@ -29,7 +29,7 @@ class PveRecording:
     argv: tuple[str, ...] = ()
 
     def output(self, fact):
-        return ReplayedNodes(self.state).ask([Call(NODE, self.argv or fact.ARGV)])[0]
+        return ReplayedNodes(self.state).ask([RemoteCommand(NODE, self.argv or fact.ARGV)])[0]
 
 
 @dataclass(frozen=True)
@@ -40,7 +40,7 @@ class DebianRecording:
         entry = json.loads((DATA.parent / "debian-12" / "reads.json").read_text(encoding="utf-8"))[fact.__name__]
         if hasattr(fact, "ARGV"):
             assert tuple(entry["argv"]) == fact.ARGV, "the read has changed since it was recorded"
-        return Output(NODE, entry["exit"], entry["stdout"], entry["stderr"])
+        return CommandResult(NODE, entry["exit"], entry["stdout"], entry["stderr"])
 
 
 @dataclass(frozen=True)
@@ -109,7 +109,7 @@ EVIDENCE = {
     "KnownNames": DEBIAN,
     "LacpRates": BONDING,
     "Leftovers": CLUSTER_SETUP,
-    "LinkRecord": OwnFormat("bot.cluster.link_cut"),
+    "LinkRecord": OwnFormat("bot.cluster.links.failover_test"),
     "LinkStats": HEALTHY,
     "LoadedTotem": HEALTHY,
     "LocalConf": HEALTHY,

@@ -3,32 +3,30 @@
 import json
 from pathlib import Path
 
-from bot.cluster import link_cut
-from bot.cluster.apt import AptTrial
-from bot.cluster.candidate import Candidate
-from bot.cluster.conf_test import ConfTest
-from bot.cluster.corosync_unit import CorosyncUnit
-from bot.cluster.host_keys import HostKeys
-from bot.cluster.known_names import KnownNames
-from bot.cluster.mounts import Mounts
-from bot.cluster.nft_tables import NftTables
-from bot.cluster.paths import Paths, Ping, Port
-from bot.cluster.qdevice import QdeviceDaemon
-from bot.cluster.qnetd import Qnetd, QnetdCertificates
-from bot.cluster.revert_timer import RevertTimer
-from bot.cluster.root_disk import RootInodes
-from bot.cluster.ssh_trust import SshTrust
-from bot.cluster.udp_sockets import UdpSockets
-from tests.contract import worlds
-from tests.contract.situations import PAIR
+from bot.cluster.corosync.conf_test import Candidate, ConfTest
+from bot.cluster.corosync.service import CorosyncUnit
+from bot.cluster.host.apt import AptTrial
+from bot.cluster.host.mounts import Mounts
+from bot.cluster.host.reachability import Paths, Ping, Port
+from bot.cluster.host.resolver import KnownNames
+from bot.cluster.host.root_disk import RootInodes
+from bot.cluster.host.ssh_keys import HostKeys
+from bot.cluster.host.ssh_trust import SshTrust
+from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.links import failover_test
+from bot.cluster.links.failover_test import NftTables, RevertTimer
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from tests.contract import backends
+from tests.contract.scenarios import PAIR
 from tests.lab.lab import Lab
 
 FILE = Path(__file__).parents[1] / "data" / "debian-12" / "reads.json"
 
 
 def record(lab):
-    lab.exec("pve01", "nft", "add", "table", "inet", link_cut.TABLE, check=True)
-    lab.exec("pve01", "systemd-run", f"--unit={link_cut.UNIT}", "--on-active=1h", "true", check=True)
+    lab.exec("pve01", "nft", "add", "table", "inet", failover_test.TABLE, check=True)
+    lab.exec("pve01", "systemd-run", f"--unit={failover_test.UNIT}", "--on-active=1h", "true", check=True)
     peer = lab.address("pve02")
     fixed = (ConfTest, CorosyncUnit, HostKeys, Mounts, NftTables, QdeviceDaemon, RevertTimer, RootInodes, UdpSockets)
     reads = {fact: fact.ARGV for fact in fixed} | {
@@ -47,5 +45,5 @@ def record(lab):
 
 if __name__ == "__main__":
     with Lab("record-debian") as booted:
-        worlds.boot(booted, PAIR)
+        backends.boot(booted, PAIR)
         FILE.write_text(json.dumps(dict(record(booted)), indent=1) + "\n")

@@ -5,14 +5,14 @@ from dataclasses import dataclass, replace
 from functools import cache
 from pathlib import Path
 
-from bot.action import Output, Unreachable
-from bot.names import NodeName
-from bot.ssh import words
-from tests.in_process import run, split_option, ssh_failure
+from bot.connectors.ssh import messages
+from bot.core.action import CommandResult, NodeUnreachableError
+from bot.core.names import NodeName
+from tests.support.in_process import run, split_option, ssh_failure
 
 DATA = Path(__file__).parents[1] / "data" / "real-pve-9.2"
 STATES = sorted(path.stem for path in DATA.glob("*.json") if path.stem != "operations")
-_FAILURES = {"connection": words.REFUSED, "login": words.LOGIN_REFUSED, "banner": words.NOT_SSH}
+_FAILURES = {"connection": messages.REFUSED, "login": messages.LOGIN_REFUSED, "banner": messages.NOT_SSH}
 
 
 @dataclass(frozen=True)
@@ -23,7 +23,7 @@ class Record:
     node: str
     argv: tuple[str, ...]
     at: float
-    answer: Output | Unreachable
+    answer: CommandResult | NodeUnreachableError
 
 
 @cache
@@ -48,7 +48,7 @@ def _answer(entry, at, took_s):
         name, first, last = stdout
         stdout = "\n".join(_lines(name)[first - 1 : last]) + "\n"
     times = {"sent_at_us": round(at * 1e6), "took_us": round(took_s * 1e6)}
-    return Output(NodeName(entry["node"]), entry["exit"], stdout, entry.get("stderr", ""), **times)
+    return CommandResult(NodeName(entry["node"]), entry["exit"], stdout, entry.get("stderr", ""), **times)
 
 
 @cache
@@ -69,7 +69,7 @@ class ReplayedNodes:
     def __init__(self, state, command="diagnose", *, override=lambda _call: None, console=False):
         usable = [record for record in records(state) if record.group != "cause"]
         if console:
-            usable = [record for record in usable if isinstance(record.answer, Output)]
+            usable = [record for record in usable if isinstance(record.answer, CommandResult)]
         else:
             usable = [record for record in usable if record.group != "console"]
         own = {command, f"{command} --dry-run"}
@@ -86,12 +86,12 @@ class ReplayedNodes:
         for record in of_node:
             if record.argv == call.argv:
                 return record.answer
-        if isinstance(of_node[0].answer, Unreachable):
+        if isinstance(of_node[0].answer, NodeUnreachableError):
             return of_node[0].answer
         if call.argv[:2] == ("systemctl", "show") and (output := _select_properties(call.argv[2:], of_node)):
             return output
         self.unrecorded.append(call)
-        return ssh_failure(words.SUDO_REFUSED, call.node, error="this read was not recorded")
+        return ssh_failure(messages.SUDO_REFUSED, call.node, error="this read was not recorded")
 
 
 def _select_properties(args, of_node):

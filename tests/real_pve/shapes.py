@@ -9,14 +9,13 @@ import re
 from collections import defaultdict
 from functools import cache
 
-from bot.action import Call, Output
-from bot.cluster.guests import Guests
-from bot.cluster.ha import Ha
-from bot.cluster.lrm import Lrms
-from bot.cluster.members import Members
-from bot.cluster.move_conditions import MoveConditions
-from bot.cluster.resources import Resources
-from bot.names import NodeName
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pve.resources import Resources
+from bot.core.action import CommandResult, RemoteCommand
+from bot.core.names import NodeName
 from tests.real_pve.replay import STATES, records
 
 NODE = NodeName("pve01")
@@ -93,7 +92,7 @@ def _recorded(read):
     for state in STATES:
         for record in records(state):
             same_read = tuple(re.sub(r"^pve\d\d$", NODE, word) for word in record.argv) == argv
-            if same_read and isinstance(record.answer, Output) and record.answer.exit == 0:
+            if same_read and isinstance(record.answer, CommandResult) and record.answer.exit == 0:
                 for path, keys in _objects(decode(record.answer.stdout), read):
                     by_path[path].append(keys)
     assert by_path, f"{read} was not recorded"
@@ -112,5 +111,5 @@ def differences(read, stdout):
 
 def compare(nodes):
     """All differences of three *nodes*, whose pve01 must have VMs and whose HA must manage one."""
-    outputs = nodes.ask([Call(NODE, argv) for argv, _ in READS.values()])
+    outputs = nodes.ask([RemoteCommand(NODE, argv) for argv, _ in READS.values()])
     return [line for read, output in zip(READS, outputs, strict=True) for line in differences(read, output.stdout)]

@@ -5,7 +5,7 @@ from importlib.util import find_spec
 
 import pytest
 
-from bot.action import Output
+from bot.core.action import CommandResult
 from tests.real_pve.evidence import EVIDENCE, OwnFormat, Source, all_facts
 
 
@@ -24,6 +24,6 @@ def test_the_evidence_is_a_readable_recording_or_a_versioned_source(name):
             assert find_spec(module)
         case recording:
             output = recording.output(fact)
-            assert isinstance(output, Output), output
+            assert isinstance(output, CommandResult), output
             assert output.stdout or output.exit == 0, "only a failure was recorded"
             assert isinstance(fact.parse(output), fact)

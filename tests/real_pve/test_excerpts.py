@@ -3,9 +3,9 @@
 import re
 from datetime import datetime
 
-from bot.action import Output
-from bot.cluster.move_conditions import MoveConditions
-from bot.cluster.node_metrics import NodeMetrics
+from bot.cluster.pve.migration import MoveConditions
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.core.action import CommandResult
 from tests.field.player import play
 from tests.real_pve.evidence import NODE
 from tests.real_pve.replay import DATA
@@ -28,16 +28,16 @@ def test_the_log_of_two_joins_gives_no_warning():
 
 def test_corosync_exiting_normally_over_an_old_configuration_is_explained():
     result = play("f-two-rings", changes={"pve03": corosync_journal("member-returns-with-older-conf")})
-    assert "config version (7)" in result.finding("corosync.not-running").text.to("en")
+    assert "config version (7)" in result.finding("corosync.not-running").text.render("en")
     assert "somebody" not in result.text
 
 
 def test_the_newer_of_two_rrd_keys_counts():
     stdout = "==> /etc/pve/.rrd <==\n" + excerpt("rrd-old-and-new-keys")
-    assert NodeMetrics.parse(Output(NODE, 0, stdout)).updated_s == {"pve01": 1798159684}
+    assert NodeMetrics.parse(CommandResult(NODE, 0, stdout)).updated_s == {"pve01": 1798159684}
 
 
 def test_a_container_answers_with_hyphenated_keys():
     answer = excerpt("migrate-preconditions").splitlines()[2]
-    container = MoveConditions.parse(Output(NODE, 0, f"guest lxc 200 0\n+{answer}\nall 1\n")).by_id[200]
+    container = MoveConditions.parse(CommandResult(NODE, 0, f"guest lxc 200 0\n+{answer}\nall 1\n")).by_id[200]
     assert (container.allowed, container.forbidden) == ({"pve01", "pve02"}, {})

@@ -2,12 +2,12 @@
 
 import pytest
 
-from bot.action import Call, Level, Output, Unreachable
-from bot.cluster.api_status import ApiStatus
+from bot.cluster.pve.api_status import ApiStatus
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Severity
 from tests.real_pve.evidence import NODE, all_facts
 from tests.real_pve.replay import STATES, ReplayedNodes, commands, records, replay
 
-BAD, WARNING = Level.BAD, Level.WARNING
+BAD, WARNING = Severity.BAD, Severity.WARNING
 REPORTS = [line for line in commands("healthy") if "--dry-run" not in line]
 
 
@@ -17,7 +17,7 @@ def test_every_recorded_answer_is_parsed(state):
     parsed = set()
     for fact in all_facts().values():
         for record in records(state):
-            is_answer = isinstance(record.answer, Output) and record.group != "console"
+            is_answer = isinstance(record.answer, CommandResult) and record.group != "console"
             if is_answer and record.argv == getattr(fact, "ARGV", None):
                 parsed.add(type(fact.parse(record.answer)))
     assert len(parsed) >= 35
@@ -26,8 +26,8 @@ def test_every_recorded_answer_is_parsed(state):
 @pytest.mark.parametrize(("state", "line"), [(state, line) for state in STATES for line in commands(state)])
 def test_every_recorded_command_reaches_a_verdict(state, line):
     result = replay(state, line)
-    assert result.report.level is not Level.UNKNOWN
-    assert [finding.code for finding in result.findings if finding.level is Level.UNKNOWN] == []
+    assert result.report.level is not Severity.UNKNOWN
+    assert [finding.code for finding in result.findings if finding.level is Severity.UNKNOWN] == []
     assert all(result.codes)
 
 
@@ -35,7 +35,7 @@ def test_every_recorded_command_reaches_a_verdict(state, line):
 def test_a_healthy_cluster_has_no_warning(line):
     result = replay("healthy", line)
     assert result.alarms == []
-    assert result.report.level in {Level.GOOD, Level.NOTE}
+    assert result.report.level in {Severity.GOOD, Severity.NOTE}
 
 
 @pytest.mark.parametrize(
@@ -59,7 +59,7 @@ def test_a_fault_is_reported_first_and_once(state, line, level, code, values):
     assert result.report.level is level
     # The later recordings still count the link loss from pve02's power cut.
     assert result.alarms in ([code], [code, "link.flapping"])
-    assert [value for value in values if value not in result.finding(code).text.to("en")] == []
+    assert [value for value in values if value not in result.finding(code).text.render("en")] == []
 
 
 def test_status_reports_a_dead_ha_manager():
@@ -100,6 +100,6 @@ def test_the_api_status_lists_the_online_nodes():
 
 @pytest.mark.parametrize("argv", [("cat", "/etc/hosts"), ("systemctl", "show", "--property=Id", "chrony")])
 def test_the_replay_does_not_invent_an_answer(argv):
-    nodes, call = ReplayedNodes("healthy"), Call(NODE, argv)
-    assert isinstance(nodes.ask([call])[0], Unreachable)
+    nodes, call = ReplayedNodes("healthy"), RemoteCommand(NODE, argv)
+    assert isinstance(nodes.ask([call])[0], NodeUnreachableError)
     assert nodes.unrecorded == [call]

@@ -4,20 +4,20 @@ from dataclasses import replace
 
 import pytest
 
-from bot.action import Call
+from bot.core.action import RemoteCommand
 from bot.demo.cluster import SimulatedCluster
-from bot.demo.cluster.blemishes import NONE
-from bot.demo.cluster.situation import Layout, Situation
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout
 from tests.real_pve.replay import ReplayedNodes
 from tests.real_pve.shapes import NODE, READS, compare, differences
-from tests.simulated import SimulatedNodes
+from tests.support.simulated_nodes import SimulatedNodes
 
 
 @pytest.mark.parametrize("power", ["on", "off"])
 def test_demo_answers_have_the_recorded_shape(power):
     layout = Layout(nodes=("pve01", "pve02", "pve03"), has_qdevice=False)
     layout = replace(layout, files=(*layout.files, ("ha/resources.cfg", "vm: 100\n")))
-    cluster = SimulatedCluster(Situation(layout), blemishes=NONE)
+    cluster = SimulatedCluster(ClusterState(layout), blemishes=NONE)
     cluster.power("pve03", power)
     assert compare(SimulatedNodes(cluster)) == []
 
@@ -38,6 +38,6 @@ def test_demo_answers_have_the_recorded_shape(power):
     ],
 )
 def test_a_wrong_shape_is_detected(read, real, wrong, expected):
-    (output,) = ReplayedNodes("healthy").ask([Call(NODE, READS[read][0])])
+    (output,) = ReplayedNodes("healthy").ask([RemoteCommand(NODE, READS[read][0])])
     assert differences(read, output.stdout) == []
     assert expected in differences(read, output.stdout.replace(real, wrong))

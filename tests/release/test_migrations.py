@@ -10,7 +10,7 @@ import pytest
 from alembic.script import ScriptDirectory
 
 import migrations
-from bot.store.guards import guards
+from bot.store.db.triggers import expected_triggers
 
 MIGRATIONS = Path(migrations.__file__).parent
 CREATE = re.compile(r"CREATE (?:OR REPLACE )?(?:TRIGGER|FUNCTION) (\w+)")
@@ -45,7 +45,7 @@ def test_live_triggers_match_the_migrations(dialect: str) -> None:
     frozen = definitions(
         [sql for script in scripts for sql in getattr(script.module, "GUARD_SQL", {}).get(dialect, ())]
     )
-    live = definitions([sql for guard in guards(dialect) for sql in guard.create])
+    live = definitions([sql for guard in expected_triggers(dialect) for sql in guard.create])
     changed = [name for name, sql in live.items() if frozen.get(name) != sql]
     assert not changed, (
         f"The SQL of {', '.join(changed)} differs from the migrations, so existing databases would be rejected as "

@@ -9,8 +9,8 @@ from collections.abc import Iterable
 import pytest
 
 from bot.actions import load_actions
-from bot.needed import needed
-from bot.ssh.sudoers import sudoers_line
+from bot.commands.node_reads import list_node_reads
+from bot.connectors.ssh.sudoers import sudoers_line
 from tests.release.surface import ROOT, declared, find_missing, format_entries, python_api, read_lines
 
 
@@ -45,7 +45,7 @@ def test_python_api_accepts_released_calls():
 
 def test_released_sudoers_lines_still_match_the_commands_sent():
     """sudo compares every argument, so a node with the released list rejects a modified command."""
-    current = {sudoers_line("pvebot", command.argv) for command in needed(load_actions())}
+    current = {sudoers_line("pvebot", command.argv) for command in list_node_reads(load_actions())}
     assert_unbroken("sudoers", (line for line in read_lines("sudoers") if line not in current))
 
 

@@ -15,12 +15,13 @@ from uuid import uuid4
 import psycopg
 import pytest
 
-from bot import propose, store
-from tests.demo.asking import Card, cards, messages, until, words_of
+from bot import store
+from bot.commands import planner
+from tests.demo.request_cards import Card, blocks_text, cards, messages, until
 from tests.demo.test_wizard import NETWORKS, NEW, opened
 from tests.release.upgrade_fixture import pinned_planner
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
-from tests.store.postgres import Server, running
+from tests.store.postgres import Server, running_postgres
 
 FIXTURE = Path(__file__).with_name("upgrade_fixture")
 WAIT_S = 60
@@ -28,7 +29,7 @@ WAIT_S = 60
 
 @pytest.fixture(scope="module")
 def server() -> Iterator[Server]:
-    with running() as started:
+    with running_postgres() as started:
         yield started
 
 
@@ -71,7 +72,7 @@ def wait_for_reason(site: Deployment, row: Any) -> str:
     """Return the reason why a request was superseded, once Slack shows it."""
     reason = json.loads(row.why)["en"]
     assert reason
-    until(lambda: any(reason in words_of(one["blocks"]) for one in messages(site)) or None, lambda: reason, WAIT_S)
+    until(lambda: any(reason in blocks_text(one["blocks"]) for one in messages(site)) or None, lambda: reason, WAIT_S)
     return reason
 
 
@@ -105,7 +106,7 @@ def test_released_data_is_verified_and_listed(site: Deployment, expected: dict[s
     # No command prints the stored health snapshot, and a running bot would replace it.
     engine = store.open_engine(site.url)
     try:
-        snapshots = store.SqlSights(engine, lambda: 2**62)
+        snapshots = store.SqlSnapshotRepository(engine, lambda: 2**62)
         assert snapshots.last()["pve-prod"].troubles
         assert snapshots.take("pve-prod", 0), "The stored incident state must be readable"
     finally:
@@ -147,5 +148,5 @@ def test_approved_request_is_superseded_if_its_script_changed(site: Deployment, 
     with site.serving(pinned_planner.__name__, PINNED_PLANS=json.dumps([json.dumps(plan)])):
         row = wait_for_end(site, row.id)
         assert row.state == "superseded", row.why
-        assert wait_for_reason(site, row) == propose.OTHER_STEPS.to("en")
+        assert wait_for_reason(site, row) == planner.STEPS_CHANGED.render("en")
     assert_ran_only_as_approved(site, row)

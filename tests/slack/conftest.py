@@ -9,13 +9,13 @@ import pytest
 from sqlalchemy import Engine
 
 from bot.demo.slack.server import LocalSlack
-from tests.demo.slack.running import Patient, running_slack
-from tests.slack.office import Office
+from tests.demo.slack.helpers import SlowClock, running_slack
+from tests.slack.harness import SlackHarness
 
 
 @pytest.fixture
 def local_slack() -> Iterator[LocalSlack]:
-    with running_slack(tiers=False, clock=Patient()) as slack:
+    with running_slack(tiers=False, clock=SlowClock()) as slack:
         yield slack
 
 
@@ -31,10 +31,10 @@ def transport(request: pytest.FixtureRequest) -> str:
 
 
 @pytest.fixture
-def office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Office:
-    return Office(local_slack, engine, threads)
+def office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
+    return SlackHarness(local_slack, engine, threads)
 
 
 @pytest.fixture
-def glass_office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Office:
-    return Office(local_slack, engine, threads, glass="glass")
+def glass_office(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
+    return SlackHarness(local_slack, engine, threads, glass="glass")

@@ -8,24 +8,24 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 from sqlalchemy import Engine
 
-from bot.config_tables import ReadingTable
+from bot.commands.policy import Rule
+from bot.config.schema import ReadingTable
+from bot.core.events import Event, EventType
 from bot.demo.slack.server import LocalSlack
-from bot.event import Event, Kind
-from bot.policy import Rule
-from bot.scope import Scope
-from tests.slack.office import OPS, Office, Seen
-from tests.store.test_ledger import without_guards
+from bot.ledger.query import Scope
+from tests.slack.harness import OPS, JsonObject, SlackHarness
+from tests.store.ledger.test_chain import without_guards
 
 pytestmark = pytest.mark.integration
 
 OWN = ReadingTable(everybody=Scope.OWN, groups={"glass": Scope.ALL})
 
 
-def happened(office: Office, count: int, actor: str = "T0LOCAL/U0BOB", cluster: str | None = "pve-prod") -> None:
+def happened(office: SlackHarness, count: int, actor: str = "T0LOCAL/U0BOB", cluster: str | None = "pve-prod") -> None:
     for number in range(count):
         office.ledger.record(
             Event(
-                Kind.COMMAND_ANSWERED,
+                EventType.COMMAND_ANSWERED,
                 actor,
                 cluster,
                 "status",
@@ -35,17 +35,17 @@ def happened(office: Office, count: int, actor: str = "T0LOCAL/U0BOB", cluster: 
         )
 
 
-def shown(office: Office, user: str = "U0ALICE") -> Seen:
+def shown(office: SlackHarness, user: str = "U0ALICE") -> JsonObject:
     return [one for one in office.messages() if one.get("ephemeral_to") == user][-1]
 
 
-def turns(message: Seen) -> dict[str, str]:
+def turns(message: JsonObject) -> dict[str, str]:
     """The lines behind the buttons, by what stands on them."""
     elements = [one for block in message["blocks"] if block["type"] == "actions" for one in block["elements"]]
     return {one["text"]["text"]: one["value"] for one in elements}
 
 
-async def turned(office: Office, label: str, user: str = "U0ALICE") -> Seen:
+async def turned(office: SlackHarness, label: str, user: str = "U0ALICE") -> JsonObject:
     """Press it; what is there then in the place of the message."""
     message = shown(office, user)
     buttons = [one for block in message["blocks"] if block["type"] == "actions" for one in block["elements"]]
@@ -55,7 +55,7 @@ async def turned(office: Office, label: str, user: str = "U0ALICE") -> Seen:
     return shown(office, user)
 
 
-async def test_what_happened_is_asked_by_who_what_and_when(office: Office, transport: str) -> None:
+async def test_what_happened_is_asked_by_who_what_and_when(office: SlackHarness, transport: str) -> None:
     async with office.open(transport):
         await office.asks()
         await office.told("U0CAROL", "approve")
@@ -67,7 +67,7 @@ async def test_what_happened_is_asked_by_who_what_and_when(office: Office, trans
         assert "Nothing like that happened" in await office.types("audit who:carol until:yesterday")
 
 
-async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(office: Office) -> None:
+async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(office: SlackHarness) -> None:
     async with office.open():
         await office.types("audit")
         assert shown(office)["ephemeral_to"] == "U0ALICE"
@@ -76,13 +76,13 @@ async def test_the_answer_is_for_who_asked_alone_unless_they_say_otherwise(offic
         assert "Events:" in public[-1]["text"]
 
 
-async def test_in_a_channel_that_nobody_configured_nothing_is_shown_to_all(office: Office) -> None:
+async def test_in_a_channel_that_nobody_configured_nothing_is_shown_to_all(office: SlackHarness) -> None:
     async with office.open():
         for line in ("audit --public", "audit chart --public", "audit export --public"):
             assert "ask there, or without --public" in await office.types(line, channel="C0GENERAL")
 
 
-async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(office: Office) -> None:
+async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(office: SlackHarness) -> None:
     happened(office, 15)
     async with office.open():
         await office.types("audit --public")
@@ -93,14 +93,14 @@ async def test_a_page_where_others_read_stays_when_somebody_turns_it_over(office
         assert "deed 0" in shown(office, "U0CAROL")["text"]
 
 
-async def test_nothing_is_shown_to_all_where_another_organisation_reads(office: Office) -> None:
+async def test_nothing_is_shown_to_all_where_another_organisation_reads(office: SlackHarness) -> None:
     async with office.open():
         office.channel(OPS, is_ext_shared=True)
         assert "shared with another organisation" in await office.types("audit --public")
         assert "Events:" in await office.types("audit")
 
 
-async def test_pages_are_turned_over_in_place_there_and_back(office: Office, transport: str) -> None:
+async def test_pages_are_turned_over_in_place_there_and_back(office: SlackHarness, transport: str) -> None:
     happened(office, 25)
     async with office.open(transport):
         assert "Events: 25" in await office.types("audit who:bob")
@@ -120,7 +120,7 @@ async def test_pages_are_turned_over_in_place_there_and_back(office: Office, tra
         assert "deed 24" in (await turned(office, "Newer"))["text"]
 
 
-async def test_the_same_button_pressed_again_within_a_moment_turns_again(office: Office) -> None:
+async def test_the_same_button_pressed_again_within_a_moment_turns_again(office: SlackHarness) -> None:
     happened(office, 25)
     async with office.open():
         await office.types("audit who:bob")
@@ -134,13 +134,13 @@ async def test_rights_are_asked_again_at_each_turn(
 ) -> None:
     """Also of whoever forges the line behind a button: it is a command, and grants nothing."""
     rule = Rule(actions=frozenset({"audit"}), clusters=frozenset({"pve-prod"}), groups=frozenset({"glass"}))
-    office = Office(local_slack, engine, threads)
+    office = SlackHarness(local_slack, engine, threads)
     happened(office, 25)
     async with office.open():
         await office.types("audit who:bob", "U0CAROL")
         page = shown(office, "U0CAROL")
         object.__setattr__(office.made.clerk.workflow, "rules", (rule,))
-    closed = Office(local_slack, engine, threads, rules=(rule,))
+    closed = SlackHarness(local_slack, engine, threads, rules=(rule,))
     async with closed.open():
         await closed.clicks("U0CAROL", "turn/0", page)
         await closed.settle()
@@ -149,7 +149,7 @@ async def test_rights_are_asked_again_at_each_turn(
         assert "Those of pve-prod are not shown to you" in told
 
 
-async def test_a_guest_reads_nothing(office: Office) -> None:
+async def test_a_guest_reads_nothing(office: SlackHarness) -> None:
     happened(office, 1)
     async with office.open():
         assert "is a guest" in await office.types("audit", "U0DAVE")
@@ -175,10 +175,14 @@ async def test_each_group_reads_as_far_as_the_configuration_says(
     other: bool,
 ) -> None:
     everybody = Scope.ALL if scope is Scope.OWN else Scope.OWN
-    office = Office(local_slack, engine, threads, reading=ReadingTable(everybody=everybody, groups={"ops": scope}))
-    office.ledger.record(Event(Kind.COMMAND_ANSWERED, "T0LOCAL/U0ALICE", detail={"line": "her own"}))
-    office.ledger.record(Event(Kind.COMMAND_ANSWERED, "T0LOCAL/U0BOB", "pve-prod", detail={"line": "of the cluster"}))
-    office.ledger.record(Event(Kind.BOT_STARTED, "bot", detail={"line": "of nothing"}))
+    office = SlackHarness(
+        local_slack, engine, threads, reading=ReadingTable(everybody=everybody, groups={"ops": scope})
+    )
+    office.ledger.record(Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE", detail={"line": "her own"}))
+    office.ledger.record(
+        Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0BOB", "pve-prod", detail={"line": "of the cluster"})
+    )
+    office.ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"line": "of nothing"}))
     async with office.open():
         told = await office.types("audit", "U0ALICE")
         assert [words in told for words in ("her own", "of the cluster", "of nothing")] == [own, of_cluster, other]
@@ -189,7 +193,7 @@ async def test_each_group_reads_as_far_as_the_configuration_says(
 async def test_who_reads_only_their_own_asks_for_nobody_else(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
-    office = Office(local_slack, engine, threads, reading=OWN)
+    office = SlackHarness(local_slack, engine, threads, reading=OWN)
     happened(office, 3)
     async with office.open():
         assert "You may read your own events only" in await office.types("audit who:bob", "U0CAROL")
@@ -200,7 +204,7 @@ async def test_who_reads_only_their_own_asks_for_nobody_else(
         assert "deed 0" in await office.types("audit who:bob", "U0ALICE")
 
 
-async def test_a_request_is_told_as_minutes_in_both_languages(office: Office) -> None:
+async def test_a_request_is_told_as_minutes_in_both_languages(office: SlackHarness) -> None:
     async with office.open():
         await office.asks('gear typed --reason "the gear is hot"')
         await office.told("U0CAROL", "approve")
@@ -217,7 +221,7 @@ async def test_a_request_is_told_as_minutes_in_both_languages(office: Office) ->
 async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_own(
     local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
 ) -> None:
-    office = Office(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
+    office = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
     async with office.open():
         await office.asks()
         await office.told("U0CAROL", "approve")
@@ -227,7 +231,7 @@ async def test_a_request_of_ones_own_is_told_whole_also_to_who_reads_only_their_
         assert "Vous ne pouvez pas lire req1" in await office.types("audit request req1", "U0BOB")
 
 
-async def test_times_are_those_where_the_person_is(office: Office) -> None:
+async def test_times_are_those_where_the_person_is(office: SlackHarness) -> None:
     happened(office, 1)
     async with office.open():
         assert "When (Europe/London)" in await office.types("audit")
@@ -237,18 +241,18 @@ async def test_times_are_those_where_the_person_is(office: Office) -> None:
         assert "When (UTC)" in await office.types("audit")
 
 
-async def test_that_the_ledger_was_read_is_in_the_ledger_with_the_question_only(office: Office) -> None:
+async def test_that_the_ledger_was_read_is_in_the_ledger_with_the_question_only(office: SlackHarness) -> None:
     happened(office, 1)
     async with office.open():
         await office.types("audit who:bob text:deed")
         await office.types("audit show 2")
-    reads = office.events(Kind.AUDIT_READ)
+    reads = office.events(EventType.AUDIT_READ)
     assert [one["detail"]["what"] for one in reads] == ["audit who:bob text:deed", "show 2"]
     assert {one["actor"] for one in reads} == {"T0LOCAL/U0ALICE"}
     assert all("deed 0" not in str(one) for one in reads)
 
 
-async def test_what_cannot_be_is_said_plainly(office: Office) -> None:
+async def test_what_cannot_be_is_said_plainly(office: SlackHarness) -> None:
     happened(office, 1)
     refused = {
         "audit who:bobb": "Nobody called “bobb” has ever done anything here. Did you mean “bob”?",
@@ -278,13 +282,13 @@ async def test_what_cannot_be_is_said_plainly(office: Office) -> None:
             assert why in await office.types(line), line
 
 
-async def test_what_is_past_one_thousand_is_not_counted(office: Office) -> None:
+async def test_what_is_past_one_thousand_is_not_counted(office: SlackHarness) -> None:
     await asyncio.to_thread(happened, office, 1005)
     async with office.open():
         assert "Events: 1000+" in await office.types("audit who:bob")
 
 
-async def test_the_ledger_is_verified_and_the_first_bad_row_named(office: Office) -> None:
+async def test_the_ledger_is_verified_and_the_first_bad_row_named(office: SlackHarness) -> None:
     happened(office, 3)
     async with office.open():
         assert "events are as they were written" in await office.types("audit verify")

@@ -7,14 +7,14 @@ from zoneinfo import ZoneInfo
 
 import pytest
 
-from bot.action import Json
-from bot.event import Event, Kind
-from bot.moments import local
-from bot.slack.parts import FILL
-from tests.slack.office import Office
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.timeparse import local_time
+from bot.slack.views.block_kit import FORM_ACTION_ID
+from tests.slack.handlers.test_command_form import elements
+from tests.slack.harness import SlackHarness
 from tests.slack.test_audit import happened, shown
-from tests.slack.test_filling import elements
-from tests.store.test_ledger import without_guards
+from tests.store.ledger.test_chain import without_guards
 
 pytestmark = pytest.mark.integration
 
@@ -31,10 +31,12 @@ pytestmark = pytest.mark.integration
         ("texte:needle", "text:NEEDLE"),
     ],
 )
-async def test_each_filter_finds_what_is_meant_and_nothing_else(office: Office, french: str, english: str) -> None:
+async def test_each_filter_finds_what_is_meant_and_nothing_else(
+    office: SlackHarness, french: str, english: str
+) -> None:
     happened(office, 3)
     detail: dict[str, Json] = {"line": "a needle", "name": "eve", "outputs": [{"node": "pve77"}]}
-    found = Event(Kind.COMMAND_ANSWERED, "T0LOCAL/U0EVE", "pve-lab", "links", "abc-7", "bad", detail)
+    found = Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0EVE", "pve-lab", "links", "abc-7", "bad", detail)
     office.ledger.record(found)
     async with office.open():
         for typed in (french, english):
@@ -45,13 +47,13 @@ async def test_each_filter_finds_what_is_meant_and_nothing_else(office: Office, 
             assert "deed" not in told
 
 
-async def test_the_filters_can_be_filled_in_with_days_to_pick(office: Office) -> None:
+async def test_the_filters_can_be_filled_in_with_days_to_pick(office: SlackHarness) -> None:
     happened(office, 2)
     happened(office, 1, "T0LOCAL/U0EVE")
-    today = local(office.now_us(), ZoneInfo("Europe/London")).date()
+    today = local_time(office.now_us(), ZoneInfo("Europe/London")).date()
     async with office.open():
         assert "eve" not in await office.types("audit who:bob since:yesterday until:today text:deed")
-        await office.clicks("U0ALICE", FILL, shown(office))
+        await office.clicks("U0ALICE", FORM_ACTION_ID, shown(office))
         fields = elements(await office.view("U0ALICE"))
         assert fields["filters/since"]["initial_date"] == (today - timedelta(days=1)).isoformat()
         assert fields["filters/until"]["initial_date"] == today.isoformat()
@@ -74,12 +76,12 @@ async def test_the_filters_can_be_filled_in_with_days_to_pick(office: Office) ->
         "deed” who:eve “",
     ],
 )
-async def test_what_is_filled_in_for_one_filter_is_never_another(office: Office, typed: str) -> None:
+async def test_what_is_filled_in_for_one_filter_is_never_another(office: SlackHarness, typed: str) -> None:
     happened(office, 2)
     happened(office, 1, "T0LOCAL/U0EVE")
     async with office.open():
         await office.types("audit text:deed")
-        await office.clicks("U0ALICE", FILL, shown(office))
+        await office.clicks("U0ALICE", FORM_ACTION_ID, shown(office))
         await office.view("U0ALICE")
         await office.submits("U0ALICE", {"filters/text": typed})
     told = shown(office)["text"]
@@ -87,13 +89,13 @@ async def test_what_is_filled_in_for_one_filter_is_never_another(office: Office,
     assert "deed 0" not in told, "what eve did"
 
 
-async def test_a_whole_command_opens_no_form_by_itself(office: Office) -> None:
+async def test_a_whole_command_opens_no_form_by_itself(office: SlackHarness) -> None:
     async with office.open():
         await office.types("audit")
         assert office.views("U0ALICE") == []
 
 
-async def test_one_event_is_shown_with_who_and_when_and_that_it_is_as_it_was_written(office: Office) -> None:
+async def test_one_event_is_shown_with_who_and_when_and_that_it_is_as_it_was_written(office: SlackHarness) -> None:
     happened(office, 1)
     seq = office.ledger.page(limit=1)[-1].seq
     async with office.open():

@@ -7,10 +7,10 @@ import threading
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from bot.core.i18n import Language
 from bot.demo.slack.server import LocalSlack
-from bot.text import Language
-from tests.demo.slack.running import Person
-from tests.slack.running import Broken, receiving, reception_on, whole_bot
+from tests.demo.slack.helpers import Person
+from tests.slack.bot_helpers import BrokenInbox, make_receiver, receiving, running_bot
 
 
 def of_bob(user: str) -> Language:
@@ -30,7 +30,7 @@ async def told(slack: LocalSlack, user: str, **more: str) -> str:
 async def test_each_reads_the_home_in_their_own_language(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
-    async with whole_bot(tmp_path, local_slack, transport):
+    async with running_bot(tmp_path, local_slack, transport):
         assert "In a channel, type" in await home_of(local_slack, "U0ALICE")
         assert "Dans un canal, tapez" in await home_of(local_slack, "U0BOB")
 
@@ -38,7 +38,7 @@ async def test_each_reads_the_home_in_their_own_language(
 async def test_who_is_told_that_nothing_was_recorded_is_told_in_their_language(
     local_slack: LocalSlack, threads: ThreadPoolExecutor, transport: str
 ) -> None:
-    reception = reception_on(Broken(), threads, language_of=of_bob)
+    reception = make_receiver(BrokenInbox(), threads, language_of=of_bob)
     async with receiving(local_slack, reception, transport):
         assert "mistake in the bot" in await told(local_slack, "U0ALICE")
         assert "erreur du bot" in await told(local_slack, "U0BOB")
@@ -53,6 +53,6 @@ async def test_a_slack_that_is_slow_to_say_the_language_does_not_delay_the_ackno
         assert gate.wait(60)
         return "fr"
 
-    async with receiving(local_slack, reception_on(Broken(), threads, language_of=slowly)):
+    async with receiving(local_slack, make_receiver(BrokenInbox(), threads, language_of=slowly)):
         assert "mistake in the bot" in await told(local_slack, "U0BOB")
         gate.set()

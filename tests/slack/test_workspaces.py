@@ -7,19 +7,19 @@ from dataclasses import replace
 
 import pytest
 
-from bot.demand import Slot
+from bot.approvals.messages import InboundCommand
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import State, Verdict, Vote
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.policy import Rule
+from bot.core.events import EventType
+from bot.core.identity import Account
 from bot.demo.slack import people
 from bot.demo.slack.people import BOT_USER, TEAM
-from bot.docket import Edit
-from bot.event import Kind
-from bot.message import Asked
-from bot.people import Account
-from bot.policy import Rule
-from bot.request import State, Verdict, Vote
-from bot.slack import modal
-from bot.slack.lookups import KEPT_US
-from bot.slack.settings import Group
-from tests.slack.office import OPS, Office
+from bot.slack.api.lookup_cache import CACHE_TTL_US
+from bot.slack.api.settings import Group
+from bot.slack.handlers import modal_window
+from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
@@ -27,7 +27,7 @@ COUNTED = "Your vote is counted"
 STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 
 
-def large(office: Office, *slots: Slot) -> Office:
+def large(office: SlackHarness, *slots: ApproverQuota) -> SlackHarness:
     """Return an office with eight user groups: g0 has 10 members, g1 has 120. Only g1 may file requests."""
     office = replace(office, rules=(Rule(actions=frozenset({"gear"}), groups=frozenset({"g1"}), approvals=slots),))
     office.slack.workspace.people.update({user: people.Person(user, user, user) for user in STAFF})
@@ -38,19 +38,21 @@ def large(office: Office, *slots: Slot) -> Office:
     return office
 
 
-def set_members(office: Office, number: int, users: tuple[str, ...]) -> None:
+def set_members(office: SlackHarness, number: int, users: tuple[str, ...]) -> None:
     office.slack.workspace.groups[f"S{number}"] = people.Group(f"S{number}", f"g{number}", f"g{number}", users)
 
 
-def take_calls(office: Office) -> Counter[str]:
+def take_calls(office: SlackHarness) -> Counter[str]:
     calls = Counter(method for method, _ in office.slack.web_api.calls)
     office.slack.web_api.calls.clear()
     return calls
 
 
-def file(office: Office, user: str) -> tuple[str, ...]:
+def file(office: SlackHarness, user: str) -> tuple[str, ...]:
     """File a request without drawing its cards, and return where they go."""
-    done = office.made.clerk.do(Asked(user, "gear turn", Account(TEAM, user), "slack", office.now_us(), OPS))
+    done = office.made.clerk.handle(
+        InboundCommand(user, "gear turn", Account(TEAM, user), "slack", office.now_us(), OPS)
+    )
     assert done.filing, done.answer.refusal
     office.docket.file(done.filing, done.event)
     return done.filing.places
@@ -58,15 +60,15 @@ def file(office: Office, user: str) -> tuple[str, ...]:
 
 @pytest.mark.parametrize(("group", "cards", "users", "groups"), [("g0", 11, 11, 2), ("g1", 1, 13, 1)])
 async def test_filing_and_voting_stay_within_the_rate_tiers(
-    office: Office, group: str, cards: int, users: int, groups: int
+    office: SlackHarness, group: str, cards: int, users: int, groups: int
 ) -> None:
-    office = large(office, Slot(group))
+    office = large(office, ApproverQuota(group))
     office.slack.web_api.tiers = True
     async with office.open():
         await office.asks(user=STAFF[99])
         for user in STAFF[100:119]:
             file(office, user)
-        office.later_us += KEPT_US
+        office.later_us += CACHE_TTL_US
         take_calls(office)
         assert len(file(office, STAFF[119])) == cards
         filing = {"auth.test": 1, "users.info": users, "usergroups.users.list": 8, "conversations.info": 1}
@@ -78,13 +80,13 @@ async def test_filing_and_voting_stay_within_the_rate_tiers(
     assert office.slack.web_api.throttled == []
 
 
-def test_the_search_for_approvers_continues_until_every_seat_can_be_filled(office: Office) -> None:
-    office = large(office, Slot("g0", 9), Slot("g1", 15))
+def test_the_search_for_approvers_continues_until_every_seat_can_be_filled(office: SlackHarness) -> None:
+    office = large(office, ApproverQuota("g0", 9), ApproverQuota("g1", 15))
     assert file(office, STAFF[0]) == (OPS,)
     assert take_calls(office)["users.info"] == 24
 
 
-def test_escalation_to_a_large_group_reads_its_members_in_bulk(office: Office) -> None:
+def test_escalation_to_a_large_group_reads_its_members_in_bulk(office: SlackHarness) -> None:
     office = large(office)
     office.knows(STAFF[0], locale="fr-FR")
     assert len(office.directory.called("g1").people) == 120
@@ -94,8 +96,8 @@ def test_escalation_to_a_large_group_reads_its_members_in_bulk(office: Office) -
 
 @pytest.mark.parametrize("change", ["voter leaves", "voter is deactivated", "requester leaves"])
 @pytest.mark.parametrize("before", ["vote", "run"])
-async def test_votes_and_runs_bypass_the_cache(office: Office, change: str, before: str) -> None:
-    office = large(office, Slot("g0"))
+async def test_votes_and_runs_bypass_the_cache(office: SlackHarness, change: str, before: str) -> None:
+    office = large(office, ApproverQuota("g0"))
     async with office.open():
         await office.asks(user=STAFF[99])
         if before == "run":
@@ -108,12 +110,12 @@ async def test_votes_and_runs_bypass_the_cache(office: Office, change: str, befo
     assert office.request().state is (State.SUPERSEDED if before == "run" else State.PENDING)
 
 
-def join_grid(office: Office, *users: str) -> None:
+def join_grid(office: SlackHarness, *users: str) -> None:
     for user in users:
         office.knows(user, team_id="T0OTHER", grid_teams=("T0OTHER", TEAM))
 
 
-async def test_grid_members_approve_and_cancel_but_never_approve_their_own_request(office: Office) -> None:
+async def test_grid_members_approve_and_cancel_but_never_approve_their_own_request(office: SlackHarness) -> None:
     join_grid(office, "U0ALICE", "U0CAROL")
     office.knows("U0ERIN", team_id="T0OTHER", grid_teams=("T0OTHER",))
     async with office.open():
@@ -123,25 +125,25 @@ async def test_grid_members_approve_and_cancel_but_never_approve_their_own_reque
         assert COUNTED in await office.told("U0CAROL", "approve")
         assert "Cancelled" in await office.told("U0ALICE", "cancel")
     assert office.request().person == "E0LOCAL/U0ALICE"  # as the release stored it
-    assert {event["actor"].partition("/")[0] for event in office.events(Kind.COMMAND_RECEIVED)} == {TEAM}
+    assert {event["actor"].partition("/")[0] for event in office.events(EventType.COMMAND_RECEIVED)} == {TEAM}
 
 
 @pytest.mark.parametrize("person", ["E0LOCAL/U0CAROL", "T0OTHER/U0CAROL"])
-async def test_a_vote_stored_under_another_workspace_counts_once(office: Office, person: str) -> None:
-    office = replace(office, rules=(Rule(approvals=(Slot("*", 2),)),))
+async def test_a_vote_stored_under_another_workspace_counts_once(office: SlackHarness, person: str) -> None:
+    office = replace(office, rules=(Rule(approvals=(ApproverQuota("*", 2),)),))
     join_grid(office, "U0CAROL")
     async with office.open():
         await office.asks()
         account, plan_hash = Account("T0OTHER", "U0CAROL"), office.request().plan_hash
         vote = Vote(Verdict.APPROVE, account, person, "carol", plan_hash, office.now_us(), "button")
-        office.docket.change("req1", lambda _request, _at_us: Edit(str(account), vote=vote))
+        office.docket.change("req1", lambda _request, _at_us: RequestUpdate(str(account), vote=vote))
         assert "already" in await office.told("U0CAROL", "approve")
         assert office.request().state is State.PENDING
         await office.told("U0BOB", "approve")
     assert office.request().state is State.APPROVED
 
 
-async def test_a_requester_stored_as_another_person_cannot_approve(office: Office) -> None:
+async def test_a_requester_stored_as_another_person_cannot_approve(office: SlackHarness) -> None:
     async with office.open():
         await office.asks()
         join_grid(office, "U0ALICE")
@@ -149,7 +151,7 @@ async def test_a_requester_stored_as_another_person_cannot_approve(office: Offic
     assert office.request().votes == ()
 
 
-async def test_no_request_is_filed_until_the_bot_can_post_in_the_channel(office: Office) -> None:
+async def test_no_request_is_filed_until_the_bot_can_post_in_the_channel(office: SlackHarness) -> None:
     members = office.slack.workspace.channels[OPS].members
     async with office.open():
         office.channel(OPS, is_archived=True)
@@ -161,11 +163,11 @@ async def test_no_request_is_filed_until_the_bot_can_post_in_the_channel(office:
         assert await office.asks() == "req1"
 
 
-async def test_a_slow_form_opens_as_a_placeholder_first(office: Office, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(modal, "PLACEHOLDER_AFTER_S", 0)
+async def test_a_slow_form_opens_as_a_placeholder_first(office: SlackHarness, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(modal_window, "PLACEHOLDER_AFTER_S", 0)
     async with office.open():
         await office.asks("gear typed")
-        office.later_us += KEPT_US
+        office.later_us += CACHE_TTL_US
         office.slack.web_api.latency_s = 0.1
         await office.clicks("U0ALICE", "form/approve")
         assert "Someone else must approve" in str((await office.view("U0ALICE"))["blocks"])
@@ -175,7 +177,7 @@ async def test_a_slow_form_opens_as_a_placeholder_first(office: Office, monkeypa
     assert office.request().state is State.APPROVED
 
 
-async def test_a_connection_lost_while_opening_a_form_is_reported(office: Office) -> None:
+async def test_a_connection_lost_while_opening_a_form_is_reported(office: SlackHarness) -> None:
     async with office.open():
         await office.asks("gear typed")
         office.fault("cut_before_answer", times=1)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import sys
 from itertools import count
 
-from bot.event import Event, Kind
+from bot.core.events import Event, EventType
 from bot.store import SqlLedger, open_engine
 
 
@@ -14,7 +14,7 @@ def main(url: str, many: int) -> None:
     clock = count(1)
     ledger = SqlLedger(engine, lambda: next(clock))
     for number in range(many):
-        ledger.record(Event(Kind.BOT_STARTED, "bot", detail={"number": number}))
+        ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"number": number}))
         sys.stdout.write(f"{number}\n")
         sys.stdout.flush()
     engine.dispose()

@@ -13,7 +13,7 @@ import pytest
 from sqlalchemy import Engine
 
 from bot import store
-from tests.store.postgres import running
+from tests.store.postgres import running_postgres
 
 clock = count(1_000_000)
 
@@ -24,7 +24,7 @@ def now_us() -> int:
 
 @pytest.fixture(scope="session")
 def postgres_server() -> Iterator[str]:
-    with running() as server:
+    with running_postgres() as server:
         yield server.url
 
 
@@ -72,7 +72,7 @@ def url(request: pytest.FixtureRequest, empty_url: str, file_at_head: Path) -> s
 
 @pytest.fixture
 def engine(url: str) -> Iterator[Engine]:
-    engine = store.ready_engine(url)
+    engine = store.open_checked_engine(url)
     yield engine
     engine.dispose()
 
@@ -83,5 +83,5 @@ def ledger(engine: Engine) -> store.SqlLedger:
 
 
 @pytest.fixture
-def docket(engine: Engine) -> store.SqlDocket:
-    return store.SqlDocket(engine, now_us)
+def docket(engine: Engine) -> store.SqlRequestRepository:
+    return store.SqlRequestRepository(engine, now_us)

@@ -10,7 +10,7 @@ from tempfile import TemporaryDirectory
 import pytest
 from sqlalchemy import make_url
 
-from tests.ssh.sshd import until
+from tests.connectors.ssh.sshd import until
 from tests.store.postgres import free_port
 
 PROGRAM = Path("/usr/sbin/pgbouncer")

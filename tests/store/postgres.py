@@ -50,7 +50,7 @@ class Server:
 
 
 @contextmanager
-def running() -> Iterator[Server]:
+def running_postgres() -> Iterator[Server]:
     found = sorted(Path("/usr/lib/postgresql").glob("*/bin"))
     if not found:
         pytest.skip("PostgreSQL is not installed (apt-get install postgresql)")

@@ -2,17 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.build import change
-from bot.actions.build.check import check
+from bot.actions.build import plan
+from bot.actions.build.checks import check
 from bot.actions.build.facts import Args, Facts
-from bot.actions.build.further import further
-from bot.actions.build.left import left
-from bot.actions.build.report import report
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.build.report import failure_report, report
+from bot.actions.build.state import followup_facts
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Build a whole cluster from empty hosts; needs approval",
@@ -22,14 +18,23 @@ ACTION = Action(
     name="build",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="build",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=further,
+            further=followup_facts,
             report=report,
-            change=replace(planned(change, check), settle_s=change.SETTLE_S, left=left),
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                settle_s=plan.SETTLE_S,
+                left=failure_report,
+            ),
         ),
     ),
     help=Text(

@@ -5,15 +5,14 @@ from __future__ import annotations
 from dataclasses import KW_ONLY, dataclass, fields, replace
 from typing import Any
 
-from bot.action import EachNode
-from bot.actions.build.typed import NodeLinks
-from bot.cluster.corosync_package import CorosyncPackage
-from bot.cluster.creating import facts as creating
-from bot.cluster.joining import facts as joining
-from bot.cluster.others import without
-from bot.cluster.writable import Writable
-from bot.names import ClusterName, NodeName
-from bot.surroundings import Elsewhere
+from bot.cluster.changes.create import facts as creating
+from bot.cluster.changes.join import facts as joining
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.pve.writable import Writable
+from bot.core.action import OtherClusters, PerNode
+from bot.core.names import ClusterName, NodeName
 
 
 @dataclass(frozen=True)
@@ -28,18 +27,20 @@ class Args:
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(joining.Facts):
-    writable: EachNode[Writable]
-    package: EachNode[CorosyncPackage]
-    elsewhere: Elsewhere
+    writable: PerNode[Writable]
+    package: PerNode[CorosyncPackage]
+    elsewhere: OtherClusters
 
     def without(self, *nodes: NodeName) -> Facts:
         """As if these were not in the configuration."""
         each = {field.name: getattr(self, field.name) for field in fields(self)}
-        rest: dict[str, Any] = {name: without(own, *nodes) for name, own in each.items() if isinstance(own, EachNode)}
+        rest: dict[str, Any] = {
+            name: exclude_nodes(own, *nodes) for name, own in each.items() if isinstance(own, PerNode)
+        }
         return replace(self, **rest)
 
     @property
-    def creating(self) -> creating.Facts:
+    def create_facts(self) -> create_facts.Facts:
         """As `create` knows them."""
         return creating.Facts(
             identity=self.identity,

@@ -1,51 +1,65 @@
-"""What is told after `build NAME`: whether the cluster is whole, as `create` and `join` would tell of each of its nodes."""
+"""MERGED
+
+What is told after `build NAME`: whether the cluster is whole, as `create` and `join` would tell of each of its nodes.
+
+What is left where a step of `build NAME` did not succeed: how far it came, and the command that goes on from there.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
-from bot.action import Finding, Json, Level, Report
-from bot.actions.build.building import Building
+from bot.actions.build.checks import current_votes, even_votes_warning
 from bot.actions.build.facts import Args, Facts
-from bot.actions.build.outcome import before as votes_now
-from bot.actions.build.outcome import even
-from bot.cluster.creating.seen import missing_of
-from bot.cluster.joining.report import missing_now
-from bot.text import Text, same
+from bot.actions.build.plan import step_nodes
+from bot.actions.build.state import BuildState
+from bot.cluster.changes.create import report as creating
+from bot.cluster.changes.create.report import verify_creation
+from bot.cluster.changes.join import report as joining
+from bot.cluster.changes.join.report import verify_join
+from bot.cluster.links.node_args import NodeLinks
+from bot.core.action import Finding, Json, Report, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.introspect import format_command
 
-STATUS = same("/pve-cluster status")
+STATUS = verbatim("/pve-cluster status")
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
-    now = Building(args, after)
-    missing = tuple({found.text.to("en"): found for found in _missing(now)}.values())
-    names = [str(each.node) for each in now.there]
-    data: dict[str, Json] = {"cluster": args.name, "members": [*names], "missing": [m.text.to("en") for m in missing]}
-    if not now.there:
-        return Report(Level.BAD, NONE.fill(name=args.name), findings=missing, next=(STATUS,), data=data)
-    votes = votes_now(now)
+    now = BuildState(args, after)
+    missing = tuple({found.text.render("en"): found for found in _verify_nodes(now)}.values())
+    names = [str(each.node) for each in now.existing]
+    data: dict[str, Json] = {
+        "cluster": args.name,
+        "members": [*names],
+        "missing": [m.text.render("en") for m in missing],
+    }
+    if not now.existing:
+        return Report(Severity.BAD, NO_CLUSTER.format(name=args.name), findings=missing, next=(STATUS,), data=data)
+    votes = current_votes(now)
     values = {"name": args.name, "count": len(names), "wanted": len(args.nodes), "nodes": ", ".join(names)}
-    level = max((found.level for found in missing), key=[Level.WARNING, Level.BAD].index, default=Level.GOOD)
-    text = BUILT if level is Level.GOOD else NOT_WHOLE
-    headline = text.fill(**values, present=votes.present, expected=votes.expected, survives=votes.survives)
-    device = (even(votes),) if level is Level.GOOD and votes.expected % 2 == 0 else ()
-    return Report(level, headline, findings=(*missing, *device), next=_next(bool(device)), data=data)
+    level = max((found.level for found in missing), key=[Severity.WARNING, Severity.BAD].index, default=Severity.GOOD)
+    text = BUILT if level is Severity.GOOD else INCOMPLETE
+    headline = text.format(**values, present=votes.present, expected=votes.expected, survives=votes.survives)
+    device = (even_votes_warning(votes),) if level is Severity.GOOD and votes.expected % 2 == 0 else ()
+    return Report(level, headline, findings=(*missing, *device), next=_next_commands(bool(device)), data=data)
 
 
-def _missing(now: Building) -> Iterator[Finding]:
-    args, facts = now.creating
+def _verify_nodes(now: BuildState) -> Iterator[Finding]:
+    args, facts = now.create_inputs
     if args.node not in facts.members.by_node:
-        yield Finding(Level.BAD, SILENT.fill(node=args.node))
-    elif (first := missing_of(args, facts)) is not None:
-        yield Finding(Level.BAD, first)
+        yield Finding(Severity.BAD, UNREACHABLE.format(node=args.node))
+    elif (first := verify_creation(args, facts)) is not None:
+        yield Finding(Severity.BAD, first)
     for each in now.args.nodes:
-        if now.there and each is not now.first:
-            yield from missing_now(now.joining(each, now.facts))
+        if now.existing and each is not now.first:
+            yield from verify_join(now.join_state(each, now.facts))
 
 
-def _next(wants_device: bool) -> tuple[Text, ...]:  # noqa: FBT001 - private, one caller
-    links = same("/pve-cluster links status")
-    return (STATUS, links, same("/pve-cluster qdevice setup IP")) if wants_device else (STATUS, links)
+def _next_commands(wants_device: bool) -> tuple[Text, ...]:  # noqa: FBT001 - private, one caller
+    links = verbatim("/pve-cluster links status")
+    return (STATUS, links, verbatim("/pve-cluster qdevice setup IP")) if wants_device else (STATUS, links)
 
 
 BUILT = Text(
@@ -54,11 +68,47 @@ BUILT = Text(
     fr="Le cluster {name} est debout : {count} nœuds ({nodes}), {present} voix sur {expected}, {survives} {survives:peut|peuvent} tomber ; chacun "
     "voit tous les autres sur chaque lien",
 )
-NOT_WHOLE = Text(
+INCOMPLETE = Text(
     en="The cluster {name} has {count} of {wanted} nodes ({nodes}), {present} of {expected} votes, and not all is as it should be",
     fr="Le cluster {name} a {count} nœuds sur {wanted} ({nodes}), {present} voix sur {expected}, et tout n'est pas en ordre",
 )
-NONE = Text(
+NO_CLUSTER = Text(
     en="There is no cluster {name} on any of these hosts", fr="Il n'y a de cluster {name} sur aucun de ces hôtes"
 )
-SILENT = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")
+UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")
+
+
+_PVECM_ADD_STEP = 2  # of the steps of a join, for what nobody can see any more: who was let in for it may still be
+
+
+def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    """The same command goes on from there: it sees who is in the cluster already."""
+    now, anew = BuildState(args, after), verbatim(format_command("build", args))
+    told = _node_failure_report(now, _failed_node(now, before, number), anew)
+    here = ", ".join(each.node for each in now.existing) or "—"
+    values = {"name": args.name, "count": len(now.existing), "wanted": len(args.nodes), "nodes": here}
+    goes_on = (*(() if anew in told.next else (anew,)), USE_WIZARD) if now.pending else ()
+    return replace(told, headline=PROGRESS.format(**values, what=told.headline), next=(*told.next, *goes_on))
+
+
+def _failed_node(now: BuildState, before: Facts, number: int) -> NodeLinks:
+    """Whom the step was for. Where the look before was lost, *before* is now: then it is the next one that is missing."""
+    if before is now.facts:
+        return next(iter(now.pending), now.args.nodes[-1]) if now.existing else now.first
+    return step_nodes(BuildState(now.args, before))[number]
+
+
+def _node_failure_report(now: BuildState, broken: NodeLinks, anew: Text) -> Report:
+    if broken == now.first:
+        return creating.describe_failure(*now.create_inputs, anew)
+    return joining.describe_failure(now.join_state(broken, now.facts), _PVECM_ADD_STEP, anew)
+
+
+USE_WIZARD = Text(
+    en="Or, seeing first what is in the way: /pve-cluster wizard",
+    fr="Ou, en voyant d'abord ce qui gêne : /pve-cluster wizard",
+)
+PROGRESS = Text(
+    en="{count} of {wanted} nodes are in the cluster {name}: {nodes}. {what}",
+    fr="{count} nœuds sur {wanted} sont dans le cluster {name} : {nodes}. {what}",
+)

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from bot.actions.certs import backup, renew, renew_ca, status, update
+from bot.actions.certs.acme.subcommands import SUBCOMMANDS
+from bot.actions.certs.facts import Facts, followup_facts
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.i18n import Text
 
-from bot.action import Action, NoArgs, Verb
-from bot.actions.certs import backup, renew, renew_ca, renewed_ca, status, update
-from bot.actions.certs.acme.verbs import VERBS as ACME
-from bot.actions.certs.facts import Facts, further
-from bot.planned import planned
-from bot.text import Text
-
-STATUS = Verb(
+STATUS = Subcommand(
     name="status",
     summary=Text(
         en="Every node's certificates, and the one shown",
@@ -19,10 +16,10 @@ STATUS = Verb(
     ),
     args=NoArgs,
     facts=status.Facts,
-    further=status.further,
+    further=status.followup_facts,
     report=status.report,
 )
-UPDATE = Verb(
+UPDATE = Subcommand(
     name="update",
     summary=Text(
         en="Write node files and SSH keys anew, on all nodes or one; changes no certificate",
@@ -30,12 +27,21 @@ UPDATE = Verb(
     ),
     args=update.Args,
     facts=Facts,
-    on=update.on,
-    further=further,
+    on=update.nodes_to_query,
+    further=followup_facts,
     report=update.report,
-    change=replace(planned(update, update.check), settle_s=update.SETTLE_S, left=update.left),
+    change=Change(
+        words=update.summarize,
+        check=update.check,
+        plan=update.plan,
+        rests_on=update.preconditions,
+        undo=update.describe_undo,
+        votes=update.predict_votes,
+        settle_s=update.SETTLE_S,
+        left=update.failure_report,
+    ),
 )
-RENEW = Verb(
+RENEW = Subcommand(
     name="renew",
     summary=Text(
         en="Sign a new certificate for a node, and have its pveproxy show it",
@@ -43,12 +49,21 @@ RENEW = Verb(
     ),
     args=renew.Args,
     facts=Facts,
-    on=renew.on,
-    further=further,
+    on=renew.nodes_to_query,
+    further=followup_facts,
     report=renew.report,
-    change=replace(planned(renew, renew.check), settle_s=renew.SETTLE_S, left=renew.left),
+    change=Change(
+        words=renew.summarize,
+        check=renew.check,
+        plan=renew.plan,
+        rests_on=renew.preconditions,
+        undo=renew.describe_undo,
+        votes=renew.predict_votes,
+        settle_s=renew.SETTLE_S,
+        left=renew.failure_report,
+    ),
 )
-RENEW_CA = Verb(
+RENEW_CA = Subcommand(
     name="renew-ca",
     summary=Text(
         en="Give the cluster a new CA, and every node a certificate of it; needs approval",
@@ -56,16 +71,21 @@ RENEW_CA = Verb(
     ),
     args=NoArgs,
     facts=Facts,
-    further=further,
-    report=renewed_ca.report,
-    change=replace(
-        planned(renew_ca, renew_ca.check),
-        confirm=renew_ca.confirm,
+    further=followup_facts,
+    report=renew_ca.report,
+    change=Change(
+        words=renew_ca.summarize,
+        check=renew_ca.check,
+        plan=renew_ca.plan,
+        rests_on=renew_ca.preconditions,
+        undo=renew_ca.describe_undo,
+        votes=renew_ca.predict_votes,
+        confirm=renew_ca.confirmation_word,
         settle_s=renew_ca.SETTLE_S,
-        left=renewed_ca.left,
+        left=renew_ca.failure_report,
     ),
 )
-BACKUP = Verb(
+BACKUP = Subcommand(
     name="backup",
     summary=Text(
         en="The certificates to keep elsewhere, and how to copy the keys by hand; reads only",
@@ -104,6 +124,6 @@ ACTION = Action(
         en="Certificates: who signed them, how long they last, and new ones",
         fr="Certificats : signés par qui, valables combien de temps, et de nouveaux",
     ),
-    verbs=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *ACME),
+    verbs=(STATUS, UPDATE, RENEW, RENEW_CA, BACKUP, *SUBCOMMANDS),
     help=HELP,
 )

@@ -5,64 +5,69 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bot.action import Code, EachNode, Finding, Json, Level, NoArgs, Report, Table
-from bot.actions.certs.status import day
-from bot.cluster.authority_files import KEY
-from bot.cluster.certificate_texts import CertificateTexts
-from bot.cluster.certificates import CA, NODE, Certificates
-from bot.cluster.silence import silent
-from bot.text import Text, same
+from bot.actions.certs.status import format_date
+from bot.cluster.certs.ca import KEY
+from bot.cluster.certs.facts import CA, NODE, Certificates, CertificateTexts
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, verbatim
 
 ARCHIVE = "/root/pve-certificates.tar"
 
 
 @dataclass(frozen=True)
 class Facts:
-    certificates: EachNode[Certificates]
-    texts: EachNode[CertificateTexts]
+    certificates: PerNode[Certificates]
+    texts: PerNode[CertificateTexts]
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     by_node = facts.certificates.by_node
     if not by_node or not facts.texts.by_node:
-        return Report(Level.UNKNOWN, NOBODY, findings=tuple(_silences(facts)))
+        return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=tuple(_unreachable_findings(facts)))
     data: dict[str, Json] = {node: dict(found.by_file) for node, found in facts.texts.by_node.items()}
-    level = Level.WARNING if facts.certificates.silent else Level.GOOD
+    level = Severity.WARNING if facts.certificates.silent else Severity.GOOD
     return Report(
         level,
         HEADLINE,
-        findings=(*_silences(facts), Finding(Level.NOTE, NO_KEYS.fill(key=KEY)), Finding(Level.NOTE, NOT_THIS)),
+        findings=(
+            *_unreachable_findings(facts),
+            Finding(Severity.NOTE, NO_KEYS.format(key=KEY)),
+            Finding(Severity.NOTE, AVOID_FULL_COPY),
+        ),
         tables=(_table(facts),),
-        code=(*_certificates(facts), Code(BY_HAND, _commands())),
-        next=(same("/pve-cluster certs"),),
+        code=(*_pem_blocks(facts), CodeBlock(MANUAL_FIX, _backup_commands())),
+        next=(verbatim("/pve-cluster certs"),),
         data={"certificates": data},
     )
 
 
-def _silences(facts: Facts) -> Iterator[Finding]:
-    yield from (silent(node, why) for node, why in facts.certificates.silent.items())
+def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
+    yield from (no_answer_finding(node, why) for node, why in facts.certificates.silent.items())
 
 
 def _table(facts: Facts) -> Table:
     rows = tuple(
-        (node, one.file, f"{day(one.not_before_us)} – {day(one.not_after_us)}", one.fingerprint)
+        (node, one.file, f"{format_date(one.not_before_us)} – {format_date(one.not_after_us)}", one.fingerprint)
         for node, found in facts.certificates.by_node.items()
         for one in found.by_file.values()
     )
-    return Table((WHERE, FILE, UNTIL, FINGERPRINT), rows)
+    return Table((NODE_COLUMN, FILE, VALIDITY, FINGERPRINT), rows)
 
 
-def _certificates(facts: Facts) -> Iterator[Code]:
+def _pem_blocks(facts: Facts) -> Iterator[CodeBlock]:
     """The CA once, as long as all see the same one."""
     seen: set[str] = set()
     for node, found in facts.texts.by_node.items():
         for file, text in found.by_file.items():
             if text not in seen:
                 seen.add(text)
-                yield Code(OF_CLUSTER.fill(file=file) if file == CA else OF_NODE.fill(file=file, node=node), text)
+                yield CodeBlock(
+                    CLUSTER_FILE.format(file=file) if file == CA else NODE_FILE.format(file=file, node=node), text
+                )
 
 
-def _commands() -> str:
+def _backup_commands() -> str:
     """All of it lies in /etc/pve, so on any one node; paths without a leading slash, as tar wants them."""
     kept = f"etc/pve/{CA} etc/pve/priv/pve-root-ca.key etc/pve/nodes/*/{NODE} etc/pve/nodes/*/pve-ssl.key"
     own = "$(ls -d etc/pve/nodes/*/pveproxy-ssl.* etc/pve/priv/acme 2>/dev/null)"
@@ -73,7 +78,9 @@ HEADLINE = Text(
     en="The certificates, their dates and fingerprints: copy them to where they outlive the cluster",
     fr="Les certificats, leurs dates et leurs empreintes : copiez-les là où ils survivront au cluster",
 )
-NOBODY = Text(en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu")
+NO_NODE_ANSWERED = Text(
+    en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu"
+)
 NO_KEYS = Text(
     code="cert.backup-excludes-keys",
     en="Private keys never leave a node through the bot, nor are they read: {key} alone can sign in the cluster's name. By hand, on one "
@@ -81,18 +88,18 @@ NO_KEYS = Text(
     fr="Les clés privées ne quittent jamais un nœud par le bot, et ne sont pas lues : {key} seule peut signer au nom du cluster. À la "
     "main, sur un nœud, en root, dans une archive que seul root peut lire",
 )
-NOT_THIS = Text(
+AVOID_FULL_COPY = Text(
     code="cert.backup-copy-unsafe",
     en="Not `cp -a /etc/pve /root/…`, as notes have it: that leaves every secret of the cluster lying in a second place",
     fr="Pas `cp -a /etc/pve /root/…`, comme on le lit : cela laisse tous les secrets du cluster à un second endroit",
 )
-OF_CLUSTER = Text(en="{file} of the cluster", fr="{file} du cluster")
-OF_NODE = Text(en="{file} of {node}", fr="{file} de {node}")
-BY_HAND = Text(
+CLUSTER_FILE = Text(en="{file} of the cluster", fr="{file} du cluster")
+NODE_FILE = Text(en="{file} of {node}", fr="{file} de {node}")
+MANUAL_FIX = Text(
     en="To type on one node; take the archive off it by scp, then remove it",
     fr="À taper sur un nœud ; emportez l'archive par scp, puis supprimez-la",
 )
-WHERE = Text(en="Node", fr="Nœud")
+NODE_COLUMN = Text(en="Node", fr="Nœud")
 FILE = Text(en="File", fr="Fichier")
-UNTIL = Text(en="From – until (UTC)", fr="Du – au (UTC)")
+VALIDITY = Text(en="From – until (UTC)", fr="Du – au (UTC)")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")

@@ -4,18 +4,16 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.action import NOT_ASKED, Asked, EachNode, Votes
-from bot.cluster.authority_digest import AuthorityDigest
-from bot.cluster.authority_files import AuthorityFiles
-from bot.cluster.certificates import CA, CUSTOM, NODE, Certificate, Certificates
-from bot.cluster.identity import Identity
-from bot.cluster.members import Members
-from bot.cluster.node_files import NodeFiles
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.served_certificate import ServedCertificate
-from bot.cluster.vote_rules import survived_failures
-from bot.cluster.writable import Writable
-from bot.names import NodeName
+from bot.cluster.certs.ca import AuthorityDigest, AuthorityFiles
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates, ServedCertificate
+from bot.cluster.host.identity import Identity
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_dirs import NodeFiles
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.votes import failure_tolerance
+from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, Votes
+from bot.core.names import NodeName
 
 LOOPBACK = "127.0.0.1"
 
@@ -24,15 +22,15 @@ LOOPBACK = "127.0.0.1"
 class Facts:
     """*served*: what the node's own port 8006 shows."""
 
-    identity: EachNode[Identity]
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    writable: EachNode[Writable]
-    authority: EachNode[AuthorityFiles]
-    certificates: EachNode[Certificates]
-    files: EachNode[NodeFiles]
-    digest: EachNode[AuthorityDigest]
-    served: EachNode[ServedCertificate] = NOT_ASKED
+    identity: PerNode[Identity]
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    writable: PerNode[Writable]
+    authority: PerNode[AuthorityFiles]
+    certificates: PerNode[Certificates]
+    files: PerNode[NodeFiles]
+    digest: PerNode[AuthorityDigest]
+    served: PerNode[ServedCertificate] = NOT_QUERIED
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -40,22 +38,22 @@ class Facts:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
     @property
-    def listed(self) -> frozenset[NodeName]:
+    def member_names(self) -> frozenset[NodeName]:
         """The members, by all that have a list of them."""
         confs = (identity.conf for identity in self.identity.by_node.values())
         return frozenset(name for conf in confs if conf for name in conf.nodes)
 
     @property
-    def members_asked(self) -> tuple[NodeName, ...]:
+    def queried_members(self) -> tuple[NodeName, ...]:
         """Those of the cluster that were asked; of a cluster that nobody knows all of them."""
-        return tuple(node for node in self.nodes if not self.listed or node in self.listed)
+        return tuple(node for node in self.nodes if not self.member_names or node in self.member_names)
 
     @property
-    def first(self) -> NodeName:
+    def first_member(self) -> NodeName:
         """The member with the lowest id. `check` refuses if one of them does not say."""
-        return min(self.members_asked, key=lambda node: self.identity.by_node[node].node_id or 0)
+        return min(self.queried_members, key=lambda node: self.identity.by_node[node].node_id or 0)
 
-    def view(self, node: NodeName) -> View | None:
+    def view(self, node: NodeName) -> QuorumView | None:
         """Of the node itself; None also where its corosync does not run."""
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
 
@@ -72,24 +70,26 @@ class Facts:
         found = self.certificate(node, file)
         return found.fingerprint if found else ""
 
-    def wanted(self, node: NodeName) -> str:
+    def expected_fingerprint(self, node: NodeName) -> str:
         """The fingerprint of what pveproxy is to show, by the node's files; "" for none."""
         return self.fingerprint(node, CUSTOM) or self.fingerprint(node)
 
-    def shown(self, node: NodeName) -> str:
+    def served_fingerprint(self, node: NodeName) -> str:
         """The fingerprint of what it does show; "" for nothing."""
         return self.served.by_node[node].fingerprint if node in self.served.by_node else ""
 
-    def serves(self, node: NodeName) -> bool:
+    def serves_current_certificate(self, node: NodeName) -> bool:
         """Whether pveproxy shows what the node's files have."""
-        return bool(self.wanted(node)) and self.shown(node) == self.wanted(node)
+        return bool(self.expected_fingerprint(node)) and self.served_fingerprint(node) == self.expected_fingerprint(
+            node
+        )
 
     def days_left(self, node: NodeName, file: str = CA) -> int | None:
         found, certificates = self.certificate(node, file), self.certificates.by_node.get(node)
         return certificates.days_left(found) if found and certificates else None
 
 
-def further(_args: object, facts: Facts) -> Asked:
+def followup_facts(_args: object, facts: Facts) -> FollowupReads:
     """Each node is asked at its own address, where it has quorum or not."""
     return {"served": {node: ServedCertificate.argv(_address(facts, node)) for node in facts.identity.by_node}}
 
@@ -100,9 +100,9 @@ def _address(facts: Facts, node: NodeName) -> str:
     return (listed.address if listed else "") or LOOPBACK
 
 
-def votes_of(facts: Facts, node: NodeName) -> Votes | None:
+def current_votes(facts: Facts, node: NodeName) -> Votes | None:
     """As the node sees them: nothing here changes any."""
     view = facts.view(node)
     if view is None:
         return None
-    return Votes(view.total, view.expected, view.needed, view.quorate, survived_failures(view))
+    return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))

@@ -5,15 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from bot.action import Cell, Finding, Json, Level, Report, Step, Table, Votes
-from bot.actions.certs import check as forbids
-from bot.actions.certs import steps
-from bot.actions.certs import words as said
-from bot.actions.certs.facts import Facts, votes_of
-from bot.actions.certs.status import day
-from bot.cluster.certificates import CUSTOM, NODE
-from bot.names import NodeName
-from bot.text import Text, same
+from bot.actions.certs import checks, messages, steps
+from bot.actions.certs.facts import Facts, current_votes
+from bot.actions.certs.status import format_date
+from bot.cluster.certs.facts import CUSTOM, NODE
+from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, Votes
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
 SETTLE_S = 20  # reload returns before all workers are new
 
@@ -23,51 +21,51 @@ class Args:
     node: NodeName = field(kw_only=True)
 
 
-def on(args: Args) -> tuple[NodeName, ...]:
+def nodes_to_query(args: Args) -> tuple[NodeName, ...]:
     return (args.node,)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     return [
-        *forbids.of_nodes((args.node,), facts),
-        *forbids.of_authority(facts),
-        *forbids.of_signing(facts),
-        *custom(args.node, facts),
+        *checks.check_nodes((args.node,), facts),
+        *checks.check_ca_intact(facts),
+        *checks.check_ca_expiry(facts),
+        *warn_custom_certificate(args.node, facts),
         *_notes(args.node, facts),
     ]
 
 
-def custom(node: NodeName, facts: Facts) -> Iterator[Finding]:
+def warn_custom_certificate(node: NodeName, facts: Facts) -> Iterator[Finding]:
     """What `updatecerts` never touches, and pveproxy shows before the node's own."""
     found = facts.certificate(node, CUSTOM)
     if found:
         yield Finding(
-            Level.WARNING,
-            STAYS.fill(node=node, issuer=found.issuer, until=day(found.not_after_us)),
-            ELSEWHERE.fill(node=node),
+            Severity.WARNING,
+            CUSTOM_UNCHANGED.format(node=node, issuer=found.issuer, until=format_date(found.not_after_us)),
+            RENEW_CUSTOM.format(node=node),
         )
 
 
 def _notes(node: NodeName, facts: Facts) -> Iterator[Finding]:
     if not facts.certificate(node, CUSTOM):
-        yield Finding(Level.WARNING, PINNED.fill(node=node), PIN)
-    yield Finding(Level.NOTE, DROPS.fill(node=node))
-    yield Finding(Level.NOTE, LASTS)
-    if facts.fingerprint(node) and not facts.serves(node):
-        yield Finding(Level.NOTE, OLD_SHOWN.fill(node=node))
+        yield Finding(Severity.WARNING, FINGERPRINT_CHANGES.format(node=node), SEE_FINGERPRINT)
+    yield Finding(Severity.NOTE, SESSIONS_INTERRUPTED.format(node=node))
+    yield Finding(Severity.NOTE, LIFETIME)
+    if facts.fingerprint(node) and not facts.serves_current_certificate(node):
+        yield Finding(Severity.NOTE, STALE_SERVED.format(node=node))
 
 
-def words(args: Args, facts: Facts) -> Text:
+def summarize(args: Args, facts: Facts) -> Text:
     found = facts.certificate(args.node)
-    until = day(found.not_after_us) if found else said.NONE
-    return WORDS.fill(node=args.node, until=until)
+    until = format_date(found.not_after_us) if found else messages.NONE
+    return SUMMARY.format(node=args.node, until=until)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     return steps.renew(args.node, facts), steps.reload(args.node)
 
 
-def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     node = args.node
     return {
         "cluster": facts.identity.by_node[node].cluster,
@@ -78,60 +76,65 @@ def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
     }
 
 
-def votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = votes_of(facts, args.node)
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now = current_votes(facts, args.node)
     return now, now
 
 
-def undo(_args: Args, _facts: Facts) -> Text:
+def describe_undo(_args: Args, _facts: Facts) -> Text:
     return UNDO
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
-    level, text = _seen(args.node, before, after)
-    return _told(args.node, before, after, level, text)
+    level, text = _outcome(args.node, before, after)
+    return _build_report(args.node, before, after, level, text)
 
 
-def _seen(node: NodeName, before: Facts, after: Facts) -> tuple[Level, Text]:
+def _outcome(node: NodeName, before: Facts, after: Facts) -> tuple[Severity, Text]:
     if node not in after.certificates.by_node or node not in after.served.by_node:
-        return Level.UNKNOWN, UNSEEN
-    if not is_new(node, before, after):
-        return Level.BAD, NOT_RENEWED
-    if after.serves(node):
-        return Level.GOOD, RENEWED_BEHIND if after.fingerprint(node, CUSTOM) else RENEWED
-    return Level.BAD, OLD_SERVED if after.shown(node) else NOT_SERVED
+        return Severity.UNKNOWN, NODE_STATE_UNKNOWN
+    if not was_renewed(node, before, after):
+        return Severity.BAD, NOT_RENEWED
+    if after.serves_current_certificate(node):
+        return Severity.GOOD, RENEWED_CUSTOM_SERVED if after.fingerprint(node, CUSTOM) else RENEWED
+    return Severity.BAD, OLD_SERVED if after.served_fingerprint(node) else NOT_SERVED
 
 
-def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
-    level, text = _seen(args.node, before, after)
-    if level is Level.GOOD:
-        level, text = Level.WARNING, ALL_THE_SAME
-    return _told(args.node, before, after, level, text)
+def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+    level, text = _outcome(args.node, before, after)
+    if level is Severity.GOOD:
+        level, text = Severity.WARNING, DONE_DESPITE_ERROR
+    return _build_report(args.node, before, after, level, text)
 
 
-def _told(node: NodeName, before: Facts, after: Facts, level: Level, text: Text) -> Report:
+def _build_report(node: NodeName, before: Facts, after: Facts, level: Severity, text: Text) -> Report:
     fix = FIXES.get(text.code)
-    findings = (Finding(Level.NOTE, fix.fill(node=node)),) if fix else ()
+    findings = (Finding(Severity.NOTE, fix.format(node=node)),) if fix else ()
     data: dict[str, Json] = {
         "before": before.fingerprint(node),
         "after": after.fingerprint(node),
-        "served": after.shown(node),
+        "served": after.served_fingerprint(node),
         "custom": bool(after.fingerprint(node, CUSTOM)),
     }
-    tables = (table((node,), before, after),)
+    tables = (certificate_table((node,), before, after),)
     return Report(
-        level, text.fill(node=node), findings=findings, tables=tables, next=(same("/pve-cluster certs"),), data=data
+        level,
+        text.format(node=node),
+        findings=findings,
+        tables=tables,
+        next=(verbatim("/pve-cluster certs"),),
+        data=data,
     )
 
 
-def is_new(node: NodeName, before: Facts, after: Facts) -> bool:
+def was_renewed(node: NodeName, before: Facts, after: Facts) -> bool:
     return after.fingerprint(node) not in {"", before.fingerprint(node)}
 
 
-def table(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> Table:
+def certificate_table(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> Table:
     """Fingerprints and dates: before, now, and what port 8006 shows."""
     rows = [row for node in nodes for row in _rows(node, before, after)]
-    return Table((WHERE, WHICH, UNTIL, FINGERPRINT), tuple(rows))
+    return Table((NODE_COLUMN, CERTIFICATE, VALIDITY, FINGERPRINT), tuple(rows))
 
 
 def _rows(node: NodeName, before: Facts, after: Facts) -> Iterator[tuple[Cell, ...]]:
@@ -141,50 +144,52 @@ def _rows(node: NodeName, before: Facts, after: Facts) -> Iterator[tuple[Cell, .
             if found:
                 yield (
                     node,
-                    when.fill(file=file),
-                    f"{day(found.not_before_us)} – {day(found.not_after_us)}",
+                    when.format(file=file),
+                    f"{format_date(found.not_before_us)} – {format_date(found.not_after_us)}",
                     found.fingerprint,
                 )
     if node in after.served.by_node:
-        yield node, SHOWN, "", after.shown(node) or after.served.by_node[node].why or "—"
+        yield node, SERVED, "", after.served_fingerprint(node) or after.served.by_node[node].why or "—"
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Renew the certificate of {node} (pve-ssl.pem, until now {until}), and have pveproxy show it",
     fr="Renouveler le certificat de {node} (pve-ssl.pem, jusqu'ici {until}), et le faire montrer par pveproxy",
 )
-STAYS = Text(
+CUSTOM_UNCHANGED = Text(
     code="cert.custom-kept",
     en="pveproxy of {node} shows pveproxy-ssl.pem (signed by {issuer}, until {until}), which this does not touch: on port 8006 "
     "nothing changes",
     fr="pveproxy de {node} montre pveproxy-ssl.pem (signé par {issuer}, jusqu'au {until}), que ceci ne touche pas : sur le port "
     "8006 rien ne change",
 )
-ELSEWHERE = Text(
+RENEW_CUSTOM = Text(
     en="Renew that one where it came from; if the node has ACME domains, with `certs acme order --node {node} --force`",
     fr="Renouvelez celui-là d'où il vient ; si le nœud a des domaines ACME, avec `certs acme order --node {node} --force`",
 )
-PINNED = Text(
+FINGERPRINT_CHANGES = Text(
     code="cert.fingerprint-changes",
     en="The fingerprint of {node} changes: whoever has it by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other bots, "
     "[clusters.NAME.api] of this one) must be told the new one",
     fr="L'empreinte de {node} change : qui la connaît par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, d'autres bots, "
     "[clusters.NOM.api] de celui-ci) doit recevoir la nouvelle",
 )
-PIN = Text(en="The report shows it, and /pve-cluster certs", fr="Le rapport la montre, et /pve-cluster certs")
-DROPS = Text(
+SEE_FINGERPRINT = Text(
+    en="The report shows it, and /pve-cluster certs", fr="Le rapport la montre, et /pve-cluster certs"
+)
+SESSIONS_INTERRUPTED = Text(
     code="cert.sessions-interrupted",
     en="The web sessions and API calls of {node} break off for a moment; guests and the cluster do not notice",
     fr="Les sessions web et appels d'API de {node} sont coupés un instant ; les machines et le cluster ne remarquent rien",
 )
-LASTS = Text(
+LIFETIME = Text(
     code="cert.validity-period",
     en="The new one lasts 2 years, or until 2 days before the CA ends. It is renewed by itself 14 days before the end, where "
     "pve-daily-update.timer runs",
     fr="Le nouveau dure 2 ans, ou jusqu'à 2 jours avant la fin de la CA. Il se renouvelle seul 14 jours avant la fin, là où "
     "pve-daily-update.timer tourne",
 )
-OLD_SHOWN = Text(
+STALE_SERVED = Text(
     code="cert.served-mismatch",
     en="Now pveproxy of {node} does not show the certificate that its files have",
     fr="Actuellement pveproxy de {node} ne montre pas le certificat de ses fichiers",
@@ -197,7 +202,7 @@ RENEWED = Text(
     en="{node} has a new certificate, and port 8006 shows it",
     fr="{node} a un nouveau certificat, et le port 8006 le montre",
 )
-RENEWED_BEHIND = Text(
+RENEWED_CUSTOM_SERVED = Text(
     en="{node} has a new pve-ssl.pem; port 8006 shows pveproxy-ssl.pem as before",
     fr="{node} a un nouveau pve-ssl.pem ; le port 8006 montre pveproxy-ssl.pem comme avant",
 )
@@ -214,25 +219,30 @@ NOT_SERVED = Text(
     en="{node} has a new certificate, but port 8006 shows none",
     fr="{node} a un nouveau certificat, mais le port 8006 n'en montre aucun",
 )
-UNSEEN = Text(
+NODE_STATE_UNKNOWN = Text(
     code="cert.renew-unverified",
     en="{node} does not say which certificate it has",
     fr="{node} ne dit pas quel certificat il a",
 )
-ALL_THE_SAME = Text(
+DONE_DESPITE_ERROR = Text(
     en="The step did not end as it should, but {node} has a new certificate, and port 8006 shows what it is to show",
     fr="L'étape ne s'est pas terminée comme prévu, mais {node} a un nouveau certificat, et le port 8006 montre ce qu'il doit montrer",
 )
-AGAIN = Text(
+RETRY = Text(
     code="cert.retry-renewal",
     en="Nothing was changed. Once the reason is out of the way: /pve-cluster certs renew --node {node}",
     fr="Rien n'a été changé. Une fois la cause écartée : /pve-cluster certs renew --node {node}",
 )
-FIXES = {NOT_RENEWED.code: AGAIN, OLD_SERVED.code: said.RESTART, NOT_SERVED.code: said.RESTART, UNSEEN.code: said.LATER}
-WHERE = Text(en="Node", fr="Nœud")
-WHICH = Text(en="Certificate", fr="Certificat")
-UNTIL = Text(en="From – until (UTC)", fr="Du – au (UTC)")
+FIXES = {
+    NOT_RENEWED.code: RETRY,
+    OLD_SERVED.code: messages.RESTART,
+    NOT_SERVED.code: messages.RESTART,
+    NODE_STATE_UNKNOWN.code: messages.CHECK_LATER,
+}
+NODE_COLUMN = Text(en="Node", fr="Nœud")
+CERTIFICATE = Text(en="Certificate", fr="Certificat")
+VALIDITY = Text(en="From – until (UTC)", fr="Du – au (UTC)")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
 BEFORE = Text(en="{file} before", fr="{file} avant")
 NOW = Text(en="{file} now", fr="{file} maintenant")
-SHOWN = Text(en="port 8006", fr="port 8006 montre")
+SERVED = Text(en="port 8006", fr="port 8006 montre")

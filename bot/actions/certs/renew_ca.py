@@ -1,118 +1,129 @@
-"""certs renew-ca: a new certificate authority for the cluster, and a certificate of it for every node."""
+"""MERGED
+
+certs renew-ca: a new certificate authority for the cluster, and a certificate of it for every node.
+
+What is told after `renew-ca`: whether every node serves a certificate of the new CA, and what is left where one does not.
+"""
 
 from __future__ import annotations
 
-from bot.action import Finding, Json, Level, NoArgs, Step, Votes, no
-from bot.actions.certs import check as forbids
-from bot.actions.certs import renew, steps
-from bot.actions.certs import words as said
-from bot.actions.certs.authority_script import ARCHIVES, archive_and_remove, put_back
-from bot.actions.certs.facts import Facts, votes_of
-from bot.actions.certs.refusals import NOT_ALL_THERE
-from bot.actions.certs.status import day
-from bot.cluster import guard
-from bot.cluster.authority_digest import ASK
-from bot.cluster.certificate_findings import days
-from bot.cluster.certificates import CA
-from bot.cluster.quorum import View
-from bot.names import NodeName
-from bot.text import Text
+from dataclasses import replace
+
+from bot.actions.certs import checks, messages, renew, steps
+from bot.actions.certs.checks import NOT_ALL_THERE
+from bot.actions.certs.facts import Facts, current_votes
+from bot.actions.certs.renew import certificate_table, was_renewed
+from bot.actions.certs.scripts import ARCHIVE_PREFIX, archive_and_remove, restore_commands
+from bot.actions.certs.status import format_date
+from bot.cluster.certs.ca import DIGEST_COMMAND
+from bot.cluster.certs.checks import format_days
+from bot.cluster.certs.facts import CA, CUSTOM
+from bot.cluster.changes import guards
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.action import CodeBlock, Finding, Json, NoArgs, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
 SETTLE_S = 30
 ARCHIVE_S = 60
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
-    nodes = facts.members_asked
-    found = [*forbids.of_cluster(facts), *forbids.of_nodes(nodes, facts), *_absent(nodes, facts)]
-    return [*found, *(one for node in nodes for one in renew.custom(node, facts)), *_consequences(facts)]
+    nodes = facts.queried_members
+    found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
+    return [*found, *(one for node in nodes for one in renew.warn_custom_certificate(node, facts)), *_impact(facts)]
 
 
-def _absent(nodes: tuple[NodeName, ...], facts: Facts) -> list[Finding]:
+def _check_all_online(nodes: tuple[NodeName, ...], facts: Facts) -> list[Finding]:
     """A node that is not there keeps a certificate of the old CA."""
     views = [view for node in nodes if (view := facts.view(node)) and view.quorate]
-    gone = sorted(facts.listed - _names(views[0], facts)) if views else []
-    return [no(NOT_ALL_THERE.fill(node=node), BRING_BACK) for node in gone if node in facts.identity.by_node]
+    gone = sorted(facts.member_names - _member_names(views[0], facts)) if views else []
+    return [blocker(NOT_ALL_THERE.format(node=node), BRING_BACK) for node in gone if node in facts.identity.by_node]
 
 
-def _names(view: View, facts: Facts) -> frozenset[NodeName]:
+def _member_names(view: QuorumView, facts: Facts) -> frozenset[NodeName]:
     confs = (identity.conf for identity in facts.identity.by_node.values() if identity.conf)
     ids = {name: node.id for conf in confs for name, node in conf.nodes.items()}
     return frozenset(name for name, id_ in ids.items() if id_ in view.member_ids)
 
 
-def _consequences(facts: Facts) -> list[Finding]:
+def _impact(facts: Facts) -> list[Finding]:
     """What its approvers must know."""
     left = min((one for node in facts.nodes if (one := facts.days_left(node)) is not None), default=None)
     told = [
-        Finding(Level.WARNING, PINNED, PIN),
-        Finding(Level.WARNING, TRUSTED),
-        Finding(Level.NOTE, BETWEEN),
-        *([Finding(Level.NOTE, KEPT.fill(archives=ARCHIVES))] if _has_one(facts) else []),
+        Finding(Severity.WARNING, FINGERPRINTS_CHANGE, SEE_FINGERPRINTS),
+        Finding(Severity.WARNING, TRUST_NEW_CA),
+        Finding(Severity.NOTE, MIXED_CAS),
+        *([Finding(Severity.NOTE, OLD_CA_ARCHIVED.format(archives=ARCHIVE_PREFIX))] if _has_ca(facts) else []),
     ]
-    return told if left is None or left < 0 else [*told, Finding(Level.NOTE, LEFT.fill(days=days(left)))]
+    return (
+        told
+        if left is None or left < 0
+        else [*told, Finding(Severity.NOTE, REMAINING_VALIDITY.format(days=format_days(left)))]
+    )
 
 
-def _has_one(facts: Facts) -> bool:
+def _has_ca(facts: Facts) -> bool:
     """Whether there is anything of a CA, which would be archived, by any node: all have the same /etc/pve."""
     return any(found.files for found in facts.authority.by_node.values())
 
 
-def words(_args: NoArgs, facts: Facts) -> Text:
-    old = facts.certificate(facts.first, CA)
-    until = day(old.not_after_us) if old else said.NONE
-    count = said.nodes(len(facts.members_asked))
-    return WORDS.fill(cluster=facts.identity.by_node[facts.first].cluster, until=until, count=count)
+def summarize(_args: NoArgs, facts: Facts) -> Text:
+    old = facts.certificate(facts.first_member, CA)
+    until = format_date(old.not_after_us) if old else messages.NONE
+    count = messages.node_count(len(facts.queried_members))
+    return SUMMARY.format(cluster=facts.identity.by_node[facts.first_member].cluster, until=until, count=count)
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     """Node by node, the first makes the CA: where it stops, the nodes before it are whole."""
-    nodes = (facts.first, *(node for node in facts.members_asked if node != facts.first))
+    nodes = (facts.first_member, *(node for node in facts.queried_members if node != facts.first_member))
     each = (step for node in nodes for step in (steps.renew(node, facts), steps.reload(node)))
-    return (*_removal(facts), *each)
+    return (*_removal_steps(facts), *each)
 
 
-def _removal(facts: Facts) -> tuple[Step, ...]:
+def _removal_steps(facts: Facts) -> tuple[Step, ...]:
     """Not of another than the approved one: somebody else may have made it a minute ago."""
-    node = facts.first
+    node = facts.first_member
     if not facts.authority.by_node[node].files:
         return ()
-    guarded = guard.guard(
-        *steps.standing(node, facts), guard.same("SHA-256 of pve-root-ca.pem", ASK, facts.digest.by_node[node].sha256)
+    guarded = guards.build_guard(
+        *steps.node_guards(node, facts),
+        guards.require_output("SHA-256 of pve-root-ca.pem", DIGEST_COMMAND, facts.digest.by_node[node].sha256),
     )
-    title = REMOVE.fill(node=node, archives=ARCHIVES)
+    title = REMOVE.format(node=node, archives=ARCHIVE_PREFIX)
     return (Step(node, title, archive_and_remove(), guarded, timeout_s=ARCHIVE_S),)
 
 
-def rests_on(_args: NoArgs, facts: Facts) -> dict[str, Json]:
-    nodes = facts.members_asked
+def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
+    nodes = facts.queried_members
     return {
-        "cluster": facts.identity.by_node[facts.first].cluster,
-        "config_version": facts.version(facts.first),
+        "cluster": facts.identity.by_node[facts.first_member].cluster,
+        "config_version": facts.version(facts.first_member),
         "nodes": [*nodes],
-        "ca": facts.digest.by_node[facts.first].sha256,
-        "ca_files": [*facts.authority.by_node[facts.first].files],
+        "ca": facts.digest.by_node[facts.first_member].sha256,
+        "ca_files": [*facts.authority.by_node[facts.first_member].files],
         "certificates": [facts.fingerprint(node) for node in nodes],
     }
 
 
-def votes(_args: NoArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = votes_of(facts, facts.first)
+def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now = current_votes(facts, facts.first_member)
     return now, now
 
 
-def undo(_args: NoArgs, facts: Facts) -> Text:
-    if not _has_one(facts):
+def describe_undo(_args: NoArgs, facts: Facts) -> Text:
+    if not _has_ca(facts):
         return NO_UNDO
-    back = "; ".join(put_back(facts.authority.by_node[facts.first].files))
-    return UNDO.fill(node=facts.first, archives=ARCHIVES, back=back)
+    back = "; ".join(restore_commands(facts.authority.by_node[facts.first_member].files))
+    return UNDO.format(node=facts.first_member, archives=ARCHIVE_PREFIX, back=back)
 
 
-def confirm(_args: NoArgs, facts: Facts) -> str:
-    return facts.identity.by_node[facts.first].cluster
+def confirmation_word(_args: NoArgs, facts: Facts) -> str:
+    return facts.identity.by_node[facts.first_member].cluster
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Give the cluster {cluster} a new CA (the old one: until {until}), and a certificate of it to {count}",
     fr="Donner au cluster {cluster} une nouvelle CA (l'ancienne : jusqu'au {until}), et un certificat d'elle à {count}",
 )
@@ -120,33 +131,35 @@ REMOVE = Text(
     en="Archive the CA on {node} ({archives}…), compare, then remove it",
     fr="Archiver la CA sur {node} ({archives}…), comparer, puis l'enlever",
 )
-PINNED = Text(
+FINGERPRINTS_CHANGE = Text(
     code="cert.all-fingerprints-change",
     en="The fingerprint of every node changes: whoever has one by heart (Proxmox Backup Server, Datacenter Manager, Terraform, other "
     "bots, [clusters.NAME.api] of this one) must be told the new one",
     fr="L'empreinte de chaque nœud change : qui en connaît une par cœur (Proxmox Backup Server, Datacenter Manager, Terraform, "
     "d'autres bots, [clusters.NOM.api] de celui-ci) doit recevoir la nouvelle",
 )
-PIN = Text(en="The report shows them, and /pve-cluster certs", fr="Le rapport les montre, et /pve-cluster certs")
-TRUSTED = Text(
+SEE_FINGERPRINTS = Text(
+    en="The report shows them, and /pve-cluster certs", fr="Le rapport les montre, et /pve-cluster certs"
+)
+TRUST_NEW_CA = Text(
     code="cert.ca-trust-update",
     en="Browsers and programs that trust the old CA must be given the new one: /pve-cluster certs backup shows it",
     fr="Les navigateurs et programmes qui font confiance à l'ancienne CA doivent recevoir la nouvelle : /pve-cluster certs backup la "
     "montre",
 )
-BETWEEN = Text(
+MIXED_CAS = Text(
     code="cert.ca-rolling-renewal",
     en="It goes node by node; in between, nodes show certificates of two CAs. Web sessions and API calls of each break off for a moment; "
     "guests and corosync do not notice",
     fr="Cela va nœud par nœud ; entre-temps, les nœuds montrent des certificats de deux CA. Les sessions web et appels d'API de chacun "
     "sont coupés un instant ; les machines et corosync ne remarquent rien",
 )
-KEPT = Text(
+OLD_CA_ARCHIVED = Text(
     code="cert.ca-archived",
     en="The old CA stays in {archives}… of that node, with its private key: remove it there when nobody needs it",
     fr="L'ancienne CA reste dans {archives}… de ce nœud, avec sa clé privée : supprimez-la quand plus personne n'en a besoin",
 )
-LEFT = Text(
+REMAINING_VALIDITY = Text(
     code="cert.ca-still-valid",
     en="The CA that is there would last another {days}",
     fr="La CA présente durerait encore {days}",
@@ -164,4 +177,150 @@ UNDO = Text(
     "Fingerprints change again",
     fr="Sur {node}, avec {archives}….tar, dont la sortie a le nom, comme ARCHIVE : {back} ; puis /pve-cluster certs renew pour chaque "
     "nœud. Les empreintes changent encore",
+)
+
+
+RETRY = "/pve-cluster certs renew-ca"
+
+
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+    unseen = _unreachable_nodes(before, after)
+    if unseen:
+        return _build_report(before, after, Severity.UNKNOWN, NODE_STATE_UNKNOWN.format(nodes=", ".join(unseen)))
+    rest = [node for node in before.queried_members if not _is_done(node, before, after)]
+    if rest:
+        return _build_report(before, after, Severity.BAD, PARTLY_RENEWED.format(nodes=", ".join(rest)))
+    return _build_report(before, after, Severity.GOOD, ALL_RENEWED)
+
+
+def failure_report(args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
+    """Which of the states in between is seen. No private key is shown, and nothing is put back by itself."""
+    first = before.first_member
+    if any(first not in asked.by_node for asked in (after.authority, after.certificates, after.digest)):
+        return _build_report(before, after, Severity.UNKNOWN, CA_UNKNOWN.format(node=first), messages.CHECK_LATER)
+    if _is_ca_unchanged(first, before, after):
+        return _build_report(
+            before,
+            after,
+            Severity.BAD,
+            CA_UNCHANGED if before.authority.by_node[first].files else STILL_NO_CA,
+            verbatim(RETRY),
+        )
+    if not after.authority.by_node[first].is_complete:
+        return replace(
+            _build_report(before, after, Severity.BAD, CA_MISSING, verbatim(RETRY)),
+            code=(restore_instructions(first, before.authority.by_node[first].files),),
+        )
+    told = report(args, before, after)
+    return (
+        told if told.level is not Severity.GOOD else _build_report(before, after, Severity.WARNING, DONE_DESPITE_ERROR)
+    )
+
+
+def _is_ca_unchanged(node: NodeName, before: Facts, after: Facts) -> bool:
+    return all(
+        getattr(before, asked).by_node[node] == getattr(after, asked).by_node[node] for asked in ("authority", "digest")
+    )
+
+
+def restore_instructions(node: NodeName, files: tuple[str, ...]) -> CodeBlock:
+    return CodeBlock(RESTORE.format(node=node), "\n".join((f"ls {ARCHIVE_PREFIX}*.tar", *restore_commands(files))))
+
+
+def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *following: Text) -> Report:
+    nodes = before.queried_members
+    rest = [node for node in nodes if not _is_done(node, before, after)]
+    is_begun = any(after.fingerprint(node, CA) not in {"", before.fingerprint(node, CA)} for node in nodes)
+    again = following or tuple(verbatim(f"/pve-cluster certs renew --node {node}") for node in rest if is_begun)
+    data: dict[str, Json] = {
+        "ca": after.fingerprint(before.first_member, CA),
+        "done": [node for node in nodes if node not in rest],
+        "left": [*rest],
+    }
+    return Report(
+        level,
+        text,
+        findings=tuple(_incomplete_finding(node, before, after) for node in rest if is_begun),
+        tables=(certificate_table(nodes, before, after),),
+        next=(*again, verbatim("/pve-cluster certs")),
+        data=data,
+    )
+
+
+def _is_done(node: NodeName, before: Facts, after: Facts) -> bool:
+    """Signed by the new CA, which every node sees as the first one does, and shown, unless a custom one is."""
+    found, ca = after.certificates.by_node.get(node), after.fingerprint(before.first_member, CA)
+    is_of_it = found is not None and found.signed is True and after.fingerprint(node, CA) == ca
+    is_another = ca not in {"", before.fingerprint(before.first_member, CA)}
+    return is_another and is_of_it and was_renewed(node, before, after) and after.serves_current_certificate(node)
+
+
+def _unreachable_nodes(before: Facts, after: Facts) -> list[NodeName]:
+    answered = {*after.certificates.by_node} & {*after.served.by_node}
+    return [node for node in before.queried_members if node not in answered]
+
+
+def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
+    if node not in after.certificates.by_node:
+        return Finding(Severity.UNKNOWN, NO_ANSWER.format(node=node))
+    if not was_renewed(node, before, after):
+        return Finding(Severity.WARNING, SIGNED_BY_OLD_CA.format(node=node))
+    if after.fingerprint(node, CUSTOM):
+        return Finding(Severity.WARNING, CUSTOM_NOT_SERVED.format(node=node), messages.RESTART.format(node=node))
+    return Finding(Severity.WARNING, OLD_SERVED.format(node=node), messages.RESTART.format(node=node))
+
+
+ALL_RENEWED = Text(
+    en="Every node has a certificate of the new CA, and port 8006 shows what it is to show",
+    fr="Chaque nœud a un certificat de la nouvelle CA, et le port 8006 montre ce qu'il doit montrer",
+)
+PARTLY_RENEWED = Text(
+    en="Not every node shows a certificate of the new CA: {nodes}",
+    fr="Tous les nœuds ne montrent pas un certificat de la nouvelle CA : {nodes}",
+)
+NODE_STATE_UNKNOWN = Text(
+    en="{nodes} does not say which certificate it has and shows", fr="{nodes} ne dit pas quel certificat il a et montre"
+)
+CA_UNKNOWN = Text(en="{node} does not say what became of the CA", fr="{node} ne dit pas ce qu'est devenue la CA")
+CA_MISSING = Text(
+    en="The CA is not whole: its files are removed, and none has been made since. What nodes show goes on being shown; nothing is signed "
+    "until there is one",
+    fr="La CA n'est pas entière : ses fichiers sont enlevés, et aucune n'a été faite depuis. Ce que les nœuds montrent reste montré ; "
+    "rien n'est signé tant qu'il n'y en a pas",
+)
+RESTORE = Text(
+    en="To put the old one back, on {node}, with the name that the first line shows for ARCHIVE",
+    fr="Pour remettre l'ancienne, sur {node}, avec le nom que montre la première ligne pour ARCHIVE",
+)
+CA_UNCHANGED = Text(
+    en="The CA is the old one, and nothing was changed: ask again once the reason is out of the way",
+    fr="La CA est l'ancienne, et rien n'a été changé : redemandez une fois la cause écartée",
+)
+STILL_NO_CA = Text(
+    en="There was no CA, and none has been made: ask again once the reason is out of the way",
+    fr="Il n'y avait pas de CA, et aucune n'a été faite : redemandez une fois la cause écartée",
+)
+DONE_DESPITE_ERROR = Text(
+    en="The step did not end as it should, but every node has a certificate of the new CA and shows what it is to show",
+    fr="L'étape ne s'est pas terminée comme prévu, mais chaque nœud a un certificat de la nouvelle CA et montre ce qu'il doit montrer",
+)
+NO_ANSWER = Text(
+    code="cert.renewal-unverified",
+    en="{node} does not say which certificate it has",
+    fr="{node} ne dit pas quel certificat il a",
+)
+SIGNED_BY_OLD_CA = Text(
+    code="cert.signed-by-old-ca",
+    en="{node} still has a certificate of the old CA",
+    fr="{node} a encore un certificat de l'ancienne CA",
+)
+OLD_SERVED = Text(
+    code="cert.renewed-not-served",
+    en="{node} has a certificate of the new CA, but port 8006 does not show it",
+    fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne le montre pas",
+)
+CUSTOM_NOT_SERVED = Text(
+    code="cert.custom-not-served",
+    en="{node} has a certificate of the new CA; port 8006 does not show its pveproxy-ssl.pem",
+    fr="{node} a un certificat de la nouvelle CA ; le port 8006 ne montre pas son pveproxy-ssl.pem",
 )

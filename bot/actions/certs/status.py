@@ -6,27 +6,26 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from bot.action import NOT_ASKED, Asked, EachNode, Finding, Json, Level, NoArgs, Report, Table
-from bot.cluster.certificate_findings import days, findings, maybe_ordered
-from bot.cluster.certificates import Certificate, Certificates
-from bot.cluster.members import Members
-from bot.cluster.node_acme import NodeAcme
-from bot.cluster.silence import silent
-from bot.cluster.worst import worst_of
-from bot.names import NodeName
-from bot.text import Text, counted, same
+from bot.cluster.certs.acme import NodeAcme
+from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
+from bot.cluster.certs.facts import Certificate, Certificates
+from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.cluster.pve.members import Members
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
 class Facts:
-    certificates: EachNode[Certificates]
-    acme: EachNode[NodeAcme] = NOT_ASKED
-    members: EachNode[Members] = NOT_ASKED
+    certificates: PerNode[Certificates]
+    acme: PerNode[NodeAcme] = NOT_QUERIED
+    members: PerNode[Members] = NOT_QUERIED
 
 
-def further(_args: NoArgs, facts: Facts) -> Asked:
+def followup_facts(_args: NoArgs, facts: Facts) -> FollowupReads:
     by_node = facts.certificates.by_node
-    return {"acme": maybe_ordered(by_node), "members": dict.fromkeys(by_node, Members.ARGV)}
+    return {"acme": acme_queries(by_node), "members": dict.fromkeys(by_node, Members.ARGV)}
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
@@ -34,36 +33,39 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     unmounted = [node for node, state in facts.members.by_node.items() if not state.mounted]
     unread = {**facts.members.silent, **facts.certificates.silent}
     found = (
-        *findings(by_node, facts.acme, facts.members),
-        *(Finding(Level.WARNING, NOT_MOUNTED.fill(node=node), CHECK_PMXCFS.fill(node=node)) for node in unmounted),
-        *(silent(node, why) for node, why in unread.items()),
+        *check_certificates(by_node, facts.acme, facts.members),
+        *(
+            Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
+            for node in unmounted
+        ),
+        *(no_answer_finding(node, why) for node, why in unread.items()),
     )
     is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
-    level = worst_of((finding.level for finding in found), answered=bool(by_node))
+    level = worst_severity((finding.level for finding in found), answered=bool(by_node))
     return Report(
         level,
-        NOT_CHECKED.fill(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
+        NOT_CHECKED.format(nodes=", ".join(unmounted)) if is_only_unmounted else _headline(level, by_node),
         findings=found,
         tables=(_table(by_node), _fingerprints(by_node)) if by_node else (),
-        next=(same("/pve-cluster nodes"), same("/pve-cluster help certs")),
+        next=(verbatim("/pve-cluster nodes"), verbatim("/pve-cluster help certs")),
         data={
             "nodes": {node: [_data(c, found) for c in found.by_file.values()] for node, found in by_node.items()},
-            "silent": {node: why.to("en") for node, why in facts.certificates.silent.items()},
+            "silent": {node: why.render("en") for node, why in facts.certificates.silent.items()},
         },
     )
 
 
-def _headline(level: Level, by_node: Mapping[NodeName, Certificates]) -> Text:
-    if level is Level.UNKNOWN:
-        return NOBODY
+def _headline(level: Severity, by_node: Mapping[NodeName, Certificates]) -> Text:
+    if level is Severity.UNKNOWN:
+        return NO_NODE_ANSWERED
     left = [found.days_left(c) for found in by_node.values() for c in found.by_file.values()]
-    return (ALL_GOOD if level is Level.GOOD else NOT_ALL_GOOD).fill(
-        days=days(min(left, default=0)), nodes=_nodes(len(by_node))
+    return (ALL_GOOD if level is Severity.GOOD else NOT_ALL_GOOD).format(
+        days=format_days(min(left, default=0)), nodes=_nodes(len(by_node))
     )
 
 
 def _nodes(nodes: int) -> Text:
-    return counted(nodes, en=("node", "nodes"), fr=("nœud", "nœuds"))
+    return pluralize(nodes, en=("node", "nodes"), fr=("nœud", "nœuds"))
 
 
 def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
@@ -72,9 +74,9 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
             node,
             certificate.file,
             certificate.issuer,
-            day(certificate.not_after_us),
+            format_date(certificate.not_after_us),
             str(found.days_left(certificate)),
-            SERVED if certificate is found.served else same(""),
+            SERVED if certificate is found.served else verbatim(""),
         )
         for node, found in by_node.items()
         for certificate in found.by_file.values()
@@ -84,7 +86,7 @@ def _table(by_node: Mapping[NodeName, Certificates]) -> Table:
 
 def _fingerprints(by_node: Mapping[NodeName, Certificates]) -> Table:
     rows = tuple((node, found.served.fingerprint) for node, found in by_node.items() if found.served)
-    return Table((NODE, FINGERPRINT), rows, FOR_A_JOIN)
+    return Table((NODE, FINGERPRINT), rows, JOIN_FINGERPRINTS)
 
 
 def _data(certificate: Certificate, found: Certificates) -> Json:
@@ -100,7 +102,7 @@ def _data(certificate: Certificate, found: Certificates) -> Json:
     }
 
 
-def day(at_us: int) -> str:
+def format_date(at_us: int) -> str:
     return datetime.fromtimestamp(at_us / 1_000_000, tz=UTC).strftime("%Y-%m-%d")
 
 
@@ -119,7 +121,9 @@ NOT_MOUNTED = Text(
     fr="/etc/pve n'est pas monté sur {node} : ses certificats ne peuvent pas être lus",
 )
 CHECK_PMXCFS = Text(en="On {node}: systemctl status pve-cluster", fr="Sur {node} : systemctl status pve-cluster")
-NOBODY = Text(en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu")
+NO_NODE_ANSWERED = Text(
+    en="The certificates are unknown: no node answered", fr="Certificats inconnus : aucun nœud n'a répondu"
+)
 NODE = Text(en="Node", fr="Nœud")
 FILE = Text(en="File", fr="Fichier")
 ISSUER = Text(en="Issuer", fr="Émetteur")
@@ -128,7 +132,7 @@ DAYS = Text(en="Days left", fr="Jours restants")
 PVEPROXY = Text(en="pveproxy", fr="pveproxy")
 SERVED = Text(en="shows this one", fr="montre celui-ci")
 FINGERPRINT = Text(en="SHA-256 fingerprint", fr="Empreinte SHA-256")
-FOR_A_JOIN = Text(
+JOIN_FINGERPRINTS = Text(
     en="What pvecm add --fingerprint needs, by the node that is joined",
     fr="Ce que demande pvecm add --fingerprint, selon le nœud rejoint",
 )

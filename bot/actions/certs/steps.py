@@ -2,37 +2,43 @@
 
 from __future__ import annotations
 
-from bot.action import Step
 from bot.actions.certs.facts import Facts
-from bot.cluster import guard
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.changes import guards
+from bot.core.action import Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 UPDATE_S = 150  # without quorum it gives up after 80 s (seen); an RSA key of 4096 bits takes its time too
 RELOAD_S = 120  # pveproxy runs `pvecm updatecerts --silent` before it starts
 
 
-def standing(node: NodeName, facts: Facts) -> tuple[str, ...]:
+def node_guards(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """That it is the approved host in the approved cluster, with the same ring and votes."""
     view = facts.view(node)
-    ring = guard.ring(view) if view else ()
-    return (guard.host(node), *guard.conf(facts.identity.by_node[node].cluster, facts.version(node)), *ring)
+    ring = guards.require_ring(view) if view else ()
+    return (
+        guards.require_hostname(node),
+        *guards.require_conf(facts.identity.by_node[node].cluster, facts.version(node)),
+        *ring,
+    )
 
 
 def update(node: NodeName, facts: Facts) -> Step:
-    title = UPDATE.fill(node=node)
-    return Step(node, title, ("pvecm", "updatecerts"), guard.guard(*standing(node, facts)), timeout_s=UPDATE_S)
+    title = UPDATE.format(node=node)
+    return Step(
+        node, title, ("pvecm", "updatecerts"), guards.build_guard(*node_guards(node, facts)), timeout_s=UPDATE_S
+    )
 
 
 def renew(node: NodeName, facts: Facts) -> Step:
-    title, argv = RENEW.fill(node=node), ("pvecm", "updatecerts", "--force")
-    return Step(node, title, argv, guard.guard(*standing(node, facts)), timeout_s=UPDATE_S)
+    title, argv = RENEW.format(node=node), ("pvecm", "updatecerts", "--force")
+    return Step(node, title, argv, guards.build_guard(*node_guards(node, facts)), timeout_s=UPDATE_S)
 
 
 def reload(node: NodeName) -> Step:
     """Until then pveproxy goes on showing what it has read."""
-    title, argv = RELOAD.fill(node=node), ("systemctl", "reload-or-restart", "pveproxy")
-    return Step(node, title, argv, guard.guard(guard.host(node)), timeout_s=RELOAD_S)
+    title, argv = RELOAD.format(node=node), ("systemctl", "reload-or-restart", "pveproxy")
+    return Step(node, title, argv, guards.build_guard(guards.require_hostname(node)), timeout_s=RELOAD_S)
 
 
 UPDATE = Text(

@@ -2,107 +2,111 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from bot.actions.corosync import conf_change, edit, reload, service
+from bot.actions.corosync.conf_change import check
+from bot.cluster.changes.conf_outcome import SETTLE_S
+from bot.cluster.changes.conf_update import ConfUpdateFacts
+from bot.cluster.conf.lint import report
+from bot.cluster.corosync import show
+from bot.cluster.health import corosync_log
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.i18n import Text
 
-from bot.action import Action, NoArgs, Verb
-from bot.actions.corosync import (
-    editing,
-    reload_check,
-    reload_told,
-    reloading,
-    replacing,
-    rewriting,
-    service,
-    setting,
-    told,
-)
-from bot.actions.corosync.check import check
-from bot.cluster import corosync_log_report, corosync_show, corosync_verdict
-from bot.cluster.conf_rewrite import Facts
-from bot.cluster.rewrite_outcome import SETTLE_S
-from bot.planned import planned
-from bot.text import Text
-
-SHOW = Verb(
+SHOW = Subcommand(
     name="show",
     summary=Text(
         en="Show the file, the timeouts in force, and nodes whose copy differs",
         fr="Afficher le fichier, les délais en vigueur et les nœuds dont la copie diffère",
     ),
     args=NoArgs,
-    facts=corosync_show.Facts,
-    report=corosync_show.report,
+    facts=show.Facts,
+    report=show.report,
 )
-LINT = Verb(
+LINT = Subcommand(
     name="lint",
     summary=Text(
         en="Find what is wrong with the file, beyond what corosync checks",
         fr="Trouver ce qui ne va pas dans le fichier, au-delà de ce que corosync vérifie",
     ),
     args=NoArgs,
-    facts=corosync_verdict.Facts,
-    report=corosync_verdict.report,
+    facts=report.LintFacts,
+    report=report.report,
 )
-LOG = Verb(
+LOG = Subcommand(
     name="log",
     summary=Text(
         en="Show the last lines of corosync's log, explained",
         fr="Afficher et expliquer les dernières lignes du journal de corosync",
     ),
-    args=corosync_log_report.Args,
-    facts=corosync_log_report.Facts,
-    report=corosync_log_report.report,
-    on=corosync_log_report.on,
+    args=corosync_log.Args,
+    facts=corosync_log.Facts,
+    report=corosync_log.report,
+    on=corosync_log.target_nodes,
 )
-CHANGE = replace(planned(rewriting, check), statement=rewriting.statement, settle_s=SETTLE_S, left=told.left)
-SET = Verb(
+CHANGE = Change(
+    words=conf_change.summarize,
+    check=check,
+    plan=conf_change.plan,
+    rests_on=conf_change.preconditions,
+    undo=conf_change.describe_undo,
+    votes=conf_change.predict_votes,
+    statement=conf_change.attestation,
+    settle_s=SETTLE_S,
+    left=conf_change.failure_report,
+)
+SET = Subcommand(
     name="set",
     summary=Text(
         en="Change settings of the file on all nodes at once, and go back if it does not hold; needs approval",
         fr="Changer des réglages du fichier sur tous les nœuds, et revenir s'il ne tient pas ; demande approbation",
     ),
-    args=setting.Args,
-    facts=Facts,
-    further=rewriting.further,
-    report=told.report,
+    args=conf_change.SetArgs,
+    facts=ConfUpdateFacts,
+    further=conf_change.followup_facts,
+    report=conf_change.report,
     change=CHANGE,
 )
-EDIT = Verb(
+EDIT = Subcommand(
     name="edit",
     summary=Text(
         en="Open the whole file in a form, where Slack asks; what is sent goes the way of `set`",
         fr="Ouvrir tout le fichier dans un formulaire, depuis Slack ; l'envoi suit le chemin de `set`",
     ),
     args=NoArgs,
-    facts=editing.Facts,
-    report=editing.report,
+    facts=edit.Facts,
+    report=edit.report,
 )
-REPLACE = Verb(
+REPLACE = Subcommand(
     name="replace",
     summary=Text(
         en="What the form of `edit` sends: the whole new file, as one word; needs approval",
         fr="Ce que le formulaire de `edit` envoie : tout le nouveau fichier, en un mot ; demande approbation",
     ),
-    args=replacing.Args,
-    facts=Facts,
-    further=rewriting.further,
-    report=told.report,
+    args=conf_change.ReplaceArgs,
+    facts=ConfUpdateFacts,
+    further=conf_change.followup_facts,
+    report=conf_change.report,
     change=CHANGE,
 )
-RELOAD = Verb(
+RELOAD = Subcommand(
     name="reload",
     summary=Text(
         en="Have every node load the file that lies there, as `corosync-cfgtool -R` does; needs approval",
         fr="Faire charger par chaque nœud le fichier qui y est, comme `corosync-cfgtool -R` ; demande approbation",
     ),
     args=NoArgs,
-    facts=reloading.Facts,
-    report=reload_told.report,
-    change=replace(
-        planned(reloading, reload_check.check),
-        statement=reloading.statement,
+    facts=reload.Facts,
+    report=reload.report,
+    change=Change(
+        words=reload.summarize,
+        check=reload.check,
+        plan=reload.plan,
+        rests_on=reload.preconditions,
+        undo=reload.describe_undo,
+        votes=reload.predict_votes,
+        statement=reload.attestation,
         settle_s=SETTLE_S,
-        left=reload_told.left,
+        left=reload.failure_report,
     ),
 )
 HELP = Text(
@@ -150,6 +154,6 @@ HELP = Text(
 ACTION = Action(
     name="corosync",
     summary=Text(en="corosync's file, timeouts and log", fr="Le fichier, les délais et le journal de corosync"),
-    verbs=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.VERBS),
+    verbs=(SHOW, LINT, LOG, SET, EDIT, REPLACE, RELOAD, *service.SUBCOMMANDS),
     help=HELP,
 )

@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.create import change
-from bot.cluster.creating.check import check
-from bot.cluster.creating.facts import Args, Facts, further
-from bot.cluster.creating.left import left
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.create import plan
+from bot.cluster.changes.create.checks import check
+from bot.cluster.changes.create.facts import Args, Facts, followup_facts
+from bot.cluster.changes.create.report import failure_report
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Create a cluster on its first node; needs approval",
@@ -20,14 +17,23 @@ ACTION = Action(
     name="create",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="create",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=further,
-            report=change.report,
-            change=replace(planned(change, check), settle_s=change.SETTLE_S, left=left),
+            further=followup_facts,
+            report=plan.report,
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                settle_s=plan.SETTLE_S,
+                left=failure_report,
+            ),
         ),
     ),
     help=Text(

@@ -2,51 +2,53 @@
 
 from __future__ import annotations
 
-from bot.action import Action, NoArgs, Verb
 from bot.actions.diagnose import join, report
-from bot.actions.diagnose.facts import Facts, Node, further
-from bot.cluster.joining.facts import Facts as JoinFacts
-from bot.text import Text
+from bot.actions.diagnose.facts import Facts, NodeArgs, followup_facts
+from bot.cluster.changes.join.facts import Facts as JoinFacts
+from bot.core.action import Action, NoArgs, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Say what is wrong, the worst first, with what was seen and what mends it",
     fr="Dire ce qui ne va pas, le pire d'abord, avec ce qui a été vu et le remède",
 )
-DIAGNOSE = Verb(name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, further=further, report=report.everything)
-JOIN = Verb(
+DIAGNOSE = Subcommand(
+    name="diagnose", summary=SUMMARY, args=NoArgs, facts=Facts, further=followup_facts, report=report.report_all
+)
+JOIN = Subcommand(
     name="join",
     summary=Text(en="Why a node cannot join", fr="Pourquoi un nœud ne peut pas joindre"),
-    args=Node,
+    args=NodeArgs,
     facts=JoinFacts,
-    further=join.further,
+    further=join.followup_facts,
     report=join.report,
 )
-QUORUM = Verb(
+QUORUM = Subcommand(
     name="quorum",
     summary=Text(en="Why votes are missing, and how they come back", fr="Pourquoi des voix manquent, et leur retour"),
     args=NoArgs,
     facts=Facts,
-    further=further,
-    report=report.of_quorum,
+    further=followup_facts,
+    report=report.report_quorum,
 )
-COROSYNC = Verb(
+COROSYNC = Subcommand(
     name="corosync",
     summary=Text(
         en="Why corosync does not start on a node, or is not reached there",
         fr="Pourquoi corosync ne démarre pas sur un nœud, ou n'y est pas joint",
     ),
-    args=Node,
+    args=NodeArgs,
     facts=Facts,
-    further=further,
-    report=report.of_corosync,
+    further=followup_facts,
+    report=report.report_corosync,
 )
-CERTS = Verb(
+CERTS = Subcommand(
     name="certs",
     summary=Text(en="Which certificates are wrong, and why", fr="Quels certificats sont en cause, et pourquoi"),
     args=NoArgs,
     facts=Facts,
-    further=further,
-    report=report.of_certs,
+    further=followup_facts,
+    report=report.report_certs,
 )
 ACTION = Action(
     name="diagnose",

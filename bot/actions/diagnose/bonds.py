@@ -4,29 +4,29 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from bot.action import Finding, Level
-from bot.actions.diagnose.facts import Facts, carriers
-from bot.cluster.evidence import seen
-from bot.names import NodeName
-from bot.text import Text
+from bot.actions.diagnose.facts import Facts, link_interfaces
+from bot.cluster.health.evidence import with_evidence
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 # pvecm.adoc, "Corosync Over Bonds": advised against for any link. 802.3ad needs the fast LACP rate, active-backup does not spread.
-SPREADING = frozenset({"balance-rr", "balance-xor", "balance-tlb", "balance-alb"})
+BALANCING_MODES = frozenset({"balance-rr", "balance-xor", "balance-tlb", "balance-alb"})
 
 
-def look(facts: Facts) -> Iterator[Finding]:
+def check(facts: Facts) -> Iterator[Finding]:
     """One for each link, with every node where it is so."""
     conf = facts.views.file
     for link in conf.links if conf else ():
-        found = {node: modes for node in facts.nodes if (modes := _spreading(facts, node, link))}
+        found = {node: modes for node in facts.nodes if (modes := _balancing_bonds(facts, node, link))}
         if found:
             evidence = ", ".join(f"{node} {name} {mode}" for node, own in found.items() for name, mode in own.items())
-            text = OVER_A_BOND.fill(link=link, nodes=", ".join(found))
-            yield seen(Finding(Level.WARNING, text, CURE), MODES.fill(modes=evidence))
+            text = BALANCING_BOND.format(link=link, nodes=", ".join(found))
+            yield with_evidence(Finding(Severity.WARNING, text, BOND_FIX), MODES.format(modes=evidence))
         if slow := {node: names for node in facts.nodes if (names := _slow_lacp(facts, node, link))}:
             evidence = ", ".join(f"{node} {name} slow" for node, names in slow.items() for name in names)
-            text = SLOW_LACP.fill(link=link, nodes=", ".join(slow))
-            yield seen(Finding(Level.WARNING, text, LACP_FIX), RATES.fill(rates=evidence))
+            text = SLOW_LACP.format(link=link, nodes=", ".join(slow))
+            yield with_evidence(Finding(Severity.WARNING, text, LACP_FIX), RATES.format(rates=evidence))
 
 
 def _slow_lacp(facts: Facts, node: NodeName, link: int) -> list[str]:
@@ -36,25 +36,25 @@ def _slow_lacp(facts: Facts, node: NodeName, link: int) -> list[str]:
         return []
     return [
         name
-        for name in carriers(facts, node, link)
+        for name in link_interfaces(facts, node, link)
         if (bonds.modes.get(name), lacp.rates.get(name)) == ("802.3ad", "slow")
     ]
 
 
-def _spreading(facts: Facts, node: NodeName, link: int) -> Mapping[str, str]:
+def _balancing_bonds(facts: Facts, node: NodeName, link: int) -> Mapping[str, str]:
     known = facts.bonds.by_node.get(node)
-    names = carriers(facts, node, link) if known else ()
-    return {name: known.modes[name] for name in names if known and known.modes.get(name) in SPREADING}
+    names = link_interfaces(facts, node, link) if known else ()
+    return {name: known.modes[name] for name in names if known and known.modes.get(name) in BALANCING_MODES}
 
 
-OVER_A_BOND = Text(
+BALANCING_BOND = Text(
     code="network.bond-load-balancing",
     en="Link {link} goes over a bond that spreads its packets on {nodes}: where one card in it fails with its light on, nodes see "
     "each other only in part, the ring does not form, and HA resets nodes that are well",
     fr="Le lien {link} passe par un bond qui répartit ses paquets sur {nodes} : si une de ses cartes tombe voyant allumé, les nœuds "
     "ne se voient qu'en partie, l'anneau ne se forme pas, et la HA réinitialise des nœuds sains",
 )
-CURE = Text(
+BOND_FIX = Text(
     en="Give the link a network card of its own: /pve-cluster help links. Or in /etc/network/interfaces, one node after the other: "
     "bond-mode active-backup, then ifreload -a; for 802.3ad with bond-lacp-rate fast, on the switch too",
     fr="Donnez au lien sa propre carte réseau : /pve-cluster help links. Ou dans /etc/network/interfaces, un nœud après l'autre : "

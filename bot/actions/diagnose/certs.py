@@ -4,47 +4,51 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.action import Finding, Level
 from bot.actions.diagnose.facts import Facts
-from bot.cluster.certificate_findings import findings
-from bot.cluster.certificates import NODE, Certificates
-from bot.cluster.evidence import seen
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.certs.checks import check_certificates
+from bot.cluster.certs.facts import NODE, Certificates
+from bot.cluster.health.evidence import with_evidence
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
-def look(facts: Facts) -> Iterator[Finding]:
+def check(facts: Facts) -> Iterator[Finding]:
     by_node = facts.certificates.by_node
-    yield from findings(by_node, facts.acme, members=facts.members)
+    yield from check_certificates(by_node, facts.acme, members=facts.members)
     for node, found in by_node.items():
-        yield from _served(facts, node, found)
-        yield from _early(node, found)
-        yield from _names(facts, node, found)
+        yield from _check_served(facts, node, found)
+        yield from _check_not_before(node, found)
+        yield from _check_names(facts, node, found)
 
 
-def _served(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
     """What the node's own port shows, against its files."""
     served = facts.served.by_node.get(node)
     if served is None or found.served is None:
         return
     if not served.fingerprint:
-        yield seen(
-            Finding(Level.BAD, NOTHING.fill(node=node), START.fill(node=node)), SAID.fill(node=node, why=served.why)
+        yield with_evidence(
+            Finding(Severity.BAD, NOT_SERVED.format(node=node), START.format(node=node)),
+            ERROR_EVIDENCE.format(node=node, why=served.why),
         )
     elif served.fingerprint != found.served.fingerprint:
         values = {"node": node, "shown": served.fingerprint, "file": found.served.file, "own": found.served.fingerprint}
-        yield seen(Finding(Level.WARNING, OTHER.fill(node=node), RELOAD.fill(node=node)), BOTH.fill(**values))
+        yield with_evidence(
+            Finding(Severity.WARNING, STALE_SERVED.format(node=node), RELOAD.format(node=node)),
+            FINGERPRINTS.format(**values),
+        )
 
 
-def _early(node: NodeName, found: Certificates) -> Iterator[Finding]:
+def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
     for certificate in found.by_file.values():
         ahead_us = certificate.not_before_us - found.asked_at_us
         if ahead_us > 0:
             values = {"node": node, "file": certificate.file, "minutes": -(-ahead_us // 60_000_000)}
-            yield Finding(Level.BAD, EARLY.fill(**values), CLOCKS.fill(node=node))
+            yield Finding(Severity.BAD, NOT_YET_VALID.format(**values), CLOCKS.format(node=node))
 
 
-def _names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
+def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
     """Of Proxmox VE's own: one from elsewhere has the names that people want."""
     own, address = found.by_file.get(NODE), facts.own_name.by_node.get(node)
     if own is None or address is None or address.address is None or found.served is not own:
@@ -52,11 +56,11 @@ def _names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Findin
     missing = [name for name in (node, address.address) if name not in own.names]
     if missing and own.names:
         values = {"node": node, "missing": ", ".join(missing)}
-        finding = Finding(Level.WARNING, MISSING.fill(**values), RENEW, ask=f"certs renew --node {node}")
-        yield seen(finding, NAMES.fill(node=node, names=", ".join(own.names)))
+        finding = Finding(Severity.WARNING, NAME_MISSING.format(**values), RENEW, ask=f"certs renew --node {node}")
+        yield with_evidence(finding, NAMES.format(node=node, names=", ".join(own.names)))
 
 
-NOTHING = Text(
+NOT_SERVED = Text(
     code="cert.not-served",
     en="{node} shows no certificate on port 8006: its web interface and its API do not answer",
     fr="{node} ne montre aucun certificat sur le port 8006 : son interface web et son API ne répondent pas",
@@ -65,8 +69,8 @@ START = Text(
     en="On {node}: systemctl status pveproxy; systemctl restart pveproxy",
     fr="Sur {node} : systemctl status pveproxy ; systemctl restart pveproxy",
 )
-SAID = Text(en="{node}, at its own address: {why}", fr="{node}, à sa propre adresse : {why}")
-OTHER = Text(
+ERROR_EVIDENCE = Text(en="{node}, at its own address: {why}", fr="{node}, à sa propre adresse : {why}")
+STALE_SERVED = Text(
     code="cert.served-differs",
     en="{node} shows another certificate than its files have: pveproxy was not reloaded since the last renewal",
     fr="{node} montre un autre certificat que celui de ses fichiers : pveproxy n'a pas été rechargé depuis le renouvellement",
@@ -75,8 +79,8 @@ RELOAD = Text(
     en="On {node}: systemctl reload-or-restart pveproxy",
     fr="Sur {node} : systemctl reload-or-restart pveproxy",
 )
-BOTH = Text(en="{node}: shown {shown}; {file} is {own}", fr="{node} : montré {shown} ; {file} est {own}")
-EARLY = Text(
+FINGERPRINTS = Text(en="{node}: shown {shown}; {file} is {own}", fr="{node} : montré {shown} ; {file} est {own}")
+NOT_YET_VALID = Text(
     code="cert.not-yet-valid",
     en="{node}: {file} is valid only in {minutes} min, by the bot's clock: it was made on a clock that was ahead",
     fr="{node} : {file} n'est valable que dans {minutes} min, à l'heure du bot : il fut créé sur une horloge en avance",
@@ -85,7 +89,7 @@ CLOCKS = Text(
     en="Compare the clocks: on {node}, timedatectl and chronyc tracking",
     fr="Comparez les horloges : sur {node}, timedatectl et chronyc tracking",
 )
-MISSING = Text(
+NAME_MISSING = Text(
     code="cert.name-missing",
     en="{node}: pve-ssl.pem does not name {missing}: name or address changed since it was signed",
     fr="{node} : pve-ssl.pem ne nomme pas {missing} : le nom ou l'adresse ont changé depuis sa signature",

@@ -5,42 +5,42 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 
-from bot.action import Finding, Level
 from bot.actions.diagnose import network
 from bot.actions.diagnose.facts import Facts
 from bot.actions.diagnose.pmxcfs import explain_outage
-from bot.cluster import conf_copies
-from bot.cluster.corosync_lint import lint
-from bot.cluster.corosync_messages import known
-from bot.cluster.evidence import log_evidence, seen, unit_evidence
-from bot.cluster.journal import LogLine, lines_after
-from bot.cluster.services import COROSYNC, Service
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.conf import files
+from bot.cluster.conf.lint.engine import lint
+from bot.cluster.corosync.log_messages import match_corosync_message
+from bot.cluster.health.evidence import log_evidence, unit_evidence, with_evidence
+from bot.cluster.host.services import COROSYNC, Service
+from bot.cluster.parsing.journal import LogLine, lines_after
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 STARTING = re.compile(r"Starting [Cc]orosync|Corosync Cluster Engine .*starting up")
 _EXIT = re.compile(r"exiting with status|Main process exited, code=exited")
 # corosync 3.1, exec/totemconfig.c, read_keyfile
 _BAD_KEY = re.compile(r"Could not (?:open|read) \S*authkey|Could only read \d+ bits")
 _CRASHES = frozenset({"signal", "core-dump", "oom-kill", "watchdog"})
-_LAST = 40  # lines of the log in which the reason of its end is looked for
+_LOG_TAIL_LINES = 40  # lines of the log in which the reason of its end is looked for
 
 
-def look(facts: Facts) -> Iterator[Finding]:
+def check(facts: Facts) -> Iterator[Finding]:
     for node in facts.nodes:
         yield from explain_outage(facts, node)
-        yield from _stopped(facts, node)
-    yield from conf_copies.findings(facts.copies)
-    yield from network.not_loaded(facts)
-    yield from _flaws(facts)
+        yield from _explain_stopped(facts, node)
+    yield from files.check_copies(facts.copies)
+    yield from network.check_loaded_conf(facts)
+    yield from _lint_findings(facts)
 
 
-def logged(facts: Facts) -> Iterator[Finding]:
+def check_log(facts: Facts) -> Iterator[Finding]:
     """What the log tells of the last days, each kind of message once. Where corosync runs again, it is over: a warning."""
-    return network.logged(facts)
+    return network.check_log(facts)
 
 
-def _stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
+def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     """By corosync's own word, where the node is one of a cluster; systemd's says how it ended."""
     file = facts.local.by_node.get(node)
     quorum = facts.quorum.by_node.get(node)
@@ -49,34 +49,36 @@ def _stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
     services, log = facts.services.by_node.get(node), facts.log.by_node.get(node)
     service = services.by_name[COROSYNC] if services else None
     has_crashed = service is not None and service.result in _CRASHES
-    line = _fatal_line(lines_after(log.lines, STARTING)[-_LAST:]) if log and not has_crashed else None
-    fix = _obstacle(facts, node, service) or (_error_fix(line) if line else None)
-    is_clean = service is not None and not service.runs and not service.failed
+    line = _fatal_line(lines_after(log.lines, STARTING)[-_LOG_TAIL_LINES:]) if log and not has_crashed else None
+    fix = _start_obstacle(facts, node, service) or (_error_fix(line) if line else None)
+    is_clean = service is not None and not service.is_running and not service.failed
     ask = f"corosync start --node {node}" if fix is None and (has_crashed or is_clean) else ""
     fix = fix or (CRASHED if has_crashed else START if is_clean else INSPECT)
     evidence = unit_evidence(node, COROSYNC, service)
     if line:
-        message = known(line.text)
+        message = match_corosync_message(line.text)
         evidence.append(log_evidence(node, line, message.meaning if message else None))
-    yield seen(Finding(Level.BAD, STOPPED.fill(node=node), fix.fill(node=node), ask=ask), *evidence)
+    yield with_evidence(Finding(Severity.BAD, STOPPED.format(node=node), fix.format(node=node), ask=ask), *evidence)
 
 
-def _obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | None:
+def _start_obstacle(facts: Facts, node: NodeName, service: Service | None) -> Text | None:
     if service and service.load == "masked":
         return UNMASK
     file = facts.local.by_node.get(node)
-    broken = next((f for f in lint(file.text, node) if f.stops), None) if file and file.text else None
-    return FILE_FIRST.fill(what=broken.what, line=broken.line) if broken else None
+    broken = next((f for f in lint(file.text, node) if f.prevents_start), None) if file and file.text else None
+    return FIX_CONF_FIRST.format(what=broken.what, line=broken.line) if broken else None
 
 
 def _fatal_line(lines: tuple[LogLine, ...]) -> LogLine | None:
     """Find why the last run ended: a known fatal message, or else the line before the error exit."""
     if any("exiting normally" in line.text for line in lines):
         # corosync 3.1.9 also logs a normal exit when it stops itself because its config_version is old.
-        meanings = {message.meaning.code: line for line in lines if (message := known(line.text))}
+        meanings = {message.meaning.code: line for line in lines if (message := match_corosync_message(line.text))}
         return meanings.get("corosync.log-version-mismatch")
     end = next((index for index, line in enumerate(lines) if _EXIT.search(line.text)), None)
-    fatal = [line for line in lines[:end] if (message := known(line.text)) and message.level is Level.BAD]
+    fatal = [
+        line for line in lines[:end] if (message := match_corosync_message(line.text)) and message.level is Severity.BAD
+    ]
     if fatal:
         return fatal[-1]
     return None if end is None else lines[max(0, end - 1)]
@@ -85,22 +87,22 @@ def _fatal_line(lines: tuple[LogLine, ...]) -> LogLine | None:
 def _error_fix(line: LogLine) -> Text:
     if _BAD_KEY.search(line.text):
         return COPY_KEY
-    message = known(line.text)
-    return message.fix if message and message.level is Level.BAD and not _EXIT.search(line.text) else INSPECT
+    message = match_corosync_message(line.text)
+    return message.fix if message and message.level is Severity.BAD and not _EXIT.search(line.text) else INSPECT
 
 
-def _flaws(facts: Facts) -> Iterator[Finding]:
+def _lint_findings(facts: Facts) -> Iterator[Finding]:
     """Of the file that corosync reads on each node; one that all have is told once."""
     for node, file in facts.local.by_node.items():
         for flaw in lint(file.text, node) if file.text else ():
-            if flaw.level in {Level.BAD, Level.WARNING}:
+            if flaw.level in {Severity.BAD, Severity.WARNING}:
                 nodes = [n for n, other in facts.local.by_node.items() if other.text == file.text]
                 where = ", ".join(nodes) if flaw.rule != "local-node" else node
-                text = FLAW.fill(nodes=where, line=flaw.line or "–", what=flaw.what).with_code(flaw.what.code)
-                yield Finding(flaw.level, text, flaw.fix, ask=_mending(facts, file.text))
+                text = LINT_ISSUE.format(nodes=where, line=flaw.line or "–", what=flaw.what).with_code(flaw.what.code)
+                yield Finding(flaw.level, text, flaw.fix, ask=_fix_command(facts, file.text))
 
 
-def _mending(facts: Facts, text: str | None) -> str:
+def _fix_command(facts: Facts, text: str | None) -> str:
     """The form writes the cluster's file; one that only a node's own corosync reads is not mended there."""
     is_editable = facts.views.best is not None and facts.views.best.quorate and not facts.views.missing()
     return "corosync edit" if is_editable and text in facts.copies.texts.values() else "corosync lint"
@@ -121,7 +123,7 @@ UNMASK = Text(
     fr="Il est masqué, comme `expected` le laisse pendant le compte des voix. Sur {node} : systemctl unmask --runtime corosync ; "
     "systemctl start corosync",
 )
-FILE_FIRST = Text(
+FIX_CONF_FIRST = Text(
     en="Correct /etc/corosync/corosync.conf on {node} first, line {line}: {what}",
     fr="Corrigez d'abord /etc/corosync/corosync.conf sur {node}, ligne {line} : {what}",
 )
@@ -141,7 +143,7 @@ INSPECT = Text(
     fr="Corrigez l'erreur qu'affiche systemctl status corosync sur {node}, puis démarrez corosync. Journal complet : "
     "/pve-cluster corosync log {node}",
 )
-FLAW = Text(
+LINT_ISSUE = Text(
     en="corosync.conf on {nodes}, line {line}: {what}",
     fr="corosync.conf sur {nodes}, ligne {line} : {what}",
 )

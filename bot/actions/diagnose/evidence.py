@@ -1,5 +1,5 @@
-"""The released import path of `bot.cluster.evidence`."""
+"""The released import path of `bot.cluster.health.evidence`."""
 
-from bot.cluster.evidence import is_about, plainly, ranked, seen
+from bot.cluster.health.evidence import is_about, rank_findings, with_evidence, without_evidence
 
-__all__ = ["is_about", "plainly", "ranked", "seen"]
+__all__ = ["is_about", "rank_findings", "with_evidence", "without_evidence"]

@@ -6,15 +6,14 @@ import re
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass
 
-from bot.action import Finding, Level
-from bot.actions.diagnose.facts import Facts, down
-from bot.cluster.corosync_conf import CorosyncConf, is_ip, written
-from bot.cluster.evidence import seen
-from bot.cluster.journal import LogLine
-from bot.cluster.link_ends import Pair
-from bot.cluster.link_ports import port_of
-from bot.names import NodeName
-from bot.text import Text, same
+from bot.actions.diagnose.facts import Facts, failed_pairs
+from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, normalize_address
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.links.state import LinkPair
+from bot.cluster.parsing.journal import LogLine
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
 # libknet 1.31, threads_rx.c and crypto_nss.c. Each heartbeat logs them again while the fault lasts.
 _REJECTED = re.compile(r"Packet rejected from (\S+):(\d{1,5})\b")
@@ -29,14 +28,14 @@ class Cause:
     """A finding and the connections whose failure it explains."""
 
     finding: Finding
-    pairs: frozenset[Pair]
+    pairs: frozenset[LinkPair]
 
 
 @dataclass(frozen=True)
 class _Drop:
     """A packet that arrived on a failed connection and that corosync discarded."""
 
-    pair: Pair
+    pair: LinkPair
     receiver: NodeName
     sender: NodeName
     source: str
@@ -65,10 +64,10 @@ def needing_restart(facts: Facts, conf: CorosyncConf) -> dict[NodeName, LogLine]
     return dict(sorted(lines.items()))
 
 
-def _severity(facts: Facts, pairs: Collection[Pair]) -> Level:
+def _severity(facts: Facts, pairs: Collection[LinkPair]) -> Severity:
     """A failure is a warning as long as another link connects the same nodes."""
     connected = {(pair.a, pair.b) for pair in facts.pairs if pair.connected}
-    return Level.WARNING if all((pair.a, pair.b) in connected for pair in pairs) else Level.BAD
+    return Severity.WARNING if all((pair.a, pair.b) in connected for pair in pairs) else Severity.BAD
 
 
 def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
@@ -76,32 +75,34 @@ def _missing_addresses(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
         missing = {link: ip for link in conf.links if (ip := facts.address(node, link)) and not own.has(ip)}
         if missing:
             pairs = frozenset(pair for pair in facts.pairs if pair.link in missing and node in (pair.a, pair.b))
-            text = ADDRESS_MISSING.fill(
+            text = ADDRESS_MISSING.format(
                 node=node, address=", ".join(missing.values()), links=", ".join(map(str, missing))
             )
-            found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.fill(**text.values))
-            yield Cause(seen(found, same(f"{node}, ip addr: {', '.join(own.reachable) or '–'}")), pairs)
+            found = Finding(_severity(facts, pairs), text, ADDRESS_FIX.format(**text.values))
+            yield Cause(with_evidence(found, verbatim(f"{node}, ip addr: {', '.join(own.reachable) or '–'}")), pairs)
 
 
 def _refused_reload(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
     if lines := needing_restart(facts, conf):
         restarted = [
             pair
-            for pair in down(facts)
+            for pair in failed_pairs(facts)
             if (pair.a in lines) != (pair.b in lines)
             and any(f"for link {pair.link}" in line.text for line in lines.values())
         ]
         pairs = frozenset({*restarted, *(drop.pair for drop in drops)})
         cut_off = {name for pair in pairs for name in (pair.a, pair.b)} - lines.keys()
-        text = RELOAD_REFUSED.fill(nodes=", ".join(lines), node=min(cut_off or lines))
-        yield Cause(seen(Finding(Level.BAD, text, RESTART_FIX.fill(**text.values)), *_quotes(lines)), pairs)
+        text = RELOAD_REFUSED.format(nodes=", ".join(lines), node=min(cut_off or lines))
+        yield Cause(
+            with_evidence(Finding(Severity.BAD, text, RESTART_FIX.format(**text.values)), *_quotes(lines)), pairs
+        )
 
 
 def _wrong_sources(facts: Facts, conf: CorosyncConf, drops: list[_Drop]) -> Iterator[Cause]:
     for node in sorted({drop.sender for drop in drops}):
         own = [drop for drop in drops if drop.sender == node]
         listed = sorted({conf.nodes[node].addresses.get(drop.pair.link, "") for drop in own})
-        text = SOURCE_REJECTED.fill(
+        text = SOURCE_REJECTED.format(
             node=node,
             address=", ".join(sorted({drop.source for drop in own})),
             others=", ".join(sorted({drop.receiver for drop in own})),
@@ -119,7 +120,7 @@ def _crypto_mismatch(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
         node = max(sorted(set(names), reverse=True), key=names.count)
         own = [drop for drop in drops if node in (drop.sender, drop.receiver)]
         others = sorted({name for drop in own for name in (drop.sender, drop.receiver)} - {node})
-        cause = _cause(facts, own, CRYPTO_MISMATCH.fill(node=node, others=", ".join(others)), CRYPTO_FIX)
+        cause = _cause(facts, own, CRYPTO_MISMATCH.format(node=node, others=", ".join(others)), CRYPTO_FIX)
         ends = {(pair.a, pair.b) for pair in cause.pairs}
         yield Cause(cause.finding, frozenset(pair for pair in facts.pairs if (pair.a, pair.b) in ends))
         drops = [drop for drop in drops if drop not in own]
@@ -127,12 +128,12 @@ def _crypto_mismatch(facts: Facts, conf: CorosyncConf) -> Iterator[Cause]:
 
 def _cause(facts: Facts, drops: list[_Drop], text: Text, fix: Text) -> Cause:
     pairs = frozenset(drop.pair for drop in drops)
-    found = Finding(_severity(facts, pairs), text, fix.fill(**text.values))
-    return Cause(seen(found, *_quotes({drop.receiver: drop.line for drop in drops})), pairs)
+    found = Finding(_severity(facts, pairs), text, fix.format(**text.values))
+    return Cause(with_evidence(found, *_quotes({drop.receiver: drop.line for drop in drops})), pairs)
 
 
 def _quotes(lines: dict[NodeName, LogLine]) -> list[Text]:
-    return [same(f"{node}: {line.text[:200]}") for node, line in sorted(lines.items())[:_QUOTES_MAX]]
+    return [verbatim(f"{node}: {line.text[:200]}") for node, line in sorted(lines.items())[:_QUOTES_MAX]]
 
 
 def _is_listed(drop: _Drop, conf: CorosyncConf) -> bool:
@@ -143,12 +144,12 @@ def _is_listed(drop: _Drop, conf: CorosyncConf) -> bool:
 
 def _drops(facts: Facts, conf: CorosyncConf, pattern: re.Pattern[str]) -> Iterator[_Drop]:
     for receiver, lines, failed in _recent_logs(facts):
-        latest = {(written(m[1]), int(m[2])): line for line in lines if (m := pattern.search(line.text))}
+        latest = {(normalize_address(m[1]), int(m[2])): line for line in lines if (m := pattern.search(line.text))}
         for (source, port), line in latest.items():
             for pair, sender in failed:
                 own = facts.addresses.by_node.get(sender)
                 is_sender = source == facts.address(sender, pair.link) or (own and source in own.reachable)
-                if is_sender and port == port_of(conf.root, pair.link):
+                if is_sender and port == link_port(conf.root, pair.link):
                     yield _Drop(pair, receiver, sender, source, line)
 
 
@@ -160,9 +161,9 @@ def _bad_digests(facts: Facts) -> Iterator[_Drop]:
             yield from (_Drop(pair, receiver, sender, "", bad[-1]) for pair, sender in failed)
 
 
-def _recent_logs(facts: Facts) -> Iterator[tuple[NodeName, list[LogLine], list[tuple[Pair, NodeName]]]]:
+def _recent_logs(facts: Facts) -> Iterator[tuple[NodeName, list[LogLine], list[tuple[LinkPair, NodeName]]]]:
     """Yield each node with its recent lines, and its failed connections with the peer of each."""
-    all_down = tuple(down(facts))
+    all_down = tuple(failed_pairs(facts))
     for node, log in facts.log.by_node.items():
         failed = [(pair, pair.b if pair.a == node else pair.a) for pair in all_down if node in (pair.a, pair.b)]
         if failed:

@@ -5,80 +5,88 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 
-from bot.action import Finding, Level
 from bot.actions.diagnose.corosync import STARTING
 from bot.actions.diagnose.facts import Facts
-from bot.cluster import ha_standing, qdevice_findings, qdevice_votes, views
-from bot.cluster.evidence import seen
-from bot.cluster.ha import Ha
-from bot.cluster.quorum import View
-from bot.cluster.quorum_findings import FIND_OUT, margin, mute, offline, sides, waiting_for_all
-from bot.cluster.views import Views
-from bot.cluster.vote_rules import proposal
-from bot.names import NodeName
-from bot.text import Text
-from bot.units import SECOND_US
+from bot.cluster.ha import watchdog
+from bot.cluster.ha.status import Ha
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.quorum import qdevice_checks, qdevice_votes, views
+from bot.cluster.quorum.checks import (
+    FIND_OUT,
+    check_margin,
+    check_offline_nodes,
+    check_qdevice_vote,
+    check_wait_for_all,
+    describe_sides,
+)
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import suggest_expected
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
 
 RECONNECT_S = 30
 
 
-def look(facts: Facts) -> Iterator[Finding]:
+def check(facts: Facts) -> Iterator[Finding]:
     best = facts.views.best
     if best and not best.quorate:
-        yield from lost(facts, best)
-    yield from _of_views(facts)
+        yield from explain_lost_quorum(facts, best)
+    yield from _check_views(facts)
     if best:
-        yield from _margin(facts, best)
-        yield from offline(facts.views)
-        yield from _device(facts, best)
+        yield from _check_margin(facts, best)
+        yield from check_offline_nodes(facts.views)
+        yield from _check_qdevice(facts, best)
 
 
-def rings(found: Views) -> Text:
+def partition_evidence(found: ClusterViews) -> Text:
     """`pve01: 1 of 3 votes, with pve01`, of each whose corosync runs."""
     names = {id_: node for node, id_ in found.ids.items()}
     told = (
         f"{node}: {view.total}/{view.expected} ({', '.join(names.get(i, f'id {i}') for i in sorted(view.member_ids))})"
-        for node, view in sorted(found.seen.items())
+        for node, view in sorted(found.by_node.items())
     )
-    return RINGS.fill(rings=" · ".join(told))
+    return PARTITIONS.format(rings=" · ".join(told))
 
 
-def lost(facts: Facts, best: View) -> Iterator[Finding]:
+def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     """That there is no quorum, and what it does to HA."""
     votes = {"votes": best.total, "expected": best.expected, "needed": best.needed}
-    text = NO_QUORUM.fill(nodes=", ".join(facts.views.heard), **votes)
-    fix, ask = _cure(facts, best)
-    yield seen(Finding(Level.BAD, text, fix, ask=ask), rings(facts.views))
-    yield from waiting_for_all(best)
+    text = NO_QUORUM.format(nodes=", ".join(facts.views.known_nodes), **votes)
+    fix, ask = _suggest_fix(facts, best)
+    yield with_evidence(Finding(Severity.BAD, text, fix, ask=ask), partition_evidence(facts.views))
+    yield from check_wait_for_all(best)
     yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
     yield from (replace(one, blocks=False) for one in qdevice_votes.vote_denied(facts.views, facts.daemon))
-    armed = sorted(ha_standing.armed(facts.ha, facts.lrm, facts.clocks))
+    armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
     if armed:
-        yield Finding(Level.BAD, ARMED.fill(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
+        yield Finding(Severity.BAD, ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
 
 
-def _cure(facts: Facts, best: View) -> tuple[Text, str]:
+def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
     """Who answers is repaired; only for those who are off is there `expected`, and that looks for itself once more."""
     missing = facts.views.missing()
     alive = [node for node in missing if node in facts.quorum.by_node]
     if alive:
-        return REPAIR.fill(nodes=", ".join(alive)), ""
-    wanted = proposal(facts.views.counted(best))
-    unheard = sides(facts.views)["unheard"] or ", ".join(missing)
-    find_out = FIND_OUT.fill(unheard=unheard)
+        return REPAIR.format(nodes=", ".join(alive)), ""
+    wanted = suggest_expected(facts.views.with_configured_qdevice(best))
+    unheard = describe_sides(facts.views)["unheard"] or ", ".join(missing)
+    find_out = FIND_OUT.format(unheard=unheard)
     if qdevice_votes.vote_denied(facts.views, facts.daemon):
         return find_out, ""
     if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
         return find_out, blocked[0].ask
-    return (ONLY_IF_OFF.fill(find_out=find_out, n=wanted), f"expected {wanted}") if wanted else (find_out, "")
+    return (ONLY_IF_OFF.format(find_out=find_out, n=wanted), f"expected {wanted}") if wanted else (find_out, "")
 
 
-def _of_views(facts: Facts) -> Iterator[Finding]:
-    for found in views.findings(facts.views):
+def _check_views(facts: Facts) -> Iterator[Finding]:
+    for found in views.check_views(facts.views):
         if found.code in {views.OTHER_PARTITION.code, views.SPLIT_BRAIN.code}:
-            yield seen(found, rings(facts.views))
+            yield with_evidence(found, partition_evidence(facts.views))
         elif found.code == views.READ_ONLY.code and _just_started(facts, NodeName(str(found.text.values["node"]))):
-            yield replace(found, level=Level.NOTE)
+            yield replace(found, level=Severity.NOTE)
         elif found.code != views.NO_PMXCFS.code:  # pmxcfs.py reports it with its cause
             yield found
 
@@ -92,20 +100,20 @@ def _just_started(facts: Facts, node: NodeName) -> bool:
     return any(line.at_us > since_us and STARTING.search(line.text) for line in log.lines)
 
 
-def _margin(facts: Facts, best: View) -> Iterator[Finding]:
+def _check_margin(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     if best.quorate:
-        for found in margin(facts.views, best):
-            yield seen(found, rings(facts.views))
+        for found in check_margin(facts.views, best):
+            yield with_evidence(found, partition_evidence(facts.views))
 
 
-def _device(facts: Facts, best: View) -> Iterator[Finding]:
+def _check_qdevice(facts: Facts, best: QuorumView) -> Iterator[Finding]:
     file = facts.views.file
     if file and file.device:
-        yield from mute(facts.views, best)
-        yield from qdevice_findings.findings(facts.views, facts.daemon, file.device)
+        yield from check_qdevice_vote(facts.views, best)
+        yield from qdevice_checks.check_qdevice(facts.views, facts.daemon, file.device)
 
 
-RINGS = Text(en="votes (and who is in the ring) on {rings}", fr="voix (et membres de l'anneau) sur {rings}")
+PARTITIONS = Text(en="votes (and who is in the ring) on {rings}", fr="voix (et membres de l'anneau) sur {rings}")
 NO_QUORUM = Text(
     code="quorum.lost",
     en="No quorum on {nodes}: {votes} of {expected} votes, {needed} needed. /etc/pve is read-only there, nothing starts or changes",

@@ -5,75 +5,89 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
 
-from bot.action import EachNode, Finding, Json, Level, NoArgs, Report
-from bot.actions.diagnose import certs, corosync, everyday, network, quorum
-from bot.actions.diagnose.facts import Facts, Node
-from bot.cluster import views
-from bot.cluster.causes import by_cause
-from bot.cluster.coverage import Reads, check_names, not_checked
-from bot.cluster.evidence import ORDER, is_about, plainly, symptom_codes
-from bot.cluster.joining.refusals import NOT_LISTED
-from bot.cluster.joining.words import LIST_IT
-from bot.cluster.silence import silent
-from bot.cluster.views import pmxcfs_outages
-from bot.text import Text, counted, same
+from bot.actions.diagnose import certs, corosync, general, network, quorum
+from bot.actions.diagnose.facts import Facts, NodeArgs
+from bot.cluster.changes.join.messages import CONFIGURE, NOT_LISTED
+from bot.cluster.health.causes import group_by_cause
+from bot.cluster.health.coverage import Reads, check_names, not_checked
+from bot.cluster.health.evidence import ORDER, is_about, symptom_codes, without_evidence
+from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.quorum import views
+from bot.cluster.quorum.views import pmxcfs_outages
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
+from bot.core.i18n import Text, pluralize, verbatim
 
-Chapter = Callable[[Facts], Iterable[Finding]]
+Diagnostic = Callable[[Facts], Iterable[Finding]]
 # The causes before what follows from them: of equally bad findings the first is told first.
-ALL: tuple[Chapter, ...] = (corosync.look, network.look, quorum.look, certs.look, everyday.look, corosync.logged)
+ALL_CHECKS: tuple[Diagnostic, ...] = (
+    corosync.check,
+    network.check,
+    quorum.check,
+    certs.check,
+    general.check,
+    corosync.check_log,
+)
 
 
-def everything(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("all", facts, _lost_first(facts, ALL))
+def report_all(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    return _report("all", facts, _run_checks(facts, ALL_CHECKS))
 
 
-def of_quorum(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("quorum", facts, _lost_first(facts, (corosync.look, network.look, quorum.look, corosync.logged)))
+def report_quorum(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    return _report(
+        "quorum", facts, _run_checks(facts, (corosync.check, network.check, quorum.check, corosync.check_log))
+    )
 
 
-def of_certs(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    return _report("certs", facts, [*certs.look(facts), *_inaccessible(facts)])
+def report_certs(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    return _report("certs", facts, [*certs.check(facts), *_inaccessible(facts)])
 
 
-def of_corosync(args: Node, facts: Facts, _after: Facts) -> Report:
+def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
     """What names the node, and what names none."""
     if args.node not in facts.nodes:
         known = ", ".join(facts.nodes)
-        unknown = Finding(Level.BAD, NOT_LISTED.fill(node=args.node, known=known), LIST_IT.fill(node=args.node))
-        return told("corosync", (unknown,), GOOD)
-    found = [*corosync.look(facts), *network.look(facts), *everyday.look(facts), *corosync.logged(facts)]
+        unknown = Finding(
+            Severity.BAD, NOT_LISTED.format(node=args.node, known=known), CONFIGURE.format(node=args.node)
+        )
+        return build_report("corosync", (unknown,), GOOD)
+    found = [*corosync.check(facts), *network.check(facts), *general.check(facts), *corosync.check_log(facts)]
     found += [one for one in _inaccessible(facts) if one.code != views.NO_PMXCFS.code]
     others = [node for node in facts.nodes if node != args.node]
     about = [one for one in found if is_about(one, args.node) or not any(is_about(one, other) for other in others)]
     return _report("corosync", facts, about, only=args)
 
 
-def told(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
+def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
     """*nothing*: the headline where there is nothing worse than a note."""
     worst = found[0] if found else None
-    wrong = [one for one in found if one.level not in {Level.NOTE, Level.GOOD}]
-    level = min((one.level for one in found), key=ORDER.index, default=Level.GOOD)
+    wrong = [one for one in found if one.level not in {Severity.NOTE, Severity.GOOD}]
+    level = min((one.level for one in found), key=ORDER.index, default=Severity.GOOD)
     return Report(
         level=level,
-        headline=_headline(wrong) if wrong else plainly(worst.text) if worst and worst.level is Level.GOOD else nothing,
+        headline=_headline(wrong)
+        if wrong
+        else without_evidence(worst.text)
+        if worst and worst.level is Severity.GOOD
+        else nothing,
         findings=found,
-        next=tuple(same(f"/pve-cluster {command}") for command in NEXT.get(chapter, ())),
+        next=tuple(verbatim(f"/pve-cluster {command}") for command in NEXT.get(chapter, ())),
         data={"chapter": chapter, "findings": [_data(one) for one in found]},
     )
 
 
-def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: Node | None = None) -> Report:
+def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs | None = None) -> Report:
     reads = {check: each for check, each in facts.reads.items() if check in SCOPE.get(chapter, facts.reads)}
-    unsaid = [one for one in _unsaid(facts, reads) if only is None or is_about(one, only.node)]
-    findings = by_cause([*found, *unsaid])
+    unsaid = [one for one in _failed_read_findings(facts, reads) if only is None or is_about(one, only.node)]
+    findings = group_by_cause([*found, *unsaid])
     if not facts.services.by_node and not facts.quorum.by_node:
         return (
-            told(chapter, findings, GOOD)
-            if findings and findings[0].level is Level.BAD
-            else _nobody(chapter, findings or tuple(_unheard(facts)))
+            build_report(chapter, findings, GOOD)
+            if findings and findings[0].level is Severity.BAD
+            else _report_no_answer(chapter, findings or tuple(_unreachable_findings(facts)))
         )
-    nodes = counted(len(facts.services.by_node), en=("node", "nodes"), fr=("nœud", "nœuds"))
-    report = told(chapter, findings, GOOD.fill(nodes=nodes, all=len(facts.nodes)))
+    nodes = pluralize(len(facts.services.by_node), en=("node", "nodes"), fr=("nœud", "nœuds"))
+    report = build_report(chapter, findings, GOOD.format(nodes=nodes, all=len(facts.nodes)))
     return _with_coverage(report, facts, reads)
 
 
@@ -87,7 +101,7 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
     ):
         incomplete.append("links")
     done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
-    is_clear = report.level in {Level.GOOD, Level.NOTE}
+    is_clear = report.level in {Severity.GOOD, Severity.NOTE}
     return replace(
         report,
         pairs=((CHECKED, check_names(done)),) if is_clear and done else (),
@@ -95,59 +109,59 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
     )
 
 
-def _failures(facts: Facts, fact: EachNode[object]) -> EachNode[object]:
+def _failures(facts: Facts, fact: PerNode[object]) -> PerNode[object]:
     """Keep the failed reads, except that of corosync.conf on a standalone host."""
     silent = {n: why for n, why in fact.silent.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
-    return EachNode({}, silent)
+    return PerNode({}, silent)
 
 
-def _nobody(chapter: str, found: tuple[Finding, ...]) -> Report:
+def _report_no_answer(chapter: str, found: tuple[Finding, ...]) -> Report:
     data: dict[str, Json] = {"chapter": chapter, "findings": [_data(one) for one in found]}
-    return Report(Level.UNKNOWN, NOBODY, findings=found, data=data)
+    return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=found, data=data)
 
 
-def _lost_first(facts: Facts, chapters: Iterable[Chapter]) -> Iterator[Finding]:
+def _run_checks(facts: Facts, chapters: Iterable[Diagnostic]) -> Iterator[Finding]:
     """Without quorum that comes before its causes: it is what people came for, and it says what not to do."""
     best = facts.views.best
     if best is not None and not best.quorate:
-        yield from quorum.lost(facts, best)
+        yield from quorum.explain_lost_quorum(facts, best)
     for look in chapters:
         yield from look(facts)
 
 
-def _unheard(facts: Facts) -> Iterator[Finding]:
-    return (silent(node, why) for node, why in facts.quorum.silent.items())
+def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
+    return (no_answer_finding(node, why) for node, why in facts.quorum.silent.items())
 
 
 def _inaccessible(facts: Facts) -> list[Finding]:
     outages = pmxcfs_outages(facts.views)
     failures = {**facts.members.silent, **facts.quorum.silent}
-    return [*outages.values(), *(silent(node, why) for node, why in failures.items() if node not in outages)]
+    return [*outages.values(), *(no_answer_finding(node, why) for node, why in failures.items() if node not in outages)]
 
 
-def _unsaid(facts: Facts, reads: Reads) -> Iterator[Finding]:
+def _failed_read_findings(facts: Facts, reads: Reads) -> Iterator[Finding]:
     """Report failed reads that no other finding covers. The quorum chapter reports its own."""
     others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice"}}
-    return not_checked(others, facts.health.unavailable, Level.UNKNOWN)
+    return not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
 
 
 def _headline(wrong: list[Finding]) -> Text:
-    first = plainly(wrong[0].text)
+    first = without_evidence(wrong[0].text)
     more = len(wrong) - 1
     if not more:
         return first
-    others = counted(more, en=("more finding", "more findings"), fr=("autre constat", "autres constats"))
-    if wrong[0].level is not Level.BAD and (problems := sum(one.level is Level.BAD for one in wrong)):
-        others = WITH_PROBLEMS.fill(more=others, problems=problems)
-    return AND_MORE.fill(first=first, more=others)
+    others = pluralize(more, en=("more finding", "more findings"), fr=("autre constat", "autres constats"))
+    if wrong[0].level is not Severity.BAD and (problems := sum(one.level is Severity.BAD for one in wrong)):
+        others = WITH_PROBLEMS.format(more=others, problems=problems)
+    return AND_MORE.format(first=first, more=others)
 
 
 def _data(found: Finding) -> Json:
-    fix = found.fix.to("en") if found.fix else None
+    fix = found.fix.render("en") if found.fix else None
     return {
         "code": found.code,
         "level": found.level.value,
-        "text": found.text.to("en"),
+        "text": found.text.render("en"),
         "fix": fix,
         "ask": found.ask,
         "symptoms": [*symptom_codes(found)],
@@ -178,7 +192,7 @@ NEXT = {
     "certs": ("certs status",),
 }
 GOOD = Text(en="Nothing wrong was seen on {nodes} of {all}", fr="Rien d'anormal n'a été vu sur {nodes} de {all}")
-NOBODY = Text(
+NO_NODE_ANSWERED = Text(
     en="No node answered: nothing can be said of this cluster",
     fr="Aucun nœud n'a répondu : rien ne peut être dit de ce cluster",
 )

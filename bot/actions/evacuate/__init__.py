@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.evacuate import change, outcome
-from bot.actions.evacuate.check import check
-from bot.actions.evacuate.facts import Args, Facts, further
-from bot.actions.evacuate.left import left
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.evacuate import plan, report
+from bot.actions.evacuate.checks import check
+from bot.actions.evacuate.facts import Args, Facts, followup_facts
+from bot.actions.evacuate.report import failure_report
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Move the guests of a node to the others, one by one; needs approval",
@@ -20,14 +17,23 @@ ACTION = Action(
     name="evacuate",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="evacuate",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=further,
-            report=outcome.report,
-            change=replace(planned(change, check), settle_s=outcome.SETTLE_S, left=left),
+            further=followup_facts,
+            report=report.report,
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                settle_s=report.SETTLE_S,
+                left=failure_report,
+            ),
         ),
     ),
     help=Text(

@@ -5,57 +5,56 @@ from __future__ import annotations
 from dataclasses import dataclass, field, replace
 from functools import cached_property
 
-from bot.action import NOT_ASKED, Asked, EachNode, Finding
-from bot.actions.evacuate.typed import GuestNumbers, NodeNames
-from bot.cluster.clock import Clock
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.ha import Ha
-from bot.cluster.ha_clock import NO_CLOCKS
-from bot.cluster.ha_findings import master_problem
-from bot.cluster.ha_package import HaPackage
-from bot.cluster.ha_resources import HaResources
-from bot.cluster.ha_rules import HaRules
-from bot.cluster.members import Members
-from bot.cluster.migration_settings import MigrationSettings
-from bot.cluster.move_conditions import Conditions, Disk, MoveConditions
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.replication import Replication
-from bot.cluster.resources import QEMU, Resource, Resources
-from bot.cluster.storages import Storage, Storages
-from bot.cluster.versions import PveVersion
-from bot.cluster.views import Views
-from bot.names import NodeName
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.ha.checks import master_problem
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.config import HaResources, HaRules
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.pve.args import GuestIds, NodeNames
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.migration import Disk, GuestConditions, MoveConditions
+from bot.cluster.pve.migration_settings import MigrationSettings
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.resources import QEMU, Resource, Resources
+from bot.cluster.pve.storages import Storage, Storages
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
 class Args:
     node: NodeName
     to: NodeNames | None = field(default=None, kw_only=True)
-    keep: GuestNumbers | None = field(default=None, kw_only=True)
+    keep: GuestIds | None = field(default=None, kw_only=True)
 
 
 @dataclass(frozen=True)
 class Facts:
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    ha: EachNode[Ha]
-    services: EachNode[HaResources]
-    rules: EachNode[HaRules]
-    storages: EachNode[Storages]
-    replication: EachNode[Replication]
-    versions: EachNode[PveVersion]
-    resources: EachNode[Resources] = NOT_ASKED
-    conditions: EachNode[MoveConditions] = NOT_ASKED
-    settings: EachNode[MigrationSettings] = NOT_ASKED
-    clocks: EachNode[Clock] = NO_CLOCKS
-    ha_packages: EachNode[HaPackage] = field(default_factory=lambda: EachNode({}, {}))
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    ha: PerNode[Ha]
+    services: PerNode[HaResources]
+    rules: PerNode[HaRules]
+    storages: PerNode[Storages]
+    replication: PerNode[Replication]
+    versions: PerNode[PveVersion]
+    resources: PerNode[Resources] = NOT_QUERIED
+    conditions: PerNode[MoveConditions] = NOT_QUERIED
+    settings: PerNode[MigrationSettings] = NOT_QUERIED
+    clocks: PerNode[Clock] = NO_CLOCKS
+    ha_packages: PerNode[HaPackage] = field(default_factory=lambda: PerNode({}, {}))
 
     def of(self, args: Args) -> Evacuation:
         return Evacuation(args, self)
 
 
-def further(args: Args, facts: Facts) -> Asked:
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Of the node itself, if it is in the ring: only there is known what runs."""
     if args.node not in facts.of(args).views.ring:
         return {}
@@ -73,7 +72,7 @@ class Guest:
     *is_in_ha*: HA knows it. *is_ha*: and looks after it, so that it alone moves it.
     """
 
-    conditions: Conditions
+    conditions: GuestConditions
     resource: Resource | None
     is_in_ha: bool = False
     is_ha: bool = False
@@ -93,10 +92,10 @@ class Guest:
 
     @property
     def runs(self) -> bool:
-        return self.conditions.runs or (self.resource is not None and self.resource.runs)
+        return self.conditions.runs or (self.resource is not None and self.resource.is_running)
 
     @property
-    def goes_live(self) -> bool:
+    def migrates_live(self) -> bool:
         """It runs on while it moves; a container stops meanwhile."""
         return self.kind == QEMU and self.runs
 
@@ -106,7 +105,7 @@ class Guest:
         return self.resource.memory if self.resource else 0
 
     @property
-    def named(self) -> str:
+    def label(self) -> str:
         name = self.resource.name if self.resource else ""
         return f"{self.id} {name}".strip()
 
@@ -123,11 +122,11 @@ class Evacuation:
         return self.args.node
 
     @cached_property
-    def views(self) -> Views:
-        return Views(self.facts.quorum, self.facts.members, self.facts.conf)
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf)
 
     @property
-    def view(self) -> View:
+    def view(self) -> QuorumView:
         """Of the node itself. `check` refuses where there is none."""
         return self.views.ring[self.node]
 
@@ -145,11 +144,13 @@ class Evacuation:
 
     @cached_property
     def ha_master_problem(self) -> Finding | None:
-        return master_problem(self.views, self.facts.ha, NOT_ASKED, self.facts.clocks, resources=self.facts.services)
+        return master_problem(self.views, self.facts.ha, NOT_QUERIED, self.facts.clocks, resources=self.facts.services)
 
     @property
     def ha_takes_commands(self) -> bool:
-        is_awake = bool(self.services.by_sid) or all(one.wakes for one in self.facts.ha_packages.by_node.values())
+        is_awake = bool(self.services.by_sid) or all(
+            one.accepts_commands_when_idle for one in self.facts.ha_packages.by_node.values()
+        )
         return is_awake and not self.ha.disarm and self.ha_master_problem is None
 
     @cached_property
@@ -181,7 +182,7 @@ class Evacuation:
         known = self.facts.conditions.by_node.get(self.node) or MoveConditions()
         return tuple(self._guest(known.by_id[id_]) for id_ in sorted(known.by_id))
 
-    def _guest(self, conditions: Conditions) -> Guest:
+    def _guest(self, conditions: GuestConditions) -> Guest:
         if conditions.kind != QEMU:  # the API lists a VM's detached disks itself
             known = {disk.volume for disk in conditions.disks}
             unused = (Disk(volume) for volume in self.settings.unused.get(conditions.id, ()) if volume not in known)
@@ -221,10 +222,10 @@ class Evacuation:
     def targets(self) -> tuple[NodeName, ...]:
         """Who may take guests: in the ring, with memory to speak of, not in maintenance, and wanted."""
         wanted = self.args.to.names if self.args.to else tuple(self.views.ids)
-        return tuple(sorted(name for name in wanted if name != self.node and self.can_take(name)))
+        return tuple(sorted(name for name in wanted if name != self.node and self.accepts_guests(name)))
 
-    def is_there(self, node: NodeName) -> bool:
+    def is_online(self, node: NodeName) -> bool:
         return bool(self.views.online(node)) and node in self.resources.nodes
 
-    def can_take(self, node: NodeName) -> bool:
-        return self.is_there(node) and not self.in_maintenance(node)
+    def accepts_guests(self, node: NodeName) -> bool:
+        return self.is_online(node) and not self.in_maintenance(node)

@@ -6,16 +6,16 @@ from collections.abc import Iterator
 
 from bot.actions.evacuate import refusals
 from bot.actions.evacuate.facts import Evacuation, Guest
-from bot.cluster.ha_rules import HaRule
-from bot.cluster.move_conditions import Disk
-from bot.cluster.resources import LXC
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.ha.config import HaRule
+from bot.cluster.pve.migration import Disk
+from bot.cluster.pve.resources import LXC
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 ZFS = "zfspool"
 # Their snapshots go along with a disk of a guest that is stopped (QemuMigrate.pm, LXC/Migrate.pm).
 _WITH_SNAPSHOTS = frozenset({ZFS, "btrfs"})
-_AT_REST = frozenset({"", "started", "stopped", "disabled", "request_start", "request_stop", "queued"})
+_STABLE_STATES = frozenset({"", "started", "stopped", "disabled", "request_start", "request_stop", "queued"})
 _MOVING = frozenset({"migrate", "relocate"})
 
 
@@ -29,7 +29,7 @@ def _is_shared(evac: Evacuation, disk: Disk) -> bool:
     return room is not None and room.is_shared
 
 
-def hindrances(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
+def guest_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     """Each refusal, and what of the guest it is about; none: it may leave."""
     one = guest.conditions
     if one.lock == "suspended":  # held until the VM resumes (qemu-server 9.2.6, API2/Qemu.pm)
@@ -44,13 +44,13 @@ def hindrances(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
         yield refusals.DEVICES, ", ".join(one.devices)
     if one.mounts:
         yield refusals.MOUNTS, ", ".join(one.mounts)
-    yield from _of_disks(evac, guest)
-    yield from _of_ha(evac, guest) if guest.is_ha else ()
-    if stay := [str(other.id) for other in together(evac, guest) if other in evac.kept]:
+    yield from _disk_obstacles(evac, guest)
+    yield from _ha_obstacles(evac, guest) if guest.is_ha else ()
+    if stay := [str(other.id) for other in affinity_group(evac, guest) if other in evac.kept]:
         yield refusals.KEPT_TOGETHER, ", ".join(stay)
 
 
-def _of_disks(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
+def _disk_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     local = local_disks(evac, guest)
     cdroms = [disk for disk in guest.conditions.disks if disk.is_cdrom]
     if inserted := [disk.volume for disk in cdroms if disk.is_attached or not disk.cdrom_snapshots]:
@@ -60,29 +60,29 @@ def _of_disks(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     linked = [disk.volume for disk in local if disk.is_linked or disk.volume in evac.base_volumes]
     if linked:
         yield refusals.CLONES, ", ".join(linked)
-    stuck = [disk.volume for disk in local if disk.in_snapshot and not _takes_snapshots(evac, guest, disk)]
+    stuck = [disk.volume for disk in local if disk.in_snapshot and not _can_migrate_snapshots(evac, guest, disk)]
     if stuck:
         yield refusals.SNAPSHOTS, ", ".join(stuck)
 
 
-def _takes_snapshots(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
+def _can_migrate_snapshots(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
     """A container restarts, so it is stopped meanwhile; a virtual machine that runs takes along what is replicated."""
     type_ = evac.storage_of(disk).type
     if guest.kind == LXC:
         return type_ in _WITH_SNAPSHOTS
     if guest.runs:
-        return type_ == ZFS and disk.replicate and bool(_copies(evac, guest))
+        return type_ == ZFS and disk.replicate and bool(_replication_targets(evac, guest))
     return type_ in _WITH_SNAPSHOTS or (
         disk.volume.endswith(".qcow2") and not evac.storage_of(disk).has_snapshot_chains
     )
 
 
-def _copies(evac: Evacuation, guest: Guest) -> set[NodeName]:
+def _replication_targets(evac: Evacuation, guest: Guest) -> set[NodeName]:
     """Where it is replicated to; nothing but ZFS can be."""
     return {job.target for job in evac.replication.jobs if job.guest == guest.id}
 
 
-def _of_ha(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
+def _ha_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     state = evac.ha.services.get(guest.sid, ("", ""))[1]
     if evac.ha.disarm:
         yield refusals.HA_DISARMED, evac.ha.disarm
@@ -91,34 +91,34 @@ def _of_ha(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
     elif evac.in_maintenance(evac.node) and state not in evac.ha.AT_REST:
         pinning = _pinning_rules(evac, guest)
         yield (refusals.HA_PINNED, ", ".join(pinning)) if pinning else (refusals.HA_MOVES, state)
-    elif state not in _AT_REST:
+    elif state not in _STABLE_STATES:
         yield refusals.HA_ERROR, state
 
 
 def _pinning_rules(evac: Evacuation, guest: Guest) -> list[str]:
     """Name the rules that leave HA no other node (pve-ha-manager 5.2.0, Manager.pm: select_service_node)."""
     group = evac.services.by_sid[guest.sid].group
-    others = (node for node in evac.views.ids if node != evac.node and evac.can_take(node))
+    others = (node for node in evac.views.ids if node != evac.node and evac.accepts_guests(node))
     by_node = [evac.rules.excluding(guest.sid, node, evac.service_nodes, group) for node in others]
     return sorted({name for names in by_node for name in names}) if all(by_node) else []
 
 
-def obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
+def target_obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
     """Why *target* cannot take it, whatever else goes there."""
     one = guest.conditions
     if strict := [rule.name for rule in rules_of(evac, guest) if not rule.allows(target)]:
-        return BY_RULE.fill(target=target, rule=strict[0])
+        return BY_RULE.format(target=target, rule=strict[0])
     if target in one.forbidden or (one.allowed is not None and target not in one.allowed):
-        return FORBIDDEN.fill(target=target, why=one.forbidden.get(target, "?"))
+        return FORBIDDEN.format(target=target, why=one.forbidden.get(target, "?"))
     for disk in guest.conditions.disks:
         if not _has_storage(evac, target, disk.storage):
-            return NO_STORAGE.fill(target=target, storage=disk.storage)
-    copies = _copies(evac, guest)
+            return NO_STORAGE.format(target=target, storage=disk.storage)
+    copies = _replication_targets(evac, guest)
     if copies and target not in copies:
-        return NOT_REPLICATED.fill(target=target, copies=", ".join(sorted(copies)))
+        return NOT_REPLICATED.format(target=target, copies=", ".join(sorted(copies)))
     job = evac.replication.find(guest.id, target)
     if job and job.is_being_removed and guest.kind != LXC:  # qemu-server 9.2.6, QemuMigrate.pm: prepare
-        return JOB_BEING_REMOVED.fill(target=target, job=job.id)
+        return JOB_BEING_REMOVED.format(target=target, job=job.id)
     return None
 
 
@@ -129,9 +129,9 @@ def _has_storage(evac: Evacuation, target: NodeName, storage: str) -> bool:
     return is_for_it and room is not None and room.is_there
 
 
-def together(evac: Evacuation, guest: Guest) -> tuple[Guest, ...]:
+def affinity_group(evac: Evacuation, guest: Guest) -> tuple[Guest, ...]:
     """It, and what HA moves along with it from here, asked or not (Manager.pm, queue_resource_motion)."""
-    sids = evac.rules.together(guest.sid) if guest.is_ha else ()
+    sids = evac.rules.colocated(guest.sid) if guest.is_ha else ()
     return tuple(one for one in evac.guests if one.is_ha and one.sid in sids) if len(sids) > 1 else (guest,)
 
 
@@ -142,18 +142,18 @@ def rules_of(evac: Evacuation, guest: Guest) -> tuple[HaRule, ...]:
     return evac.rules.for_service(guest.sid, evac.services.by_sid[guest.sid].group)
 
 
-def rank(evac: Evacuation, guest: Guest, node: NodeName) -> int:
+def ha_priority(evac: Evacuation, guest: Guest, node: NodeName) -> int:
     """How much HA wants it there: the priority in its rule, below all where that does not name the node."""
     found = [rule.priority(node) for rule in rules_of(evac, guest)]
     return min((-1 if one is None else one for one in found), default=0)
 
 
-def returns(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
+def would_fail_back(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
     """Whether HA would bring it back from *target* at once: never to a node in maintenance."""
     if not guest.is_ha or evac.in_maintenance(evac.node):
         return False
     goes_back = evac.services.by_sid[guest.sid].failback and all(rule.failback for rule in rules_of(evac, guest))
-    return goes_back and rank(evac, guest, evac.node) > rank(evac, guest, target)
+    return goes_back and ha_priority(evac, guest, evac.node) > ha_priority(evac, guest, target)
 
 
 FORBIDDEN = Text(en="{target}: Proxmox VE forbids it ({why})", fr="{target} : Proxmox VE l'interdit ({why})")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from bot.text import Text
+from bot.core.i18n import Text
 
 NO_SUCH_NODE = Text(
     code="evacuate.unknown-node",

@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from bot.actions.evacuate.facts import Evacuation, Guest
 from bot.actions.evacuate.obstacles import ZFS, local_disks
-from bot.cluster.move_conditions import Disk
-from bot.names import NodeName
+from bot.cluster.pve.migration import Disk
+from bot.core.names import NodeName
 
 UNKNOWN_SIZE_H = 24
-_SLOWEST = 20 * 1024**2  # bytes per second; without a bandwidth limit, a slower migration is stuck
+_MIN_BYTES_PER_S = 20 * 1024**2  # bytes per second; without a bandwidth limit, a slower migration is stuck
 
 
 def copied_disks(evac: Evacuation, guest: Guest, target: NodeName) -> tuple[Disk, ...]:
@@ -33,7 +33,7 @@ def is_thin(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
     if storage.type == ZFS:
         return storage.is_sparse or disk.volume.partition(":")[2].startswith(("subvol-", "basevol-"))
     # A live mirror can allocate every block, hence the agent option fstrim_cloned_disks (qm(1)).
-    return storage.type in {"lvmthin", "dir", "btrfs"} and not guest.goes_live
+    return storage.type in {"lvmthin", "dir", "btrfs"} and not guest.migrates_live
 
 
 def unsized_disks(evac: Evacuation, guest: Guest) -> tuple[Disk, ...]:
@@ -52,4 +52,4 @@ def duration_s(evac: Evacuation, guest: Guest) -> int:
 
 def _rate(*limits: int) -> int:
     """Assume half the lowest limit: data that changes meanwhile is sent again."""
-    return min([_SLOWEST, *(max(1, limit // 2) for limit in limits if limit)])
+    return min([_MIN_BYTES_PER_S, *(max(1, limit // 2) for limit in limits if limit)])

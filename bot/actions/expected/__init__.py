@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Lasting, NoArgs, Verb
-from bot.actions.expected import change, show
-from bot.actions.expected.check import check
+from bot.actions.expected import set_votes, show
 from bot.actions.expected.facts import Args, Facts
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.expected.set_votes import check
+from bot.core.action import Action, Change, NoArgs, ReminderSpec, Subcommand
+from bot.core.i18n import Text
 
 ACTION = Action(
     name="expected",
@@ -17,7 +14,7 @@ ACTION = Action(
         en="The vote arithmetic, and what a change would do", fr="Le calcul des voix, et l'effet d'un changement"
     ),
     verbs=(
-        Verb(
+        Subcommand(
             name="expected",
             summary=Text(
                 en="Show the votes and what each number of expected votes would do",
@@ -27,7 +24,7 @@ ACTION = Action(
             facts=show.Facts,
             report=show.report,
         ),
-        Verb(
+        Subcommand(
             name="set",
             summary=Text(
                 en="Restore quorum on a surviving side, when the others are off; needs approval",
@@ -36,14 +33,19 @@ ACTION = Action(
             is_bare=True,
             args=Args,
             facts=Facts,
-            report=change.report,
-            change=replace(
-                planned(change, check),
-                confirm=change.confirm,
-                statement=change.statement,
-                settle_s=change.SETTLE_S,
-                left=change.left,
-                lasts=Lasting(of=lambda _args: "qdevice votes", remind=change.remind),
+            report=set_votes.report,
+            change=Change(
+                words=set_votes.summarize,
+                check=check,
+                plan=set_votes.plan,
+                rests_on=set_votes.preconditions,
+                undo=set_votes.describe_undo,
+                votes=set_votes.predict_votes,
+                confirm=set_votes.confirmation_word,
+                statement=set_votes.attestation,
+                settle_s=set_votes.SETTLE_S,
+                left=set_votes.failure_report,
+                lasts=ReminderSpec(of=lambda _args: "qdevice votes", remind=set_votes.remind),
             ),
         ),
     ),

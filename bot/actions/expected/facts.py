@@ -4,20 +4,19 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.action import EachNode
-from bot.cluster import qdevice_votes
-from bot.cluster.api_status import ApiStatus
-from bot.cluster.clock import Clock
-from bot.cluster.corosync_conf import CorosyncConf, Device
-from bot.cluster.guests import Guests
-from bot.cluster.ha import Ha
-from bot.cluster.ha_clock import NO_CLOCKS
-from bot.cluster.lrm import Lrms
-from bot.cluster.members import Members
-from bot.cluster.qdevice import QdeviceDaemon
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.views import Views
-from bot.names import NodeName, Number
+from bot.cluster.conf.model import CorosyncConf, Device
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.host.clock import Clock
+from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import PerNode
+from bot.core.names import NodeName, Number
 
 
 @dataclass(frozen=True)
@@ -27,43 +26,43 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    guests: EachNode[Guests]
-    ha: EachNode[Ha]
-    lrm: EachNode[Lrms]
-    api: EachNode[ApiStatus]
-    daemon: EachNode[QdeviceDaemon] = field(default_factory=lambda: EachNode({}, {}))
-    clocks: EachNode[Clock] = NO_CLOCKS
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    guests: PerNode[Guests]
+    ha: PerNode[Ha]
+    lrm: PerNode[Lrms]
+    api: PerNode[ApiStatus]
+    daemon: PerNode[QdeviceDaemon] = field(default_factory=lambda: PerNode({}, {}))
+    clocks: PerNode[Clock] = NO_CLOCKS
 
     @property
-    def views(self) -> Views:
-        return Views(self.quorum, self.members, self.conf)
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
 
     @property
-    def side(self) -> dict[NodeName, View]:
+    def partition(self) -> dict[NodeName, QuorumView]:
         """The views of the nodes of this side that answer: of the one that counts. `check` refuses where nobody has one."""
         return self.views.ring
 
     @property
     def survivor(self) -> NodeName:
         """Where the number is set: the node of this side with the lowest id that answers."""
-        return self.views.lowest
+        return self.views.lowest_node
 
     @property
-    def view(self) -> View:
+    def view(self) -> QuorumView:
         """Of the survivor, whose corosync will judge; on the others of its ring the numbers can differ (seen)."""
-        return self.views.counted(self.side[self.survivor])
+        return self.views.with_configured_qdevice(self.partition[self.survivor])
 
     @property
     def suspends_device(self) -> bool:
         """Whether the QDevice's votes must be suspended first. Members can differ after an interrupted run."""
         views = self.views
-        return any(qdevice_votes.blocks_quorum(views.counted(view)) for view in self.side.values())
+        return any(qdevice_votes.blocks_quorum(views.with_configured_qdevice(view)) for view in self.partition.values())
 
     @property
-    def planned_view(self) -> View:
+    def planned_view(self) -> QuorumView:
         """The votes that `pvecm expected` will act on."""
         return qdevice_votes.suspended(self.view) if self.suspends_device else self.view
 
@@ -74,7 +73,7 @@ class Facts:
         return file.device if file and not qdevice_votes.is_voting(self.view) else None
 
     @property
-    def own_conf(self) -> CorosyncConf | None:
+    def survivor_conf(self) -> CorosyncConf | None:
         """The corosync.conf of the survivor."""
         return self.conf.by_node.get(self.survivor)
 
@@ -90,22 +89,22 @@ class Facts:
         return tuple(node for node in self.absent if node in heard and heard[node].view is None)
 
     @property
-    def silent(self) -> tuple[NodeName, ...]:
+    def unreachable(self) -> tuple[NodeName, ...]:
         """Absent, and nothing was heard of them in any way: only people can know what they are."""
-        return tuple(node for node in self.absent if not self.is_heard(node))
+        return tuple(node for node in self.absent if not self.is_reachable(node))
 
     @property
-    def unclear(self) -> tuple[NodeName, ...]:
+    def state_unknown(self) -> tuple[NodeName, ...]:
         """Absent and alive, but what their corosync does is not known."""
-        return tuple(node for node in self.absent if node not in self.quorum.by_node and self.is_heard(node))
+        return tuple(node for node in self.absent if node not in self.quorum.by_node and self.is_reachable(node))
 
-    def is_heard(self, node: NodeName) -> bool:
+    def is_reachable(self, node: NodeName) -> bool:
         return self.answers_over_ssh(node) or node in self.api.by_node
 
     def answers_over_ssh(self, node: NodeName) -> bool:
         asked = (self.quorum, self.members, self.conf, self.guests, self.ha)
         return any(node in each.by_node for each in asked)
 
-    def was_tried(self, node: NodeName) -> bool:
+    def is_configured(self, node: NodeName) -> bool:
         """Whether the bot knows this node at all."""
         return node in self.quorum.by_node or node in self.quorum.silent

@@ -4,79 +4,79 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.action import Cell, EachNode, Finding, Json, Level, NoArgs, Report, Table
-from bot.cluster import qdevice_votes
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.members import Members
-from bot.cluster.qdevice import QdeviceDaemon
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.views import Views, findings
-from bot.cluster.views_data import votes_data
-from bot.cluster.vote_rules import Outcome, outcomes, proposal, survived_failures
-from bot.text import Text, counted, same
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews, check_views
+from bot.cluster.quorum.views_json import votes_to_json
+from bot.cluster.quorum.votes import ExpectedOutcome, failure_tolerance, predict_expected_range, suggest_expected
+from bot.core.action import Cell, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, pluralize, verbatim
 
-_MOST_ROWS = 12
+_MAX_ROWS = 12
 
 
 @dataclass(frozen=True)
 class Facts:
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    daemon: EachNode[QdeviceDaemon] = field(default_factory=lambda: EachNode({}, {}))
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    daemon: PerNode[QdeviceDaemon] = field(default_factory=lambda: PerNode({}, {}))
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    views = Views(facts.quorum, facts.members, facts.conf)
-    found = findings(views)
+    views = ClusterViews(facts.quorum, facts.members, facts.conf)
+    found = check_views(views)
     if views.best is None:
-        level = Level.NOTE if views.standalone else Level.UNKNOWN
-        return Report(level, STANDALONE if views.standalone else NO_VIEW, findings=found, data={"quorate": None})
+        level = Severity.NOTE if views.standalone else Severity.UNKNOWN
+        return Report(level, STANDALONE if views.standalone else QUORUM_UNKNOWN, findings=found, data={"quorate": None})
     is_suspended = qdevice_votes.is_suspended(views, views.best)
-    view = qdevice_votes.suspended(views.best) if is_suspended else views.counted(views.best)
+    view = qdevice_votes.suspended(views.best) if is_suspended else views.with_configured_qdevice(views.best)
     device = (*qdevice_votes.blocking_findings(views, facts.daemon), *qdevice_votes.restore_findings(views))
     return Report(
-        level=Level.UNKNOWN if views.unheard else Level.GOOD if view.quorate else Level.BAD,
+        level=Severity.UNKNOWN if views.unknown_nodes else Severity.GOOD if view.quorate else Severity.BAD,
         headline=_headline(views, view),
-        pairs=_pairs(views, view),
-        findings=(*device, *_dangers(views, view), *found),
+        pairs=_summary_fields(views, view),
+        findings=(*device, *_risk_findings(views, view), *found),
         tables=(_table(view),),
-        next=tuple(same(f"/pve-cluster {command}") for command in ("status", "nodes")),
+        next=tuple(verbatim(f"/pve-cluster {command}") for command in ("status", "nodes")),
         data=_data(views, view),
     )
 
 
-def _headline(views: Views, view: View) -> Text:
-    n = proposal(view)
-    if views.unheard:
-        return (ONE_SIDE if n else ONLY_ONE_SIDE).fill(
-            heard=", ".join(views.heard), unheard=", ".join(views.unheard), n=n
+def _headline(views: ClusterViews, view: QuorumView) -> Text:
+    n = suggest_expected(view)
+    if views.unknown_nodes:
+        return (ONE_SIDE if n else ONLY_ONE_SIDE).format(
+            heard=", ".join(views.known_nodes), unheard=", ".join(views.unknown_nodes), n=n
         )
     if n is None:
-        return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).fill(votes=view.total, expected=view.expected)
-    votes = counted(view.total, en=("vote", "votes"), fr=("voix", "voix"))
-    return PROPOSED.fill(n=n, votes=votes, needed=view.needed)
+        return (NOTHING_TO_DO if view.quorate else NOTHING_HELPS).format(votes=view.total, expected=view.expected)
+    votes = pluralize(view.total, en=("vote", "votes"), fr=("voix", "voix"))
+    return PROPOSED.format(n=n, votes=votes, needed=view.needed)
 
 
-def _pairs(views: Views, view: View) -> tuple[tuple[Text, Cell], ...]:
+def _summary_fields(views: ClusterViews, view: QuorumView) -> tuple[tuple[Text, Cell], ...]:
     numbers = (
         (PRESENT, view.total),
         (EXPECTED, view.expected),
         (HIGHEST, view.highest),
         (NEEDED, view.needed),
     )
-    survives = UNKNOWN if views.unheard else str(survived_failures(view))
+    survives = UNKNOWN if views.unknown_nodes else str(failure_tolerance(view))
     return (*((name, str(number)) for name, number in numbers), (SURVIVES, survives))
 
 
-def _table(view: View) -> Table:
-    shown = outcomes(view)
-    first = max(0, min(view.total - shown[0].n - 3, len(shown) - _MOST_ROWS))
-    rows = tuple(_row(each, view) for each in shown[first : first + _MOST_ROWS])
-    return Table((N, ANSWER, QUORUM_AFTER, QUORATE, SURVIVES), rows, title=WHAT_N_DOES)
+def _table(view: QuorumView) -> Table:
+    shown = predict_expected_range(view)
+    first = max(0, min(view.total - shown[0].n - 3, len(shown) - _MAX_ROWS))
+    rows = tuple(_row(each, view) for each in shown[first : first + _MAX_ROWS])
+    return Table((N, ANSWER, QUORUM_AFTER, QUORATE, SURVIVES), rows, title=TABLE_TITLE)
 
 
-def _row(each: Outcome, view: View) -> tuple[Cell, ...]:
+def _row(each: ExpectedOutcome, view: QuorumView) -> tuple[Cell, ...]:
     name = f"{each.n} ←" if each.n == view.expected else str(each.n)
     if not each.accepted:
         return (name, TOO_LOW if each.n < view.total else TOO_HIGH, "—", "—", "—")
@@ -84,25 +84,25 @@ def _row(each: Outcome, view: View) -> tuple[Cell, ...]:
     return (name, answer, str(each.needed), YES if each.quorate else NO, str(each.survives))
 
 
-def _dangers(views: Views, view: View) -> tuple[Finding, ...]:
+def _risk_findings(views: ClusterViews, view: QuorumView) -> tuple[Finding, ...]:
     if view.quorate:
-        return (Finding(Level.NOTE, RAISING, None),) if view.expected >= view.total else ()
+        return (Finding(Severity.NOTE, RAISING, None),) if view.expected >= view.total else ()
     answering = [n for n in views.missing() if n in views.quorum.by_node or n in views.members.by_node]
     return (
-        *(Finding(Level.BAD, STILL_ALIVE.fill(node=node), POWER_OFF.fill(node=node)) for node in answering),
-        Finding(Level.WARNING, LAST_RESORT, PROVE_OFF.fill(nodes=", ".join(views.missing()) or "—")),
-        Finding(Level.NOTE, NOT_LASTING),
+        *(Finding(Severity.BAD, STILL_ALIVE.format(node=node), POWER_OFF.format(node=node)) for node in answering),
+        Finding(Severity.WARNING, LAST_RESORT, PROVE_OFF.format(nodes=", ".join(views.missing()) or "—")),
+        Finding(Severity.NOTE, NOT_PERSISTENT),
     )
 
 
-def _data(views: Views, view: View) -> dict[str, Json]:
+def _data(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
     return {
-        **votes_data(views, view),
-        "proposal": proposal(view),
-        "only_if_off": [*views.unheard],
+        **votes_to_json(views, view),
+        "proposal": suggest_expected(view),
+        "only_if_off": [*views.unknown_nodes],
         "outcomes": [
             {"n": o.n, "accepted": o.accepted, "needed": o.needed, "quorate": o.quorate, "survives": o.survives}
-            for o in outcomes(view)
+            for o in predict_expected_range(view)
         ],
     }
 
@@ -130,7 +130,7 @@ NOTHING_HELPS = Text(
     en="No quorum, with {votes} of {expected} votes: lowering the expected votes is not enough",
     fr="Pas de quorum, avec {votes} voix sur {expected} : baisser les voix attendues ne suffit pas",
 )
-NO_VIEW = Text(en="No node could say how the votes stand", fr="Aucun nœud n'a pu dire où en sont les voix")
+QUORUM_UNKNOWN = Text(en="No node could say how the votes stand", fr="Aucun nœud n'a pu dire où en sont les voix")
 STANDALONE = Text(
     en="Not in a cluster: there are no votes to count", fr="Pas de cluster : il n'y a pas de voix à compter"
 )
@@ -139,7 +139,7 @@ EXPECTED = Text(en="Expected votes", fr="Voix attendues")
 HIGHEST = Text(en="Highest expected", fr="Maximum attendu")
 NEEDED = Text(en="Votes needed", fr="Voix nécessaires")
 SURVIVES = Text(en="Failures survived", fr="Pannes supportées")
-WHAT_N_DOES = Text(en="What each number would do (← now)", fr="Ce que ferait chaque nombre (← actuel)")
+TABLE_TITLE = Text(en="What each number would do (← now)", fr="Ce que ferait chaque nombre (← actuel)")
 N = Text(en="N", fr="N")
 ANSWER = Text(en="corosync says", fr="corosync répond")
 QUORUM_AFTER = Text(en="Votes needed", fr="Voix nécessaires")
@@ -173,7 +173,7 @@ PROVE_OFF = Text(
     en="First make sure that these are powered off: {nodes}",
     fr="Assurez-vous d'abord que ceux-ci sont éteints : {nodes}",
 )
-NOT_LASTING = Text(
+NOT_PERSISTENT = Text(
     code="expected.not-persistent",
     en="The number is not kept: it climbs again as nodes return, and a reload of corosync.conf recomputes it",
     fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",

@@ -6,24 +6,25 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import TypeAlias, TypeVar
 
-from bot.action import Action, Change, Finding, NoArgs, Report, Verb
-from bot.actions.ha import adding, arming, check, disarming, reminder, removing, setting, status, told
-from bot.actions.ha.facts import Adding, Disarming, Facts, OfService, Setting, further
-from bot.cluster.ha_sight import further_guests
-from bot.planned import Planned, planned
-from bot.text import Text
+from bot.actions.ha import add, arm, checks, disarm, remove, reporting, set_state, status
+from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs, followup_facts
+from bot.cluster.ha.facts import followup_guests
+from bot.core.action import Action, Change, ChangeModule, Finding, NoArgs, Report, Subcommand, change_from_module
+from bot.core.i18n import Text
 
 A = TypeVar("A")
-Told: TypeAlias = Callable[[A, Facts, Facts], Report]
+Reporter: TypeAlias = Callable[[A, Facts, Facts], Report]
 
 
-def _change(by: Planned[A, Facts], check_: Callable[[A, Facts], list[Finding]], seen: Told[A]) -> Change[A, Facts]:
+def _change(
+    by: ChangeModule[A, Facts], check_: Callable[[A, Facts], list[Finding]], seen: Reporter[A]
+) -> Change[A, Facts]:
     """What did not succeed is told as what succeeded, from what is seen: HA goes on with what it was told."""
-    left = lambda args, before, after, _number: told.left(seen(args, before, after))  # noqa: E731 - of a field
-    return replace(planned(by, check_), settle_s=told.SETTLE_S, left=left)
+    left = lambda args, before, after, _number: reporting.as_failure_report(seen(args, before, after))  # noqa: E731 - of a field
+    return replace(change_from_module(by, check_), settle_s=reporting.SETTLE_S, left=left)
 
 
-STATUS = Verb(
+STATUS = Subcommand(
     name="status",
     summary=Text(
         en="Show what HA looks after, which watchdogs are armed, and what is wrong",
@@ -31,63 +32,63 @@ STATUS = Verb(
     ),
     args=NoArgs,
     facts=Facts,
-    further=further_guests,
+    further=followup_guests,
     report=status.report,
 )
-ADD = Verb(
+ADD = Subcommand(
     name="add",
     summary=Text(
         en="Have HA look after a guest: started again elsewhere when its node fails; needs approval",
         fr="Confier une machine à la HA : redémarrée ailleurs si son nœud tombe ; demande approbation",
     ),
-    args=Adding,
+    args=AddArgs,
     facts=Facts,
-    further=further,
-    report=told.added,
-    change=_change(adding, check.add, told.added),
+    further=followup_facts,
+    report=reporting.report_add,
+    change=_change(add, checks.check_add, reporting.report_add),
 )
-REMOVE = Verb(
+REMOVE = Subcommand(
     name="remove",
     summary=Text(
         en="Have HA let go of a guest, which stays as it is; needs approval",
         fr="Faire lâcher une machine par la HA, sans la toucher ; demande approbation",
     ),
-    args=OfService,
+    args=RemoveArgs,
     facts=Facts,
-    further=further,
-    report=told.removed,
-    change=_change(removing, check.remove, told.removed),
+    further=followup_facts,
+    report=reporting.report_remove,
+    change=_change(remove, checks.check_remove, reporting.report_remove),
 )
-SET = Verb(
+SET = Subcommand(
     name="set",
     summary=Text(
         en="Have HA start, stop or leave alone a guest that it looks after; needs approval",
         fr="Faire démarrer, arrêter ou laisser par la HA une machine dont elle s'occupe ; demande approbation",
     ),
-    args=Setting,
+    args=SetArgs,
     facts=Facts,
-    further=further,
-    report=told.was_set,
-    change=_change(setting, check.set_, told.was_set),
+    further=followup_facts,
+    report=reporting.report_set,
+    change=_change(set_state, checks.check_set, reporting.report_set),
 )
-DISARM = Verb(
+DISARM = Subcommand(
     name="disarm",
     summary=Text(
         en="Let go of every watchdog, so that no node resets itself; needs approval",
         fr="Lâcher tous les watchdogs, pour qu'aucun nœud ne se réinitialise ; demande approbation",
     ),
-    args=Disarming,
+    args=DisarmArgs,
     facts=Facts,
-    report=told.disarmed,
-    change=replace(_change(disarming, check.disarm, told.disarmed), lasts=reminder.of),
+    report=reporting.report_disarm,
+    change=replace(_change(disarm, checks.check_disarm, reporting.report_disarm), lasts=disarm.REMINDER),
 )
-ARM = Verb(
+ARM = Subcommand(
     name="arm",
     summary=Text(en="Take up the watchdogs again; needs approval", fr="Reprendre les watchdogs ; demande approbation"),
     args=NoArgs,
     facts=Facts,
-    report=told.armed,
-    change=_change(arming, check.arm, told.armed),
+    report=reporting.report_arm,
+    change=_change(arm, checks.check_arm, reporting.report_arm),
 )
 HELP = Text(
     en="`add SID` runs `ha-manager add SID --state started`: HA starts the guest again elsewhere when its node fails. From the first one "

@@ -4,70 +4,78 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from bot.action import Finding, Level, NoArgs, Report
-from bot.actions.ha import words
+from bot.actions.ha import messages
+from bot.actions.ha.checks import warn_disarmed
 from bot.actions.ha.facts import Facts
-from bot.actions.ha.standing import disarmed
-from bot.actions.ha.table import data, nodes, services, sids
-from bot.cluster.ha import ERROR, Ha
-from bot.cluster.silence import silent
-from bot.cluster.worst import worst_of
-from bot.text import Text, counted
+from bot.actions.ha.reporting import node_table, report_data, service_ids, service_table
+from bot.cluster.ha.status import ERROR, Ha
+from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.core.action import Finding, NoArgs, Report, Severity
+from bot.core.i18n import Text, pluralize
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    if facts.views.best is None or facts.state is None or facts.wanted is None:
-        unheard = tuple(silent(*one) for one in facts.quorum.silent.items())
+    if facts.views.best is None or facts.state is None or facts.resource_config is None:
+        unheard = tuple(no_answer_finding(*one) for one in facts.quorum.silent.items())
         return Report(
-            Level.UNKNOWN, words.NOT_SEEN, findings=unheard, next=(words.typed("status"),), data={"services": None}
+            Severity.UNKNOWN,
+            messages.STATE_UNKNOWN,
+            findings=unheard,
+            next=(messages.slash_command("status"),),
+            data={"services": None},
         )
-    if not sids(facts):
-        return _unused(facts)
-    found = (*_quorum(facts), *facts.health, *disarmed(facts), *facts.offerable((*_services(facts), *_nodes(facts))))
-    guests = counted(len(sids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
+    if not service_ids(facts):
+        return _report_unused(facts)
+    found = (
+        *_check_quorum(facts),
+        *facts.health,
+        *warn_disarmed(facts),
+        *facts.offerable((*_check_services(facts), *_check_nodes(facts))),
+    )
+    guests = pluralize(len(service_ids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
     armed = ", ".join(sorted(facts.armed)) or "–"
-    text = LOOKS_AFTER
-    if any(one.level is Level.BAD for one in found):
+    text = HEALTHY
+    if any(one.level is Severity.BAD for one in found):
         text = NO_MASTER if facts.master_problem else DEGRADED
-    headline = text.fill(guests=guests, master=facts.state.master or "?", armed=armed)
+    headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
-        worst_of(one.level for one in found),
+        worst_severity(one.level for one in found),
         headline,
         findings=found,
-        tables=(services(facts), nodes(facts)),
-        data=data(facts),
+        tables=(service_table(facts), node_table(facts)),
+        data=report_data(facts),
     )
 
 
-def _unused(facts: Facts) -> Report:
+def _report_unused(facts: Facts) -> Report:
     """An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work)."""
-    found = [*facts.health, *disarmed(facts)]
+    found = [*facts.health, *warn_disarmed(facts)]
     if facts.armed:
-        text = STILL_ARMED.fill(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
-        found = [*_quorum(facts), *found, Finding(Level.NOTE, text)]
-    elif facts.managers is None:
-        found.append(Finding(Level.UNKNOWN, LRM_UNKNOWN))
-    headline = NO_GUESTS if facts.armed or facts.managers is None else UNUSED
-    level = Level.BAD if any(one.level is Level.BAD for one in found) else Level.NOTE
-    return Report(level, headline, findings=tuple(found), next=(ADD,), data=data(facts))
+        text = STILL_ARMED.format(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
+        found = [*_check_quorum(facts), *found, Finding(Severity.NOTE, text)]
+    elif facts.lrm_statuses is None:
+        found.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
+    headline = NO_GUESTS if facts.armed or facts.lrm_statuses is None else UNUSED
+    level = Severity.BAD if any(one.level is Severity.BAD for one in found) else Severity.NOTE
+    return Report(level, headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts))
 
 
-def _quorum(facts: Facts) -> Iterator[Finding]:
+def _check_quorum(facts: Facts) -> Iterator[Finding]:
     best = facts.views.best
     if best is not None and not best.quorate:
         yield Finding(
-            Level.BAD,
-            NO_QUORUM.fill(nodes=", ".join(sorted(facts.armed)) or "–", seconds=Ha.WATCHDOG_S),
+            Severity.BAD,
+            NO_QUORUM.format(nodes=", ".join(sorted(facts.armed)) or "–", seconds=Ha.WATCHDOG_S),
             ask="diagnose quorum",
         )
 
 
-def _services(facts: Facts) -> Iterator[Finding]:
-    for sid, one in (facts.wanted.by_sid if facts.wanted else {}).items():
-        if one.state == "disabled" and not (facts.state and facts.state.shown(sid) == ERROR):
-            yield Finding(Level.WARNING, IS_DISABLED.fill(sid=sid), ask=f"ha set {sid} --state started")
+def _check_services(facts: Facts) -> Iterator[Finding]:
+    for sid, one in (facts.resource_config.by_sid if facts.resource_config else {}).items():
+        if one.state == "disabled" and not (facts.state and facts.state.display_state(sid) == ERROR):
+            yield Finding(Severity.WARNING, IS_DISABLED.format(sid=sid), ask=f"ha set {sid} --state started")
         if _has_no_guest(sid, facts):
-            yield Finding(Level.WARNING, NO_GUEST.fill(sid=sid), ask=f"ha remove {sid}")
+            yield Finding(Severity.WARNING, NO_GUEST.format(sid=sid), ask=f"ha remove {sid}")
 
 
 def _has_no_guest(sid: str, facts: Facts) -> bool:
@@ -75,22 +83,22 @@ def _has_no_guest(sid: str, facts: Facts) -> bool:
     return known is not None and number.isdecimal() and int(number) not in known.guests
 
 
-def _nodes(facts: Facts) -> Iterator[Finding]:
-    if facts.managers is None:
-        yield Finding(Level.UNKNOWN, LRM_UNKNOWN)
+def _check_nodes(facts: Facts) -> Iterator[Finding]:
+    if facts.lrm_statuses is None:
+        yield Finding(Severity.UNKNOWN, LRM_UNKNOWN)
         return
     for node in facts.nodes:
-        if facts.managers.in_maintenance(node):
+        if facts.lrm_statuses.in_maintenance(node):
             ask = f"maintenance leave {node}" if facts.state and node in facts.state.asked else ""
-            yield Finding(Level.WARNING, IN_MAINTENANCE.fill(node=node), ask=ask)
+            yield Finding(Severity.WARNING, IN_MAINTENANCE.format(node=node), ask=ask)
 
 
 UNUSED = Text(
     en="HA looks after nothing: no guest is started elsewhere when its node fails, and no watchdog is armed",
     fr="La HA ne s'occupe de rien : aucune machine n'est redémarrée ailleurs si son nœud tombe, aucun watchdog n'est armé",
 )
-ADD = words.typed("help ha")
-LOOKS_AFTER = Text(
+SEE_HELP = messages.slash_command("help ha")
+HEALTHY = Text(
     en="HA looks after {guests}; {master} decides; watchdogs armed on {armed}",
     fr="La HA s'occupe de {guests} ; {master} décide ; watchdogs armés sur {armed}",
 )

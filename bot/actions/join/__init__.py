@@ -2,17 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.join import change
-from bot.cluster.joining.check import check
-from bot.cluster.joining.facts import Args, Facts
-from bot.cluster.joining.further import further
-from bot.cluster.joining.left import left
-from bot.cluster.joining.report import report
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.join import plan
+from bot.cluster.changes.join.checks import check, followup_facts
+from bot.cluster.changes.join.facts import Args, Facts
+from bot.cluster.changes.join.report import failure_report, report
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Join a new, empty node to the cluster; needs approval",
@@ -22,14 +17,23 @@ ACTION = Action(
     name="join",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="join",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
             report=report,
-            further=further,
-            change=replace(planned(change, check), settle_s=change.SETTLE_S, left=left),
+            further=followup_facts,
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                settle_s=plan.SETTLE_S,
+                left=failure_report,
+            ),
         ),
     ),
     help=Text(

@@ -2,84 +2,75 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, NoArgs, Verb
-from bot.actions.links import (
-    adding,
-    changing,
-    check_add,
-    check_priority,
-    check_remove,
-    failover,
-    failover_check,
-    failover_facts,
-    ranking,
-    removing,
-    rewriting,
-    status,
-    told,
-    told_failover,
-)
+from bot.actions.links import add, common, failover, priority, remove, status
 from bot.actions.links.facts import AddFacts, Facts
-from bot.cluster import link_ends
-from bot.planned import planned
-from bot.text import Text
+from bot.cluster.links import state
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.i18n import Text
 
-STATUS = Verb(
+STATUS = Subcommand(
     name="status",
     summary=Text(en="Show every link between every two nodes", fr="Afficher chaque lien entre chaque paire de nœuds"),
     args=NoArgs,
-    facts=link_ends.Facts,
-    further=status.further,
+    facts=state.LinkFacts,
+    further=status.followup_facts,
     report=status.report,
 )
-ADD = Verb(
+ADD = Subcommand(
     name="add",
     summary=Text(
         en="Add a link between all nodes, live, and go back if it does not connect; needs approval",
         fr="Ajouter un lien entre tous les nœuds, à chaud, et revenir s'il ne relie pas ; demande approbation",
     ),
-    args=adding.Args,
+    args=add.Args,
     facts=AddFacts,
-    further=adding.further,
-    report=told.report,
-    change=changing.change(check_add.check),
+    further=add.followup_facts,
+    report=common.report,
+    change=common.build_change(add.check),
 )
-REMOVE = Verb(
+REMOVE = Subcommand(
     name="remove",
     summary=Text(
         en="Remove a link that no two nodes need, live; needs approval",
         fr="Retirer un lien dont deux nœuds n'ont pas besoin, à chaud ; demande approbation",
     ),
-    args=removing.Args,
+    args=remove.Args,
     facts=Facts,
-    further=rewriting.further,
-    report=told.report,
-    change=changing.change(check_remove.check),
+    further=common.followup_facts,
+    report=common.report,
+    change=common.build_change(remove.check),
 )
-PRIORITY = Verb(
+PRIORITY = Subcommand(
     name="priority",
     summary=Text(
         en="Set which link carries the traffic: the highest priority; you confirm it",
         fr="Régler quel lien porte le trafic : la plus haute priorité ; vous confirmez",
     ),
-    args=ranking.Args,
+    args=priority.Args,
     facts=Facts,
-    further=rewriting.further,
-    report=told.report,
-    change=changing.change(check_priority.check),
+    further=common.followup_facts,
+    report=common.report,
+    change=common.build_change(priority.check),
 )
-TEST = Verb(
+TEST = Subcommand(
     name="test",
     summary=Text(
         en="Cut corosync's port on one link of one node for a while, and see whether another link carries; needs approval",
         fr="Couper un temps le port de corosync sur un lien d'un nœud, et voir si un autre porte ; demande approbation",
     ),
-    args=failover_facts.Args,
-    facts=failover_facts.Facts,
-    report=told_failover.report,
-    change=replace(planned(failover, failover_check.check), settle_s=told_failover.SETTLE_S, left=told_failover.left),
+    args=failover.Args,
+    facts=failover.Facts,
+    report=failover.report,
+    change=Change(
+        words=failover.summarize,
+        check=failover.check,
+        plan=failover.plan,
+        rests_on=failover.preconditions,
+        undo=failover.describe_undo,
+        votes=failover.predict_votes,
+        settle_s=failover.SETTLE_S,
+        left=failover.failure_report,
+    ),
 )
 HELP = Text(
     en="`status` asks the running corosync of every node (`corosync-cmapctl -m stats`) and its log; priorities are in the "

@@ -5,55 +5,55 @@ from __future__ import annotations
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from bot.action import NOT_ASKED, EachNode
-from bot.cluster import conf_rewrite, link_ends
-from bot.cluster.addresses import Addresses
-from bot.cluster.corosync_conf import CorosyncConf, newest
-from bot.cluster.link_ends import Pair, pairs
-from bot.cluster.link_stats import LinkStats
-from bot.cluster.paths import Paths
-from bot.names import NodeName
+from bot.cluster.changes import conf_update
+from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.reachability import Paths
+from bot.cluster.links import state
+from bot.cluster.links.state import LinkPair, LinkStats, link_pairs
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True, kw_only=True)
-class Facts(conf_rewrite.Facts):
-    stats: EachNode[LinkStats]
+class Facts(conf_update.ConfUpdateFacts):
+    stats: PerNode[LinkStats]
 
     @property
-    def newest(self) -> CorosyncConf | None:
-        return newest(self.conf)
+    def newest_conf(self) -> CorosyncConf | None:
+        return newest_conf(self.conf)
 
     @property
-    def pairs(self) -> tuple[Pair, ...]:
+    def pairs(self) -> tuple[LinkPair, ...]:
         """Each link of each two nodes."""
-        conf = self.newest
-        return pairs(link_ends.Facts(self.conf, self.stats, EachNode({}, {})), conf) if conf else ()
+        conf = self.newest_conf
+        return link_pairs(state.LinkFacts(self.conf, self.stats, PerNode({}, {})), conf) if conf else ()
 
     @property
-    def steady(self) -> tuple[int, ...]:
+    def healthy_links(self) -> tuple[int, ...]:
         """The links on which all nodes are connected, as far as those that answer say."""
-        links = self.newest.links if self.newest else ()
+        links = self.newest_conf.links if self.newest_conf else ()
         return tuple(link for link in links if all(pair.connected for pair in self.pairs if pair.link == link))
 
-    def peers(self, node: NodeName) -> dict[int, int]:
+    def peer_counts(self, node: NodeName) -> dict[int, int]:
         """To how many others *node* says that each link connects it; empty: it does not say."""
         own = self.stats.by_node.get(node)
-        if self.newest is None or own is None or own.links is None:
+        if self.newest_conf is None or own is None or own.links is None:
             return {}
-        here = self.newest.nodes[node].id
+        here = self.newest_conf.nodes[node].id
         up = [link for (peer, link), stat in own.links.items() if peer != here and stat.connected]
-        return {link: up.count(link) for link in self.newest.links}
+        return {link: up.count(link) for link in self.newest_conf.links}
 
 
 @dataclass(frozen=True, kw_only=True)
 class AddFacts(Facts):
     """*paths*: along the link that is to be."""
 
-    addresses: EachNode[Addresses]
-    paths: EachNode[Paths] = NOT_ASKED
+    addresses: PerNode[Addresses]
+    paths: PerNode[Paths] = NOT_QUERIED
 
 
-def spare(found: Sequence[Pair]) -> int:
+def count_redundant_links(found: Sequence[LinkPair]) -> int:
     """How many of the links in *found* may fail before two nodes are apart; -1: two of them are."""
     between: dict[tuple[str, str], int] = {}
     for pair in found:

@@ -1,29 +1,462 @@
-"""links test N --node NODE: one step on that node, which cuts the link, watches, and ends the cut; and what it rests on."""
+"""MERGED
+
+What `links test` looks at: the link, the node at whose end it is cut, the others, and which links connect them now.
+
+What forbids `links test`.
+
+What forbids `links test`, all of it at once, and what its approvers must know.
+
+links test N --node NODE: one step on that node, which cuts the link, watches, and ends the cut; and what it rests on.
+
+How each node lived through a link test: when its log says that the link went and came, and whether its ring is the same.
+
+What is told after `links test`: how fast another link carried, from every node's view; and what a test that broke off left.
+"""
 
 from __future__ import annotations
 
-from bot.action import Json, Step, Votes
-from bot.actions.links.failover_facts import Args, Facts, Failover
-from bot.cluster import guard
-from bot.cluster.link_cut import DELETE, GRACE_S, HELD
-from bot.cluster.vote_rules import survived_failures
-from bot.text import Text
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from functools import cached_property
+from ipaddress import ip_address
+from typing import Self
+
+from bot.cluster.changes import guards
+from bot.cluster.changes.conf_update import RELOAD
+from bot.cluster.conf.model import CorosyncConf, is_ip, link_port, link_transport
+from bot.cluster.corosync.cmap import RunningConfig, stale_ping_timeouts
+from bot.cluster.corosync.log import CorosyncLog, LinkEvent
+from bot.cluster.ha import watchdog
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.ha.watchdog import HA_UNKNOWN
+from bot.cluster.host.clock import Clock
+from bot.cluster.links.args import LinkNumber
+from bot.cluster.links.failover_test import (
+    DELETE,
+    GRACE_S,
+    QUORUM_HELD,
+    TABLE,
+    FailoverTest,
+    LinkRecord,
+    NftTables,
+    RevertTimer,
+)
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import CONFIGURE, ClusterViews, errors_by_node
+from bot.cluster.quorum.votes import failure_tolerance
+from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.names import NodeName
+from bot.core.timeparse import format_timestamp
+
+PASSIVE = "passive"
+MIN_SECONDS, MAX_SECONDS = (
+    3,
+    30,
+)  # with the grace well below the 60 s after which HA's watchdog resets a node without quorum
 
 
-def words(args: Args, facts: Facts) -> Text:
+class Seconds(int):
+    """How long a link is cut. Raise `Refused` unless *typed* is a number from 3 to 30."""
+
+    def __new__(cls, typed: str | int) -> Self:
+        digits = str(typed)
+        if not (
+            digits.isascii()
+            and digits.isdecimal()
+            and len(digits) <= len("30")
+            and MIN_SECONDS <= int(digits) <= MAX_SECONDS
+        ):
+            raise UserError(INVALID_SECONDS.format(least=MIN_SECONDS, most=MAX_SECONDS))
+        return super().__new__(cls, digits)
+
+
+@dataclass(frozen=True)
+class Args:
+    link: LinkNumber
+    node: NodeName = field(kw_only=True)
+    seconds: Seconds = field(default=Seconds(15), kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts:
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    stats: PerNode[LinkStats]
+    running: PerNode[RunningConfig]
+    log: PerNode[CorosyncLog]
+    clock: PerNode[Clock]
+    ha: PerNode[Ha]
+    lrm: PerNode[Lrms]
+    tables: PerNode[NftTables]
+    timer: PerNode[RevertTimer]
+    record: PerNode[LinkRecord]
+
+    @property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
+
+
+@dataclass(frozen=True)
+class Failover:
+    """One link of one node, among *facts*. Of what `conf` and `view` say nothing, `check` refuses first."""
+
+    facts: Facts
+    node: NodeName
+    link: int
+
+    @classmethod
+    def of(cls, args: Args, facts: Facts) -> Self:
+        return cls(facts, args.node, int(args.link))
+
+    @cached_property
+    def known_conf(self) -> CorosyncConf | None:
+        return self.facts.views.file
+
+    @property
+    def conf(self) -> CorosyncConf:
+        if self.known_conf is None:
+            raise ValueError("nobody has a corosync.conf")
+        return self.known_conf
+
+    @property
+    def view(self) -> QuorumView:
+        """Of the node itself: what it sees is cut."""
+        return self.facts.views.by_node[self.node]
+
+    @property
+    def peers(self) -> tuple[NodeName, ...]:
+        """The others in its ring."""
+        return tuple(
+            name for name, one in self.conf.nodes.items() if one.id in self.view.member_ids and name != self.node
+        )
+
+    @property
+    def token_ms(self) -> int:
+        """In force; where the node does not say it, by the file."""
+        return self._runtime_value(self.node, "token") or self.conf.timeouts.effective_token_ms
+
+    @property
+    def stale_timers(self) -> dict[NodeName, int]:
+        """The nodes that take the link for down no sooner than the token is lost, and after how many milliseconds."""
+        running = self.facts.running.by_node
+        found = {
+            node: stale_ping_timeouts(running[node], self.token_ms)
+            for node in (self.node, *self.peers)
+            if node in running
+        }
+        return {node: links[self.link] for node, links in found.items() if self.link in links}
+
+    def _runtime_value(self, node: NodeName, key: str) -> int | None:
+        running = self.facts.running.by_node.get(node)
+        found = (running.totem or {}).get(key) if running else None
+        return found if isinstance(found, int) else None
+
+    @property
+    def addresses(self) -> dict[NodeName, str]:
+        """Of the link, by node: those of the file."""
+        nodes = self.conf.nodes.items()
+        return {name: one.addresses[self.link] for name, one in nodes if self.link in one.addresses}
+
+    @property
+    def has_ip_addresses(self) -> bool:
+        """Whether every node has an address there, and all are of one family."""
+        found = self.addresses
+        ips = [ip_address(one) for one in found.values() if is_ip(one)]
+        return len(ips) == len(self.conf.nodes) and len({ip.version for ip in ips}) == 1
+
+    @property
+    def link_mode(self) -> str:
+        """By the file; corosync's own where that says nothing is `passive`: one link carries at a time."""
+        found = self.conf.root.last("totem", "link_mode")
+        return found.value if found else PASSIVE
+
+    @property
+    def transport(self) -> str:
+        """`udp` where it is knet's usual."""
+        return link_transport(self.conf.root, self.link)
+
+    @property
+    def port(self) -> int:
+        return link_port(self.conf.root, self.link)
+
+    def cut(self, seconds: int) -> FailoverTest:
+        ids = (self.conf.nodes[peer].id for peer in self.peers)
+        others = (address for name, address in self.addresses.items() if name != self.node)
+        return FailoverTest(self.link, seconds, self.addresses[self.node], tuple(others), self.port, tuple(ids))
+
+    def connected(self, one: NodeName, other: NodeName, link: int) -> bool | None:
+        """Whether *one* says that the link to *other* is; None: it says nothing."""
+        stats = self.facts.stats.by_node.get(one)
+        if stats is None or stats.links is None:
+            return None
+        found = stats.links.get((self.conf.nodes[other].id, link))
+        return found is not None and found.connected
+
+    def is_connected_both_ways(self, peer: NodeName, link: int) -> bool:
+        """Whether nobody of the two says that it is not."""
+        return all(self.connected(*ends, link) is not False for ends in ((self.node, peer), (peer, self.node)))
+
+    def disconnected_peers(self) -> list[NodeName]:
+        """The peers to which the link itself is not connected."""
+        return [peer for peer in self.peers if not self.is_connected_both_ways(peer, self.link)]
+
+    def peers_without_fallback(self) -> list[NodeName]:
+        """The peers that no other link connects."""
+        others = [link for link in self.conf.links if link != self.link]
+        return [peer for peer in self.peers if not any(self.is_connected_both_ways(peer, link) for link in others)]
+
+
+INVALID_SECONDS = Text(
+    en="--seconds takes a number from {least} to {most}", fr="--seconds prend un nombre de {least} à {most}"
+)
+
+
+NO_CLUSTER = Text(
+    code="links.test-no-cluster",
+    en="No node that answers has a corosync.conf: there is no link to test",
+    fr="Aucun nœud qui répond n'a de corosync.conf : il n'y a pas de lien à tester",
+)
+NO_SUCH_NODE = Text(
+    code="links.test-unknown-node",
+    en="{node} is not in {cluster}: it has {known}",
+    fr="{node} n'est pas dans {cluster}, qui a {known}",
+)
+NOT_CONFIGURED = Text(
+    code="links.test-node-not-configured",
+    en="{node} is a member, and the bot was not told of it: it can cut nothing there",
+    fr="{node} est membre, et le bot ne le connaît pas : il n'y peut rien couper",
+)
+NO_SUCH_LINK = Text(
+    code="links.test-unknown-link",
+    en="There is no link {link}: there is {known}",
+    fr="Il n'y a pas de lien {link} : il y a {known}",
+)
+ONE_LINK = Text(
+    code="links.test-single-link",
+    en="Link {link} is the only one: cutting it would cut {node} off",
+    fr="Le lien {link} est le seul : le couper isolerait {node}",
+)
+SILENT = Text(
+    code="links.test-node-unreachable",
+    en="{node} does not say how it is ({why}), and the test runs there",
+    fr="{node} ne dit pas comment il va ({why}), et le test s'y exécute",
+)
+NOT_RUNNING = Text(
+    code="links.test-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
+NO_MARGIN = Text(
+    code="links.test-no-quorum-margin",
+    en="If link {link} is all that carries after all, the others lose the quorum without {node}: {rest} {rest:vote is|votes are} left, {needed} needed",
+    fr="Si le lien {link} est finalement seul à porter, les autres perdent le quorum sans {node} : il reste {rest} voix, il en faut {needed}",
+)
+LINK_DOWN = Text(
+    code="links.test-link-down",
+    en="Link {link} of {node} is not connected to {peers}: there is nothing to switch over from",
+    fr="Le lien {link} de {node} n'est pas connecté à {peers} : il n'y a rien à basculer",
+)
+OTHERS_DOWN = Text(
+    code="links.test-no-fallback",
+    en="No other link connects {node} and {peers} right now: it would be cut off",
+    fr="Aucun autre lien ne relie {node} et {peers} en ce moment : il serait isolé",
+)
+FENCED = Text(
+    code="links.test-node-ha-armed",
+    en="HA is armed on {node}: if the test cuts it off, it resets itself with all its guests",
+    fr="La HA est armée sur {node} : si le test l'isole, il se réinitialise avec toutes ses machines",
+)
+TOO_SHORT = Text(
+    code="links.test-too-short",
+    en="{seconds} s are too short: with a token of {token} ms a cut that long need not be noticed",
+    fr="{seconds} s, c'est trop court : avec un token de {token} ms, une telle coupure peut passer inaperçue",
+)
+LATE_TIMERS = Text(
+    code="links.test-stale-timers",
+    en="{node} takes a link for down after {ping} ms only, and the token is lost after {token} ms: its timers are those of an older "
+    "token, and a member would be lost before another link carries",
+    fr="{node} ne tient un lien pour coupé qu'après {ping} ms, et le token est perdu après {token} ms : ses minuteries sont celles "
+    "d'un ancien token, et un membre serait perdu avant qu'un autre lien porte",
+)
+NO_NFT = Text(code="links.test-nft-missing", en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
+LEFT_OVER = Text(
+    code="links.test-leftover-table",
+    en="The table {table} of another test is on {node}",
+    fr="La table {table} d'un autre test est sur {node}",
+)
+NO_ADDRESS = Text(
+    code="links.test-address-unknown",
+    en="corosync.conf does not give every node an address on link {link}, all of one family: what would be cut is not known",
+    fr="corosync.conf ne donne pas à chaque nœud une adresse sur le lien {link}, toutes d'une même famille : on ne sait pas ce qui serait coupé",
+)
+OTHER_TRANSPORT = Text(
+    code="links.test-udp-required",
+    en="Link {link} does not go over UDP but {transport}: the test knows only UDP",
+    fr="Le lien {link} ne passe pas par UDP mais par {transport} : le test ne connaît qu'UDP",
+)
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    test = Failover.of(args, facts)
+    return [*_check_args(args, test)] or [*_check_node(args, test)] or [*_check_safety(args, test), *_notes(args, test)]
+
+
+def _check_args(args: Args, test: Failover) -> Iterator[Finding]:
+    """What makes every other question moot."""
+    conf = test.known_conf
+    if conf is None:
+        yield blocker(NO_CLUSTER)
+        return
+    if args.node not in conf.nodes:
+        yield blocker(NO_SUCH_NODE.format(node=args.node, cluster=conf.name, known=", ".join(conf.nodes)))
+    if args.link not in conf.links:
+        yield blocker(NO_SUCH_LINK.format(link=args.link, known=", ".join(map(str, conf.links))))
+
+
+def _check_node(args: Args, test: Failover) -> Iterator[Finding]:
+    facts = test.facts
+    asked = (facts.quorum, facts.conf, facts.stats, facts.tables, facts.running, facts.ha, facts.lrm)
+    for why in errors_by_node(*asked).get(args.node, ()):
+        yield blocker(SILENT.format(node=args.node, why=why))
+    known = facts.quorum.by_node.get(args.node)
+    if known is None and args.node not in facts.quorum.silent:
+        yield blocker(NOT_CONFIGURED.format(node=args.node), CONFIGURE.format(node=args.node))
+    if known is not None and known.view is None:
+        yield blocker(NOT_RUNNING.format(node=args.node), START.format(node=args.node))
+
+
+def _check_safety(args: Args, test: Failover) -> Iterator[Finding]:
+    yield from _check_links(args, test)
+    yield from _check_quorum(args, test)
+    yield from _check_nftables(args, test)
+    yield from _check_ha(args, test)
+    if args.seconds * 1000 <= test.token_ms:
+        yield blocker(TOO_SHORT.format(seconds=args.seconds, token=test.token_ms), LONGER)
+    for node, ping in test.stale_timers.items():
+        yield blocker(LATE_TIMERS.format(node=node, ping=ping, token=test.token_ms), RELOAD)
+
+
+def _check_links(args: Args, test: Failover) -> Iterator[Finding]:
+    if len(test.conf.links) == 1:
+        yield blocker(ONE_LINK.format(link=args.link, node=args.node), ADD)
+    elif alone := test.peers_without_fallback():
+        yield blocker(OTHERS_DOWN.format(node=args.node, peers=", ".join(alone)), SEE_STATUS)
+    if down := test.disconnected_peers():
+        yield blocker(LINK_DOWN.format(link=args.link, node=args.node, peers=", ".join(down)), SEE_STATUS)
+    if test.transport != "udp":
+        yield blocker(OTHER_TRANSPORT.format(link=args.link, transport=test.transport))
+    elif not test.has_ip_addresses:
+        yield blocker(NO_ADDRESS.format(link=args.link))
+
+
+def _check_quorum(args: Args, test: Failover) -> Iterator[Finding]:
+    view = test.view
+    if not view.quorate:
+        yield blocker(NO_QUORUM.format(node=args.node))
+        return
+    rest = view.total - sum(member.votes for member in view.members if member.id == view.node_id)
+    device = view.qdevice.cast if view.qdevice else 0
+    if rest < view.needed:
+        yield blocker(NO_MARGIN.format(link=args.link, node=args.node, rest=rest, needed=view.needed))
+    elif rest - device < view.needed:
+        yield Finding(Severity.WARNING, QDEVICE_DECIDES.format(node=args.node))
+
+
+def _check_nftables(args: Args, test: Failover) -> Iterator[Finding]:
+    tables = test.facts.tables.by_node[args.node]
+    if tables.names is None:
+        yield blocker(NO_NFT.format(node=args.node), INSTALL.format(node=args.node))
+    elif tables.has_test:
+        yield blocker(LEFT_OVER.format(node=args.node, table=TABLE), REMOVE.format(node=args.node, command=DELETE))
+
+
+def _check_ha(args: Args, test: Failover) -> Iterator[Finding]:
+    if not test.facts.ha.by_node:
+        yield Finding(Severity.WARNING, HA_UNKNOWN)
+    armed = watchdog.armed_nodes(test.facts.ha, test.facts.lrm, test.facts.clock)
+    if args.node in armed:
+        yield blocker(FENCED.format(node=args.node), DISARM)
+    elif armed:
+        nodes = ", ".join(sorted(armed))
+        yield Finding(Severity.WARNING, ARMED.format(nodes=nodes, seconds=Ha.WATCHDOG_S))
+
+
+def _notes(args: Args, test: Failover) -> Iterator[Finding]:
+    if test.has_ip_addresses:
+        cut = test.cut(args.seconds)
+        ends = {"own": cut.own, "others": ", ".join(cut.others), "port": cut.port}
+        yield Finding(Severity.NOTE, CUT_SCOPE.format(node=args.node, **ends))
+    if test.link_mode != PASSIVE:
+        yield Finding(Severity.WARNING, NO_SWITCHOVER_TIME.format(mode=test.link_mode))
+    unseen = [peer for peer in test.peers if test.connected(peer, args.node, args.link) is None]
+    if unseen:
+        yield Finding(Severity.WARNING, PEERS_UNKNOWN.format(peers=", ".join(unseen)))
+
+
+START = Text(en="/pve-cluster corosync start --node {node}", fr="/pve-cluster corosync start --node {node}")
+ADD = Text(
+    en="A second link makes a cluster outlive a dead switch: /pve-cluster help network",
+    fr="Un second lien fait survivre un cluster à un commutateur mort : /pve-cluster help network",
+)
+SEE_STATUS = verbatim("/pve-cluster links status")
+LONGER = Text(en="Give it more: --seconds", fr="Donnez-lui plus : --seconds")
+INSTALL = Text(en="On {node}: apt-get install nftables", fr="Sur {node} : apt-get install nftables")
+REMOVE = Text(
+    en="It goes by itself as soon as its test ends; if none runs, on {node}: {command}",
+    fr="Elle part d'elle-même dès que son test finit ; si aucun ne tourne, sur {node} : {command}",
+)
+DISARM = Text(
+    en="Disarm HA meanwhile: /pve-cluster ha disarm; afterwards: /pve-cluster ha arm",
+    fr="Désarmez la HA le temps du test : /pve-cluster ha disarm ; ensuite : /pve-cluster ha arm",
+)
+ARMED = Text(
+    code="links.test-ha-armed",
+    en="HA is armed on {nodes}: if more goes wrong than one node, they reset themselves {seconds} s after the quorum is lost",
+    fr="La HA est armée sur {nodes} : s'il arrive pire que la perte d'un nœud, ils se réinitialisent {seconds} s après la perte du quorum",
+)
+QDEVICE_DECIDES = Text(
+    code="links.test-depends-on-qdevice",
+    en="If the test cuts {node} off, the QDevice decides which side keeps the quorum",
+    fr="Si le test isole {node}, le QDevice décide quel côté garde le quorum",
+)
+CUT_SCOPE = Text(
+    code="links.test-scope",
+    en="Only UDP port {port} between {own} ({node}) and {others} is cut, both ways; SSH, storage, migration and guests on that network are not",
+    fr="Seul le port UDP {port} entre {own} ({node}) et {others} est coupé, dans les deux sens ; pas SSH, le stockage, la migration ni les machines de ce réseau",
+)
+NO_SWITCHOVER_TIME = Text(
+    code="links.test-not-timed",
+    en="With link_mode {mode} several links carry at once: whether the others carry on is seen, and no time of a switch-over",
+    fr="Avec link_mode {mode} plusieurs liens portent à la fois : on verra si les autres continuent, et aucune durée de bascule",
+)
+PEERS_UNKNOWN = Text(
+    code="links.test-peers-unknown",
+    en="How the links look from {peers} is not known: nothing was heard from there",
+    fr="On ne sait pas comment {peers} voit les liens : rien n'en est parvenu",
+)
+
+
+def summarize(args: Args, facts: Facts) -> Text:
     cluster = Failover.of(args, facts).conf.name
-    return WORDS.fill(link=args.link, node=args.node, seconds=args.seconds, cluster=cluster)
+    return SUMMARY.format(link=args.link, node=args.node, seconds=args.seconds, cluster=cluster)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     test = Failover.of(args, facts)
     cut = test.cut(args.seconds)
-    lines = (guard.host(args.node), *guard.conf(test.conf.name, test.conf.version), *guard.ring(test.view))
-    title = CUT.fill(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
-    return (Step(args.node, title, cut.argv, guard.guard(*lines), timeout_s=cut.timeout_s, marker=HELD),)
+    lines = (
+        guards.require_hostname(args.node),
+        *guards.require_conf(test.conf.name, test.conf.version),
+        *guards.require_ring(test.view),
+    )
+    title = CUT.format(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
+    return (Step(args.node, title, cut.argv, guards.build_guard(*lines), timeout_s=cut.timeout_s, marker=QUORUM_HELD),)
 
 
-def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     test = Failover.of(args, facts)
     view = test.view
     return {
@@ -40,18 +473,18 @@ def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
     }
 
 
-def votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
     """It should change nothing of them."""
     view = Failover.of(args, facts).view
-    now = Votes(view.total, view.expected, view.needed, view.quorate, survived_failures(view))
+    now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
     return now, now
 
 
-def undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.fill(node=args.node, command=DELETE, ends=args.seconds + GRACE_S)
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node, command=DELETE, ends=args.seconds + GRACE_S)
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Cut link {link} of {node} for {seconds} s, to see whether another link of the cluster {cluster} carries",
     fr="Couper le lien {link} de {node} pendant {seconds} s, pour voir si un autre lien du cluster {cluster} porte",
 )
@@ -64,4 +497,276 @@ CUT = Text(
 UNDO = Text(
     en="It ends by itself, after {ends} s at the latest; at once, on {node}: {command}",
     fr="Cela finit tout seul, après {ends} s au plus tard ; tout de suite, sur {node} : {command}",
+)
+
+
+_CLOCK_TOLERANCE_US = 300_000  # clocks are known no better than an answer takes
+
+
+@dataclass(frozen=True)
+class NodeObservation:
+    """*down_ms*, *up_ms*: after the cut began, by the clock of the tested node; None: not in its log.
+
+    *held*: its ring is the one of before, so no member was lost in between and no quorum; None: it says nothing.
+    """
+
+    node: NodeName
+    down_ms: int | None
+    up_ms: int | None
+    held: bool | None
+
+
+def observe_nodes(test: Failover, record: LinkRecord) -> tuple[NodeObservation, ...]:
+    """Of the tested node and of those in its ring."""
+    return tuple(_observe_node(test, record, node) for node in (test.node, *test.peers))
+
+
+def _observe_node(test: Failover, record: LinkRecord, node: NodeName) -> NodeObservation:
+    view = test.facts.views.by_node.get(node)
+    turns = list(_link_events(test, record, node))
+    downs = [at for at, up in turns if not up]
+    ups = [at for at, up in turns if up]
+    held = None if view is None else view.quorate and view.ring == record.ring
+    return NodeObservation(node, max(downs, default=None), max(ups, default=None), held)
+
+
+def _link_events(test: Failover, record: LinkRecord, node: NodeName) -> Iterator[tuple[int, bool]]:
+    """Milliseconds after the cut, and whether the link came up: of the tested node those to all others."""
+    log, clocks = test.facts.log.by_node.get(node), test.facts.clock.by_node
+    if log is None or record.cut_us is None or not {node, test.node} <= clocks.keys():
+        return
+    since_us = record.cut_us + clocks[node].offset_us - clocks[test.node].offset_us
+    for turn in log.link_events:
+        if _is_tested_link(test, node, turn) and turn.at_us >= since_us - _CLOCK_TOLERANCE_US:
+            yield max(turn.at_us - since_us, 0) // 1000, turn.up
+
+
+def _is_tested_link(test: Failover, node: NodeName, turn: LinkEvent) -> bool:
+    return turn.link == test.link and (node == test.node or turn.peer_id == test.conf.nodes[test.node].id)
+
+
+SETTLE_S = 10
+STATUS = verbatim("/pve-cluster links status")
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    test, record = Failover.of(args, after), _current_record(args, before, after)
+    if record is None or not record.held or args.node not in after.views.by_node:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(STATUS,))
+    views = observe_nodes(test, record)
+    level, text = _outcome(test, record, views)
+    return Report(
+        level,
+        text.format(
+            link=args.link, node=args.node, time=_seconds_cell(record.switched_ms), down=_seconds_cell(record.down_ms)
+        ),
+        pairs=_times(test, record),
+        findings=_warn_unobserved(views),
+        tables=(_table(views),),
+        next=(STATUS,),
+        data=_data(test, record, views),
+    )
+
+
+def _current_record(args: Args, before: Facts, after: Facts) -> LinkRecord | None:
+    """What this test wrote down; where whoever began it died, nobody knows which one was there before."""
+    record = after.record.by_node.get(args.node)
+    if record is None or record.link != args.link:
+        return None
+    return record if before is after or record != before.record.by_node.get(args.node) else None
+
+
+def _outcome(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> tuple[Severity, Text]:
+    if any(one.held is False for one in views):
+        return Severity.BAD, MEMBERSHIP_CHANGED
+    if test.disconnected_peers():
+        return Severity.WARNING, NOT_RECONNECTED
+    level = Severity.WARNING if any(one.held is None for one in views) else Severity.GOOD
+    if not record.carried:
+        return level, WAS_STANDBY
+    return level, SWITCHED if _has_switchover_time(test, record) else TRAFFIC_WAS_SHARED
+
+
+def _has_switchover_time(test: Failover, record: LinkRecord) -> bool:
+    """Whether the first packet over another link says when that took over: it carried nothing while this one did."""
+    return record.carried and not record.shared and test.link_mode == PASSIVE
+
+
+def _times(test: Failover, record: LinkRecord) -> tuple[tuple[Text, Cell], ...]:
+    switched = ((SWITCHED_AFTER, _seconds_cell(record.switched_ms)),) if _has_switchover_time(test, record) else ()
+    return (*switched, (DOWN_AFTER, _seconds_cell(record.down_ms)), (BACK_AFTER, _seconds_cell(record.back_ms)))
+
+
+def _warn_unobserved(views: tuple[NodeObservation, ...]) -> tuple[Finding, ...]:
+    silent = ", ".join(one.node for one in views if one.held is None)
+    return (Finding(Severity.WARNING, NODES_UNOBSERVED.format(nodes=silent)),) if silent else ()
+
+
+def _table(views: tuple[NodeObservation, ...]) -> Table:
+    rows = tuple(
+        (one.node, _seconds_cell(one.down_ms), _seconds_cell(one.up_ms), HELD_LABELS[one.held]) for one in views
+    )
+    return Table((NODE, DOWN_AT, UP_AT, QUORUM), rows, BY_NODE)
+
+
+def _seconds_cell(ms: int | None) -> Cell:
+    return "–" if ms is None else SECONDS.format(seconds=ms / 1000)
+
+
+def _data(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> dict[str, Json]:
+    return {
+        "link": record.link,
+        "carried_before": record.carried,
+        "shared_before": record.shared,
+        "switched_ms": record.switched_ms if _has_switchover_time(test, record) else None,
+        "down_ms": record.down_ms,
+        "back_ms": record.back_ms,
+        "nodes": [{"node": one.node, "down_ms": one.down_ms, "up_ms": one.up_ms, "held": one.held} for one in views],
+    }
+
+
+def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+    """A script that is ended ends the cut; one that is killed leaves it to the timer."""
+    tables = after.tables.by_node.get(args.node)
+    ends = args.seconds + GRACE_S
+    command = CodeBlock(END_MANUALLY.format(node=args.node), DELETE)
+    if tables is None:
+        return Report(Severity.UNKNOWN, CUT_UNKNOWN.format(node=args.node, ends=ends), code=(command,), next=(STATUS,))
+    if tables.has_test:
+        return _report_still_cut(args, after, command)
+    record = _current_record(args, before, after) if before is not after else None
+    return Report(
+        *_failure_outcome(record),
+        findings=_membership_findings(after),
+        next=(STATUS,),
+        data={"table": False, "lost": record.lost if record else ""},
+    )
+
+
+def _report_still_cut(args: Args, after: Facts, command: CodeBlock) -> Report:
+    timer = after.timer.by_node.get(args.node)
+    if timer is None:
+        text = TIMER_UNKNOWN.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
+        return Report(Severity.UNKNOWN, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+    if timer.at_us is None:
+        text = NO_TIMER.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
+        return Report(Severity.BAD, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+    text = STILL_CUT.format(link=args.link, node=args.node, at=format_timestamp(timer.at_us))
+    return Report(Severity.WARNING, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+
+
+def _failure_outcome(record: LinkRecord | None) -> tuple[Severity, Text]:
+    if record is None or not record.lost:
+        return Severity.WARNING, NOTHING_CUT.format(table=TABLE)
+    return Severity.BAD, FAILURE_MESSAGES.get(record.lost, NOTHING_CUT).format(table=TABLE, link=record.link)
+
+
+def _membership_findings(after: Facts) -> tuple[Finding, ...]:
+    """What the nodes see now: whether the node is back among them."""
+    views = after.views
+    if views.best is None or not views.best.quorate:
+        return (Finding(Severity.BAD, NO_QUORUM_NOW),)
+    away = [name for name in views.ids if views.online(name) is False]
+    return tuple(Finding(Severity.BAD, NODE_OFFLINE.format(node=name)) for name in away)
+
+
+SWITCHED = Text(
+    en="The failover works: {time} after link {link} of {node} was cut, another one carried, and no member was lost",
+    fr="La bascule fonctionne : {time} après la coupure du lien {link} de {node}, un autre portait, et aucun membre n'a été perdu",
+)
+WAS_STANDBY = Text(
+    en="Link {link} of {node} was the spare: cut, it was missed by nobody (seen down after {down}), and no member was lost",
+    fr="Le lien {link} de {node} était celui de secours : coupé, il n'a manqué à personne (vu coupé après {down}), et aucun membre n'a été perdu",
+)
+TRAFFIC_WAS_SHARED = Text(
+    en="With link {link} of {node} cut (seen down after {down}) others carried on, and no member was lost. They carried before too, so how "
+    "long a switch-over takes is not seen",
+    fr="Lien {link} de {node} coupé (vu coupé après {down}), d'autres ont continué à porter, et aucun membre n'a été perdu. Ils portaient "
+    "déjà avant : la durée d'une bascule n'est pas vue",
+)
+MEMBERSHIP_CHANGED = Text(
+    en="Another link carried, but the ring is another since: a member was lost and came back, or left",
+    fr="Un autre lien a porté, mais l'anneau a changé depuis : un membre a été perdu puis est revenu, ou est parti",
+)
+NOT_RECONNECTED = Text(
+    en="Another link carried, but link {link} of {node} is not connected everywhere again",
+    fr="Un autre lien a porté, mais le lien {link} de {node} n'est pas reconnecté partout",
+)
+STATE_UNKNOWN = Text(
+    en="How the test on {node} ended cannot be read there now; the output of the step says it",
+    fr="La fin du test sur {node} ne peut y être lue maintenant ; la sortie de l'étape la dit",
+)
+NODES_UNOBSERVED = Text(
+    code="links.test-result-unknown",
+    en="How these lived through it is not known: {nodes}",
+    fr="On ne sait pas comment ceux-ci l'ont vécu : {nodes}",
+)
+SECONDS = Text(en="{seconds} s", fr="{seconds} s")
+SWITCHED_AFTER = Text(en="Another link carried after", fr="Un autre lien portait après")
+DOWN_AFTER = Text(en="Seen down to every node after", fr="Vu coupé vers chaque nœud après")
+BACK_AFTER = Text(en="Connected again, after the end of the cut", fr="Reconnecté, après la fin de la coupure")
+BY_NODE = Text(
+    en="From every node's view, by its log, from the cut on", fr="Vu de chaque nœud, par son journal, depuis la coupure"
+)
+NODE = Text(en="Node", fr="Nœud")
+DOWN_AT = Text(en="Link down after", fr="Lien coupé après")
+UP_AT = Text(en="Link up after", fr="Lien rétabli après")
+QUORUM = Text(en="Quorum held", fr="Quorum tenu")
+HELD_LABELS: dict[bool | None, Cell] = {True: Text(en="yes", fr="oui"), False: Text(en="no", fr="non"), None: "–"}
+END_MANUALLY = Text(en="To end it at once, on {node}", fr="Pour la finir tout de suite, sur {node}")
+CUT_UNKNOWN = Text(
+    en="{node} does not say whether it is still cut: it ends by itself, {ends} s after it began at the latest",
+    fr="{node} ne dit pas si la coupure dure : elle finit d'elle-même, {ends} s après son début au plus tard",
+)
+STILL_CUT = Text(
+    en="Link {link} of {node} is still cut: the timer on the node ends that at {at}",
+    fr="Le lien {link} de {node} est encore coupé : la minuterie du nœud y met fin à {at}",
+)
+TIMER_UNKNOWN = Text(
+    en="The table {table} is still on {node}, which does not say whether a timer takes it away: its addresses leave it {ends} s after "
+    "it was placed, and from then on it cuts nothing",
+    fr="La table {table} est encore sur {node}, qui ne dit pas si une minuterie l'enlève : ses adresses en sortent {ends} s après sa "
+    "pose, et dès lors elle ne coupe rien",
+)
+NO_TIMER = Text(
+    en="The table {table} is still on {node}, and no timer takes it away: its addresses leave it {ends} s after it was placed, and "
+    "from then on it cuts nothing",
+    fr="La table {table} est encore sur {node}, et aucune minuterie ne l'enlève : ses adresses en sortent {ends} s après sa pose, et "
+    "dès lors elle ne coupe rien",
+)
+NOTHING_CUT = Text(
+    en="Nothing is cut: the table {table} is not there; the output of the step says why it stopped",
+    fr="Rien n'est coupé : la table {table} n'est pas là ; la sortie de l'étape dit pourquoi elle s'est arrêtée",
+)
+FAILURE_MESSAGES = {
+    "ring": Text(
+        en="The failover does NOT work: with link {link} cut, a member or the quorum was lost. The cut was ended at once",
+        fr="La bascule ne fonctionne PAS : lien {link} coupé, un membre ou le quorum a été perdu. La coupure a été finie aussitôt",
+    ),
+    "ring-after": Text(
+        en="Another link carried and link {link} came back, but after the end of the cut a member or the quorum was lost. Nothing is cut any more",
+        fr="Un autre lien a porté et le lien {link} est revenu, mais après la fin de la coupure un membre ou le quorum a été perdu. Plus rien n'est coupé",
+    ),
+    "unreached": Text(
+        en="With link {link} cut, no other one was connected to every node any more. The cut was ended at once",
+        fr="Lien {link} coupé, aucun autre n'était plus connecté à chaque nœud. La coupure a été finie aussitôt",
+    ),
+    "never-down": Text(
+        en="Link {link} was never seen down, so nothing is proved: something else passes what was cut, or it was too short",
+        fr="Le lien {link} n'a jamais été vu coupé, donc rien n'est prouvé : autre chose laisse passer, ou c'était trop court",
+    ),
+    "not-carried": Text(
+        en="Link {link} went down, and nothing was seen going over another one. Nothing is cut any more",
+        fr="Le lien {link} est tombé, et rien n'a été vu passer par un autre. Plus rien n'est coupé",
+    ),
+    "not-back": Text(
+        en="Another link carried, but link {link} did not come back after the end of the cut. Nothing is cut any more",
+        fr="Un autre lien a porté, mais le lien {link} n'est pas revenu après la fin de la coupure. Plus rien n'est coupé",
+    ),
+}
+NO_QUORUM_NOW = Text(
+    code="links.test-quorum-lost", en="There is no quorum now", fr="Il n'y a pas de quorum en ce moment"
+)
+NODE_OFFLINE = Text(
+    code="links.test-member-lost", en="{node} is not in the ring now", fr="{node} n'est pas dans l'anneau en ce moment"
 )

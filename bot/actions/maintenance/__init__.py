@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from bot.actions.maintenance import enter, leave, reporting, status
+from bot.actions.maintenance.facts import Args, Facts, followup_facts
+from bot.cluster.ha.facts import followup_guests
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.i18n import Text
 
-from bot.action import Action, NoArgs, Verb
-from bot.actions.maintenance import check_enter, check_leave, enter, leave, reminder, status, told
-from bot.actions.maintenance.facts import Args, Facts, further
-from bot.cluster.ha_sight import further_guests
-from bot.planned import planned
-from bot.text import Text
-
-STATUS = Verb(
+STATUS = Subcommand(
     name="status",
     summary=Text(
         en="Show which nodes are in maintenance, since when, and what HA moved away from them",
@@ -19,10 +16,10 @@ STATUS = Verb(
     ),
     args=NoArgs,
     facts=status.Facts,
-    further=further_guests,
+    further=followup_guests,
     report=status.report,
 )
-ENTER = Verb(
+ENTER = Subcommand(
     name="enter",
     summary=Text(
         en="Have HA move its services away from a node, and wait for it; you confirm it",
@@ -30,16 +27,21 @@ ENTER = Verb(
     ),
     args=Args,
     facts=Facts,
-    further=further,
-    report=told.entered,
-    change=replace(
-        planned(enter, check_enter.check),
-        settle_s=told.SETTLE_S,
-        left=lambda args, before, after, _number: told.left(args, before, after),
-        lasts=reminder.of,
+    further=followup_facts,
+    report=reporting.report_enter,
+    change=Change(
+        words=enter.summarize,
+        check=enter.check,
+        plan=enter.plan,
+        rests_on=enter.preconditions,
+        undo=enter.describe_undo,
+        votes=enter.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=lambda args, before, after, _number: reporting.report_enter_failure(args, before, after),
+        lasts=enter.REMINDER,
     ),
 )
-LEAVE = Verb(
+LEAVE = Subcommand(
     name="leave",
     summary=Text(
         en="End a node's maintenance: HA moves back what it moved away; you confirm it",
@@ -47,12 +49,17 @@ LEAVE = Verb(
     ),
     args=Args,
     facts=Facts,
-    further=further_guests,
-    report=told.gone,
-    change=replace(
-        planned(leave, check_leave.check),
-        settle_s=told.SETTLE_S,
-        left=lambda args, before, after, _number: told.left_over(args, before, after),
+    further=followup_guests,
+    report=reporting.report_leave,
+    change=Change(
+        words=leave.summarize,
+        check=leave.check,
+        plan=leave.plan,
+        rests_on=leave.preconditions,
+        undo=leave.describe_undo,
+        votes=leave.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=lambda args, before, after, _number: reporting.report_leave_failure(args, before, after),
     ),
 )
 HELP = Text(

@@ -8,20 +8,19 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from bot.cluster.ha_resources import HaResources
-from bot.cluster.ha_rules import HaRule, HaRules
-from bot.cluster.ha_sight import HaSight
-from bot.names import NodeName
+from bot.cluster.ha.config import HaResources, HaRule, HaRules
+from bot.cluster.ha.facts import HaFacts
+from bot.core.names import NodeName
 
 _NOT_RUNNING = frozenset({"stopped", "request_stop", "disabled", "ignored", "error"})
 
 
-def obstacle(facts: HaSight, sid: str, home: NodeName, targets: Sequence[NodeName]) -> str:
+def find_obstacle(facts: HaFacts, sid: str, home: NodeName, targets: Sequence[NodeName]) -> str:
     """Return the state, option or rule that keeps *sid* from returning to *home*, or "" if it returns.
 
     *targets*: the other nodes that accept services.
     """
-    configured, bound = facts.wanted or HaResources(), facts.bound or HaRules()
+    configured, bound = facts.resource_config or HaResources(), facts.rule_config or HaRules()
     services = facts.state.services if facts.state else {}
     resource, group = configured.by_sid.get(sid), configured.group(sid)
     for state in (services.get(sid, ("", ""))[1], resource.state if resource else ""):
@@ -29,17 +28,19 @@ def obstacle(facts: HaSight, sid: str, home: NodeName, targets: Sequence[NodeNam
             return state
     if resource and not resource.failback:
         return "failback 0"
-    rules = [rule for one in sorted(bound.together(sid)) for rule in bound.for_service(one, group)]
+    rules = [rule for one in sorted(bound.colocated(sid)) for rule in bound.for_service(one, group)]
     if any(not rule.failback for rule in rules):
         return "nofailback 1"
     if names := bound.excluding(sid, home, {one: node for one, (node, _) in services.items()}, group):
         return ", ".join(names)
-    has_partner = bool((bound.together(sid) - {sid}) & services.keys())
+    has_partner = bool((bound.colocated(sid) - {sid}) & services.keys())
     shared = (rule.name for rule in bound.affinities if has_partner and not rule.apart and sid in rule.resources)
-    return _preference(rules, home, targets, next(shared, ""))
+    return _preference_obstacle(rules, home, targets, next(shared, ""))
 
 
-def _preference(rules: Sequence[HaRule], home: NodeName, targets: Sequence[NodeName], together_rule: str) -> str:
+def _preference_obstacle(
+    rules: Sequence[HaRule], home: NodeName, targets: Sequence[NodeName], together_rule: str
+) -> str:
     def rank(node: NodeName) -> int:
         return min((-1 if (priority := rule.priority(node)) is None else priority for rule in rules), default=0)
 

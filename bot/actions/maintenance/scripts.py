@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-DONE, LATE, GIVEN_UP = "HA has done it", "s: ", "HA gave up on"
+DONE_MARKER, TIMEOUT_MARKER, ERROR_MARKER = "HA has done it", "s: ", "HA gave up on"
 IN, OUT = "in", "out"
-SPARE_S = 60  # for the last look and its last words
+TIMEOUT_MARGIN_S = 60  # for the last look and its last words
 NAME = "wait-maintenance"
 
 # Comments would be shown on the card as commands; why each line stands here:
@@ -43,11 +43,11 @@ until_s=$(($(date +%s) + wait_s))
 while ! look; do
   [ "$found" = "$last" ] || say "$found"
   last=$found
-  [ -n "$hope" ] || {{ say "{GIVEN_UP} ${{moves#, }}" >&2; exit 1; }}
-  [ "$(date +%s)" -lt "$until_s" ] || {{ say "after $wait_s {LATE}$found" >&2; exit 1; }}
+  [ -n "$hope" ] || {{ say "{ERROR_MARKER} ${{moves#, }}" >&2; exit 1; }}
+  [ "$(date +%s)" -lt "$until_s" ] || {{ say "after $wait_s {TIMEOUT_MARKER}$found" >&2; exit 1; }}
   sleep 2
 done
-say "{DONE}"
+say "{DONE_MARKER}"
 """
 
 

@@ -2,23 +2,10 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, NoArgs, Verb
-from bot.actions.qdevice import (
-    check_remove,
-    check_setup,
-    further,
-    removing,
-    restore,
-    setup,
-    status,
-    told_remove,
-    told_setup,
-)
+from bot.actions.qdevice import followup, remove, restore, setup, status
 from bot.actions.qdevice.facts import Facts, RemoveArgs, SetupArgs
-from bot.planned import planned
-from bot.text import Text
+from bot.core.action import Action, Change, NoArgs, Subcommand
+from bot.core.i18n import Text
 
 ACTION = Action(
     name="qdevice",
@@ -27,14 +14,14 @@ ACTION = Action(
         fr="La voix extérieure : configurée, connectée, comptée ? L'installer, la retirer",
     ),
     verbs=(
-        Verb(
+        Subcommand(
             name="status",
             summary=Text(en="Show the QDevice as each node has it", fr="Afficher le QDevice vu par chaque nœud"),
             args=NoArgs,
             facts=status.Facts,
             report=status.report,
         ),
-        Verb(
+        Subcommand(
             name="setup",
             summary=Text(
                 en="Set up a QDevice: qnetd on a host outside the cluster; needs approval",
@@ -42,11 +29,20 @@ ACTION = Action(
             ),
             args=SetupArgs,
             facts=Facts,
-            report=told_setup.report,
-            further=further.for_setup,
-            change=replace(planned(setup, check_setup.check), settle_s=setup.SETTLE_S, left=told_setup.left),
+            report=setup.report,
+            further=followup.setup_followup_facts,
+            change=Change(
+                words=setup.summarize,
+                check=setup.check,
+                plan=setup.plan,
+                rests_on=setup.preconditions,
+                undo=setup.describe_undo,
+                votes=setup.predict_votes,
+                settle_s=setup.SETTLE_S,
+                left=setup.failure_report,
+            ),
         ),
-        Verb(
+        Subcommand(
             name="remove",
             summary=Text(
                 en="Remove the QDevice, or what a setup that broke off left; needs approval",
@@ -54,11 +50,20 @@ ACTION = Action(
             ),
             args=RemoveArgs,
             facts=Facts,
-            report=told_remove.report,
-            further=further.for_remove,
-            change=replace(planned(removing, check_remove.check), settle_s=removing.SETTLE_S, left=told_remove.left),
+            report=remove.report,
+            further=followup.remove_followup_facts,
+            change=Change(
+                words=remove.summarize,
+                check=remove.check,
+                plan=remove.plan,
+                rests_on=remove.preconditions,
+                undo=remove.describe_undo,
+                votes=remove.predict_votes,
+                settle_s=remove.SETTLE_S,
+                left=remove.failure_report,
+            ),
         ),
-        Verb(
+        Subcommand(
             name="restore",
             summary=Text(
                 en="Restore the QDevice's votes after expected N suspended them; needs approval",
@@ -67,7 +72,16 @@ ACTION = Action(
             args=NoArgs,
             facts=restore.Facts,
             report=restore.report,
-            change=replace(planned(restore, restore.check), settle_s=restore.SETTLE_S, left=restore.left),
+            change=Change(
+                words=restore.summarize,
+                check=restore.check,
+                plan=restore.plan,
+                rests_on=restore.preconditions,
+                undo=restore.describe_undo,
+                votes=restore.predict_votes,
+                settle_s=restore.SETTLE_S,
+                left=restore.failure_report,
+            ),
         ),
     ),
     help=Text(

@@ -1,26 +1,35 @@
-"""What `qdevice setup` and `remove` look at: the cluster as all nodes see it, the device on each, and its own host."""
+"""MERGED
+
+What `qdevice setup` and `remove` look at: the cluster as all nodes see it, the device on each, and its own host.
+
+The cluster as a change of its QDevice finds it: who is in the ring, who acts, what is configured, what is left over. Pure.
+"""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import KW_ONLY, dataclass
+from functools import cached_property
+from typing import Any
 
-from bot.action import NOT_ASKED, EachNode
-from bot.actions.qdevice.typed import Cidr, DeviceAddress
-from bot.cluster.addresses import Addresses
-from bot.cluster.apt import AptTrial
-from bot.cluster.brief_login import BriefLogins
-from bot.cluster.conf_change import ConfChange
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.host_keys import HostKeys
-from bot.cluster.members import Members
-from bot.cluster.own_key import OwnKey
-from bot.cluster.paths import Paths
-from bot.cluster.qdevice import QdeviceDaemon
-from bot.cluster.qdevice_store import QdeviceStore
-from bot.cluster.qnetd import Qnetd, QnetdCertificates
-from bot.cluster.quorum import Quorum
-from bot.cluster.ssh_trust import SshTrust
-from bot.surroundings import Beside
+from bot.cluster.changes import guards
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.conf.model import CorosyncConf, Device, is_ip
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.apt import AptTrial
+from bot.cluster.host.reachability import Paths
+from bot.cluster.host.ssh_keys import HostKeys, OwnKey
+from bot.cluster.host.ssh_trust import SshTrust
+from bot.cluster.host.temporary_login import BriefLogins
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.qdevice import QdeviceDaemon, QdeviceStore
+from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
+from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import count_tolerated_failures, failure_tolerance, votes_needed
+from bot.core.action import NOT_QUERIED, ExternalHosts, Json, PerNode, Votes
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
@@ -36,7 +45,7 @@ class SetupArgs:
     network: Cidr | None = None
     prepare: bool = False
 
-    def line(self, *, prepare: bool) -> str:
+    def command_line(self, *, prepare: bool) -> str:
         """As it is typed."""
         options = "".join(f" --{name}" for name, on in (("force", self.force), ("prepare", prepare)) if on)
         return f"qdevice setup {self.address}{f' --network {self.network}' if self.network else ''}{options}"
@@ -57,20 +66,158 @@ class Facts:
     *brief*: what is there of the executing node's. *apt*: of the hosts where a package is to be installed or removed.
     """
 
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    daemon: EachNode[QdeviceDaemon]
-    store: EachNode[QdeviceStore]
-    change: EachNode[ConfChange]
-    addresses: EachNode[Addresses]
-    own_key: EachNode[OwnKey]
-    beside: Beside
-    paths: EachNode[Paths] = NOT_ASKED
-    trust: EachNode[SshTrust] = NOT_ASKED
-    host_keys: EachNode[HostKeys] = NOT_ASKED
-    brief: EachNode[BriefLogins] = NOT_ASKED
-    outside: EachNode[Addresses] = NOT_ASKED
-    qnetd: EachNode[Qnetd] = NOT_ASKED
-    certificates: EachNode[QnetdCertificates] = NOT_ASKED
-    apt: EachNode[AptTrial] = NOT_ASKED
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    daemon: PerNode[QdeviceDaemon]
+    store: PerNode[QdeviceStore]
+    change: PerNode[ConfChange]
+    addresses: PerNode[Addresses]
+    own_key: PerNode[OwnKey]
+    beside: ExternalHosts
+    paths: PerNode[Paths] = NOT_QUERIED
+    trust: PerNode[SshTrust] = NOT_QUERIED
+    host_keys: PerNode[HostKeys] = NOT_QUERIED
+    brief: PerNode[BriefLogins] = NOT_QUERIED
+    outside: PerNode[Addresses] = NOT_QUERIED
+    qnetd: PerNode[Qnetd] = NOT_QUERIED
+    certificates: PerNode[QnetdCertificates] = NOT_QUERIED
+    apt: PerNode[AptTrial] = NOT_QUERIED
+
+
+@dataclass(frozen=True)
+class QdeviceState:
+    facts: Facts
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.facts.quorum, self.facts.members, self.facts.conf)
+
+    @cached_property
+    def ring(self) -> dict[NodeName, QuorumView]:
+        """The views of those that answer, of the ring that counts."""
+        best = self.views.best
+        seen = self.views.by_node.items()
+        return {node: view for node, view in seen if view.node_id in best.member_ids} if best else {}
+
+    @property
+    def executor(self) -> NodeName:
+        """Where pvecm runs: the node of that ring with the lowest id that answers. The checks refuse if there is none."""
+        return min(self.ring, key=lambda node: self.ring[node].node_id)
+
+    @property
+    def view(self) -> QuorumView:
+        return self.ring[self.executor]
+
+    @property
+    def conf(self) -> CorosyncConf | None:
+        """The corosync.conf of the executor."""
+        return self.facts.conf.by_node.get(self.executor)
+
+    @property
+    def nodes(self) -> tuple[NodeName, ...]:
+        return tuple(self.views.ids)
+
+    @property
+    def device(self) -> Device | None:
+        """Of the newest corosync.conf."""
+        return self.views.file.device if self.views.file else None
+
+    @property
+    def offline(self) -> tuple[NodeName, ...]:
+        ids = self.view.member_ids
+        return tuple(node for node, id_ in self.views.ids.items() if id_ not in ids)
+
+    @cached_property
+    def leftovers(self) -> dict[NodeName, tuple[str, ...]]:
+        """What a setup put on each node, of those that have any of it. Of another cluster's host it is none of ours."""
+        stores = sorted(self.facts.store.by_node.items())
+        return {node: store.paths for node, store in stores if store.paths and node in self.nodes}
+
+    @property
+    def running_daemons(self) -> tuple[NodeName, ...]:
+        """Where the QDevice's daemon runs."""
+        daemons = sorted(self.facts.daemon.by_node.items())
+        return tuple(node for node, daemon in daemons if daemon.running and node in self.nodes)
+
+    @cached_property
+    def failing_nodes(self) -> tuple[NodeName, ...]:
+        """The nodes on which the configured device does not work: no connection, or no vote as the node itself counts."""
+        return tuple(node for node in self.nodes if not self.works_on(node))
+
+    def works_on(self, node: NodeName) -> bool:
+        daemon, view = self.facts.daemon.by_node.get(node), self.views.by_node.get(node)
+        counts = bool(view and view.qdevice and view.qdevice.cast)
+        return counts and bool(daemon and daemon.connected)
+
+    @property
+    def qnetd_host(self) -> NodeName | None:
+        """The QDevice's host, if its login is configured."""
+        return next(iter(self.facts.beside), None)
+
+    def is_qnetd_address(self, address: str) -> bool:
+        """Whether the host of that login has *address*, as it says itself. A name, as people may write one into the file, is none."""
+        own = self.facts.outside.by_node.get(self.qnetd_host) if self.qnetd_host else None
+        return own is not None and is_ip(address) and own.has(address)
+
+    @cached_property
+    def ssh_addresses(self) -> dict[str, NodeName]:
+        """By which addresses the nodes log in to each other: those of their names, as pmxcfs lists them."""
+        lists = self.facts.members.by_node.values()
+        found = {at.address: node for each in lists for node, at in each.nodes.items() if at.address}
+        return {address: node for address, node in sorted(found.items()) if node in self.nodes}
+
+    def owner_of(self, address: str) -> NodeName | None:
+        """The node that has *address*, by what it says itself, by corosync.conf, or by pmxcfs."""
+        for node, one in self.facts.addresses.by_node.items():
+            if node in self.nodes and one.has(address):
+                return node
+        for conf in self.facts.conf.by_node.values():
+            for name, listed in conf.nodes.items():
+                if address in listed.addresses.values():
+                    return name
+        return self.ssh_addresses.get(address)
+
+    def unanswered(self, *asked: PerNode[Any]) -> Iterator[NodeName]:
+        """The members of the ring without an answer to one of *asked*."""
+        ids = self.view.member_ids
+        for node, id_ in self.views.ids.items():
+            if id_ in ids and any(node not in each.by_node for each in asked):
+                yield node
+
+    def guards(self) -> tuple[str, ...]:
+        """On the executor: the same host, cluster, file, ring and votes."""
+        conf = (self.conf.name, self.conf.version) if self.conf else ("", 0)
+        return guards.require_hostname(self.executor), *guards.require_conf(*conf), *guards.require_ring(self.view)
+
+    def preconditions(self) -> dict[str, Json]:
+        view = self.view
+        return {
+            "cluster": self.views.name,
+            "config_version": self.conf.version if self.conf else None,
+            "nodes": [*sorted(self.nodes)],
+            "ring": [*sorted(view.member_ids)],
+            "votes": view.total,
+            "expected": view.expected,
+            "quorate": view.quorate,
+            "device": self.device.host if self.device else None,
+            "traces": {node: [*paths] for node, paths in self.leftovers.items()},
+        }
+
+    def current_votes(self) -> Votes:
+        view = self.view
+        return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+
+    def votes_with(self, worth: int) -> Votes:
+        """As it will be with a device worth so many votes, which it gives; 0 for none."""
+        listed = self.conf.nodes if self.conf else {}
+        expected = sum(node.votes for node in listed.values()) + worth
+        own = [member.votes for member in self.view.members]
+        needed, present = votes_needed(expected), sum(own) + worth
+        return Votes(
+            present,
+            expected,
+            needed,
+            present >= needed,
+            count_tolerated_failures((*own, *([worth] if worth else [])), needed),
+        )

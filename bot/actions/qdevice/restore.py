@@ -4,26 +4,27 @@ from __future__ import annotations
 
 from dataclasses import dataclass, replace
 
-from bot.action import EachNode, Finding, Json, Level, NoArgs, Report, Step, Votes, no
 from bot.actions.qdevice import status
-from bot.actions.qdevice.check import conf_change_refusals
-from bot.cluster import guard, qdevice_findings, qdevice_votes
-from bot.cluster.conf_change import ConfChange
-from bot.cluster.views import Views
-from bot.cluster.votes_without import as_votes
-from bot.names import NodeName
-from bot.text import Text, same
+from bot.actions.qdevice.common import conf_change_refusals
+from bot.cluster.changes import guards
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.quorum import qdevice_checks, qdevice_votes
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
 SETTLE_S = 20
 
 
 @dataclass(frozen=True)
 class Facts(status.Facts):
-    change: EachNode[ConfChange]
+    change: PerNode[ConfChange]
 
 
-def _views(facts: Facts) -> Views:
-    return Views(facts.quorum, facts.members, facts.conf)
+def _views(facts: Facts) -> ClusterViews:
+    return ClusterViews(facts.quorum, facts.members, facts.conf)
 
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
@@ -31,16 +32,16 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     if refusals := qdevice_votes.restore_refusals(views):
         return refusals
     missing_packages = [
-        no(qdevice_findings.NO_PACKAGE.fill(node=node), qdevice_findings.INSTALL.fill(node=node))
+        blocker(qdevice_checks.NO_PACKAGE.format(node=node), qdevice_checks.INSTALL.format(node=node))
         for node, daemon in facts.daemon.by_node.items()
         if node in views.ring and not daemon.installed
     ]
-    return [*missing_packages, *conf_change_refusals(facts.change.by_node.get(views.lowest))]
+    return [*missing_packages, *conf_change_refusals(facts.change.by_node.get(views.lowest_node))]
 
 
-def words(_args: NoArgs, facts: Facts) -> Text:
+def summarize(_args: NoArgs, facts: Facts) -> Text:
     views = _views(facts)
-    return WORDS.fill(cluster=views.name, nodes=", ".join(qdevice_votes.nodes_to_restore(views)))
+    return SUMMARY.format(cluster=views.name, nodes=", ".join(qdevice_votes.nodes_to_restore(views)))
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
@@ -49,21 +50,25 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     return tuple(_step(views, node, is_first=node == nodes[0]) for node in nodes)
 
 
-def _step(views: Views, node: NodeName, *, is_first: bool) -> Step:
+def _step(views: ClusterViews, node: NodeName, *, is_first: bool) -> Step:
     """The first step changes the vote counts of all members, so later steps check only the membership."""
     conf, view = views.conf.by_node[node], views.ring[node]
     worth = conf.device.votes if conf.device else 0
-    state = (*guard.ring(view), guard.cells(view)) if is_first else guard.membership(view)
-    script = guard.guard(guard.host(node), *guard.conf(conf.name, conf.version), *state)
-    return Step(node, STEP.fill(node=node, votes=worth), qdevice_votes.restore_argv(worth), script)
+    state = (
+        (*guards.require_ring(view), guards.require_qdevice_flags(view))
+        if is_first
+        else guards.require_membership(view)
+    )
+    script = guards.build_guard(guards.require_hostname(node), *guards.require_conf(conf.name, conf.version), *state)
+    return Step(node, STEP.format(node=node, votes=worth), qdevice_votes.restore_argv(worth), script)
 
 
-def rests_on(_args: NoArgs, facts: Facts) -> dict[str, Json]:
+def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
     views = _views(facts)
-    view = views.ring[views.lowest]
+    view = views.ring[views.lowest_node]
     return {
         "cluster": views.name,
-        "config_version": views.conf.by_node[views.lowest].version,
+        "config_version": views.conf.by_node[views.lowest_node].version,
         "ring": [*sorted(view.member_ids)],
         "votes": view.total,
         "expected": view.expected,
@@ -72,46 +77,46 @@ def rests_on(_args: NoArgs, facts: Facts) -> dict[str, Json]:
     }
 
 
-def votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
+def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
     """If qnetd already votes for one member, it will vote for the others once their daemons run."""
     views = _views(facts)
     before = views.ring[qdevice_votes.nodes_to_restore(views)[0]]
     voting = next(filter(qdevice_votes.is_voting, views.ring.values()), before)
-    return as_votes(before), as_votes(qdevice_votes.restored(voting, views.conf.by_node[views.lowest]))
+    return as_votes(before), as_votes(qdevice_votes.restored(voting, views.conf.by_node[views.lowest_node]))
 
 
-def undo(_args: NoArgs, _facts: Facts) -> Text:
+def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return UNDO
 
 
 def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
-    views, commands = _views(after), (same("/pve-cluster qdevice status"),)
+    views, commands = _views(after), (verbatim("/pve-cluster qdevice status"),)
     if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
-        return Report(Level.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
+        return Report(Severity.UNKNOWN, qdevice_votes.STATE_UNKNOWN, next=commands, data={"restored": None})
     pending = qdevice_votes.nodes_to_restore(views)
     if pending:
-        level, text = Level.BAD, INCOMPLETE
+        level, text = Severity.BAD, INCOMPLETE
     elif not views.best.quorate:
-        level, text = Level.BAD, NO_QUORUM
+        level, text = Severity.BAD, NO_QUORUM
     elif all(map(qdevice_votes.is_voting, views.ring.values())):
-        level, text = Level.GOOD, RESTORED
+        level, text = Severity.GOOD, RESTORED
     else:
-        level, text = Level.WARNING, NOT_VOTING
+        level, text = Severity.WARNING, NOT_VOTING
     return Report(
         level,
-        text.fill(nodes=", ".join(pending), votes=views.best.total, expected=views.best.expected),
-        findings=tuple(qdevice_findings.daemon_findings(views, after.daemon)),
+        text.format(nodes=", ".join(pending), votes=views.best.total, expected=views.best.expected),
+        findings=tuple(qdevice_checks.daemon_findings(views, after.daemon)),
         next=commands,
         data={"restored": not pending, "pending": [*pending]},
     )
 
 
-def left(args: NoArgs, before: Facts, after: Facts, number: int) -> Report:
+def failure_report(args: NoArgs, before: Facts, after: Facts, number: int) -> Report:
     result = report(args, before, after)
     return replace(result, data={**result.data, "step": number + 1})
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Restore the QDevice's votes in {cluster} (on {nodes})",
     fr="Rétablir les voix du QDevice de {cluster} (sur {nodes})",
 )

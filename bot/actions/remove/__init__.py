@@ -2,15 +2,12 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.remove import change, outcome
-from bot.actions.remove.check import check
+from bot.actions.remove import plan, report
+from bot.actions.remove.checks import check
 from bot.actions.remove.facts import Args, Facts
-from bot.actions.remove.left import left
-from bot.planned import planned
-from bot.text import Text
+from bot.actions.remove.report import failure_report
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Take a node that is off out of the cluster for good, or clean up after it; needs approval",
@@ -20,22 +17,27 @@ ACTION = Action(
     name="remove",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="remove",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            further=change.further,
-            report=outcome.report,
-            change=replace(
-                planned(change, check),
-                confirm=change.confirm,
-                statement=change.statement,
-                settle_s=outcome.SETTLE_S,
-                left=left,
-                watch_s=outcome.WATCH_S,
-                watch=outcome.watch,
-                watch_further=change.watch_further,
+            further=plan.followup_facts,
+            report=report.report,
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                confirm=plan.confirmation_word,
+                statement=plan.attestation,
+                settle_s=report.SETTLE_S,
+                left=failure_report,
+                watch_s=report.WATCH_S,
+                watch=report.watch,
+                watch_further=plan.watch_followup_facts,
             ),
         ),
     ),

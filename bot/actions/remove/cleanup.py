@@ -1,4 +1,11 @@
-"""remove NODE --cleanup: takes away what a removed node left in /etc/pve, each thing a step of its own."""
+"""MERGED
+
+What forbids `remove NODE --cleanup`, whoever approves.
+
+remove NODE --cleanup: takes away what a removed node left in /etc/pve, each thing a step of its own.
+
+What forbids `remove NODE --cleanup`: all of it at once; and what its approvers must know.
+"""
 
 from __future__ import annotations
 
@@ -6,20 +13,93 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from hashlib import sha256
 
-from bot.action import Json, Step
-from bot.actions.remove import guards, holdings, scripts
+from bot.actions.remove import offline, quorum, resources, scripts
 from bot.actions.remove.facts import Removal
-from bot.cluster import guard
-from bot.cluster.ha_rules import HaRule
-from bot.cluster.local_guests import NODES
-from bot.cluster.replication import Job
-from bot.text import Text
+from bot.cluster.changes import guards
+from bot.cluster.ha.config import HaRule
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.replication import ReplicationJob
+from bot.cluster.quorum.views import format_by_value
+from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.i18n import Text
+
+QUORUM_UNKNOWN = Text(
+    code="remove.cleanup-quorum-unknown",
+    en="No node says how the votes stand: nobody can write /etc/pve",
+    fr="Aucun nœud ne dit où en sont les voix : personne ne peut écrire dans /etc/pve",
+)
+NO_QUORUM = Text(
+    code="remove.cleanup-no-quorum",
+    en="There is no quorum ({votes} of {needed} votes): /etc/pve cannot be written",
+    fr="Il n'y a pas de quorum ({votes} voix sur {needed}) : /etc/pve n'accepte aucune écriture",
+)
+READ_ONLY = Text(
+    code="remove.cleanup-read-only",
+    en="/etc/pve is still read-only on {executor}, although corosync has quorum there",
+    fr="/etc/pve est encore en lecture seule sur {executor}, alors que corosync y a le quorum",
+)
+TWO_CLUSTERS = Text(
+    code="remove.cleanup-multiple-clusters",
+    en="The nodes that answer are not all in one cluster: {views}",
+    fr="Les nœuds qui répondent ne sont pas tous dans le même cluster : {views}",
+)
+STILL_LISTED = Text(
+    code="remove.cleanup-still-listed",
+    en="{node} is still a node of the cluster, by corosync.conf on {nodes}",
+    fr="{node} est encore un nœud du cluster, d'après corosync.conf sur {nodes}",
+)
+STILL_A_MEMBER = Text(
+    code="remove.cleanup-still-member",
+    en="{node} is still a member of the cluster, by /etc/pve/.members on {nodes}",
+    fr="{node} est encore membre du cluster, d'après /etc/pve/.members sur {nodes}",
+)
+NODE_RETURNED = Text(
+    code="remove.cleanup-node-returned",
+    en="{node} is up, and takes itself for a member of the cluster: it came back after its removal",
+    fr="{node} est allumé et se croit membre du cluster : il est revenu après son retrait",
+)
+MEMBER_UNREACHABLE = Text(
+    code="remove.cleanup-member-unreachable",
+    en="{member} is in the ring and does not tell the bot whether it still knows {node}: {why}",
+    fr="{member} est dans l'anneau et ne dit pas au bot s'il connaît encore {node} : {why}",
+)
+CHANGING = Text(
+    code="remove.cleanup-conf-change-in-progress",
+    en="Somebody else is changing corosync.conf: {path} is there",
+    fr="Quelqu'un d'autre modifie corosync.conf : {path} existe",
+)
+GUESTS = Text(
+    code="remove.cleanup-has-guests",
+    en="/etc/pve/nodes/{node} holds guests, and may be all that is left of them: {guests}",
+    fr="/etc/pve/nodes/{node} contient des machines, et peut-être tout ce qu'il en reste : {guests}",
+)
+SERVICES = Text(
+    code="remove.cleanup-has-ha-services",
+    en="HA has services on {node}: {services}",
+    fr="La HA a des services sur {node} : {services}",
+)
+BOT_KEY = Text(
+    code="remove.cleanup-bot-key-conflict",
+    en="The key with which the bot itself logs in is named {name}, as that of {node} is",
+    fr="La clé avec laquelle le bot lui-même se connecte s'appelle {name}, comme celle de {node}",
+)
+READ_FAILED = Text(
+    code="remove.cleanup-read-failed",
+    en="{executor} does not say {what}: {why}",
+    fr="{executor} ne dit pas {what} : {why}",
+)
+NOTHING_TO_DO = Text(
+    code="remove.cleanup-nothing-to-do",
+    en="There is nothing of {node} to clean up",
+    fr="Il n'y a rien de {node} à nettoyer",
+)
+
 
 TIMEOUT_S = 120
 
 
 @dataclass(frozen=True)
-class Traces:
+class NodeLeftovers:
     """What is there of the node, and can be taken away. *logins*, *hosts*: lines. *names*: those of its host key.
 
     *storages*: with the nodes that would be left. A storage or rule for this node alone is not among them.
@@ -31,7 +111,7 @@ class Traces:
     hosts: tuple[str, ...] = ()
     storages: Mapping[str, tuple[str, ...]] | None = None
     rules: tuple[HaRule, ...] = ()
-    jobs: tuple[Job, ...] = ()
+    jobs: tuple[ReplicationJob, ...] = ()
 
     @property
     def any(self) -> bool:
@@ -50,55 +130,61 @@ class Traces:
         }
 
 
-def traces(removal: Removal) -> Traces:
+def find_leftovers(removal: Removal) -> NodeLeftovers:
     """As the executor has them."""
     facts, me, node = removal.facts, removal.executor, removal.node
     folders, lists = facts.folders.by_node.get(me), facts.keys.by_node.get(me)
-    names = lists.names_of(node, removal.taken) if lists else ()
-    return Traces(
+    names = lists.names_of(node, removal.other_addresses) if lists else ()
+    return NodeLeftovers(
         folder=folders.by_node.get(node) if folders else None,
         logins=lists.logins_of(node) if lists else (),
         names=names,
         hosts=lists.hosts_of(names) if lists else (),
-        storages={id_: left for id_, left in holdings.storages(removal).items() if left},
-        rules=tuple(rule for rule in holdings.rules(removal) if rule.without(node)),
-        jobs=holdings.jobs(removal),
+        storages={id_: left for id_, left in resources.referencing_storages(removal).items() if left},
+        rules=tuple(rule for rule in resources.referencing_rules(removal) if rule.nodes_without(node)),
+        jobs=resources.replication_jobs(removal),
     )
 
 
 def plan(removal: Removal) -> tuple[Step, ...]:
     """The directory first: where it cannot be archived, nothing else was touched."""
-    found = traces(removal)
-    return (*_folder(removal, found), *_keys(removal, found), *_elsewhere(removal, found))
+    found = find_leftovers(removal)
+    return (*_directory_steps(removal, found), *_key_steps(removal, found), *_reference_steps(removal, found))
 
 
-def _folder(removal: Removal, found: Traces) -> Iterator[Step]:
+def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
     if found.folder is not None:
-        title = ARCHIVE.fill(folder=f"{NODES}/{removal.node}", executor=removal.executor)
-        yield _step(removal, title, scripts.archive_and_remove(removal.node), guards.no_guests(removal.node))
+        title = ARCHIVE_TITLE.format(folder=f"{NODES_DIR}/{removal.node}", executor=removal.executor)
+        yield _step(removal, title, scripts.archive_and_remove(removal.node), scripts.no_guests_guard(removal.node))
 
 
-def _keys(removal: Removal, found: Traces) -> Iterator[Step]:
+def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
     node = removal.node
     if found.logins:
-        is_same = guard.same("keys of the node", scripts.digest_of_logins(node), _digest(found.logins))
-        yield _step(removal, LOGINS.fill(node=node), scripts.forget_logins(node), is_same)
+        is_same = guards.require_output("keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins))
+        yield _step(removal, AUTHORIZED_KEYS_TITLE.format(node=node), scripts.remove_authorized_keys(node), is_same)
     if found.hosts:
-        is_same = guard.same("host keys of the node", scripts.digest_of_hosts(found.names), _digest(found.hosts))
-        yield _step(removal, HOSTS.fill(node=node), scripts.forget_hosts(found.names), is_same)
+        is_same = guards.require_output(
+            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts)
+        )
+        yield _step(removal, KNOWN_HOSTS_TITLE.format(node=node), scripts.remove_known_hosts(found.names), is_same)
 
 
-def _elsewhere(removal: Removal, found: Traces) -> Iterator[Step]:
+def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
     for id_, left in (found.storages or {}).items():
-        yield _step(removal, STORAGE.fill(node=removal.node, storage=id_), holdings.set_storage(id_, left))
+        yield _step(
+            removal, STORAGE_TITLE.format(node=removal.node, storage=id_), resources.storage_update_argv(id_, left)
+        )
     for rule in found.rules:
-        yield _step(removal, RULE.fill(node=removal.node, rule=rule.name), holdings.set_nodes(rule, removal))
+        yield _step(
+            removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
+        )
     for job in found.jobs:
-        yield _step(removal, JOB.fill(job=job.id), ("pvesr", "delete", job.id, "--force"))
+        yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
 
 
 def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str) -> Step:
-    lines = guard.guard(*guards.same_cluster(removal), guards.is_not_listed(removal.node), *more)
+    lines = guards.build_guard(*scripts.cluster_guards(removal), scripts.not_listed_guard(removal.node), *more)
     return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S)
 
 
@@ -106,14 +192,165 @@ def _digest(lines: tuple[str, ...]) -> str:
     return sha256("".join(f"{line}\n" for line in lines).encode(errors="surrogateescape")).hexdigest()
 
 
-ARCHIVE = Text(
+ARCHIVE_TITLE = Text(
     en="Archive {folder} on {executor}, compare, then remove it",
     fr="Archiver {folder} sur {executor}, comparer, puis le supprimer",
 )
-LOGINS = Text(
+AUTHORIZED_KEYS_TITLE = Text(
     en="Take the key of {node} out of those that may log in", fr="Ôter la clé de {node} de celles qui donnent accès"
 )
-HOSTS = Text(en="Forget the host key of {node}", fr="Oublier la clé d'hôte de {node}")
-STORAGE = Text(en="Take {node} out of the storage {storage}", fr="Ôter {node} du stockage {storage}")
-RULE = Text(en="Take {node} out of the HA rule {rule}", fr="Ôter {node} de la règle HA {rule}")
-JOB = Text(en="Delete the replication job {job}", fr="Supprimer la tâche de réplication {job}")
+KNOWN_HOSTS_TITLE = Text(en="Forget the host key of {node}", fr="Oublier la clé d'hôte de {node}")
+STORAGE_TITLE = Text(en="Take {node} out of the storage {storage}", fr="Ôter {node} du stockage {storage}")
+RULE_TITLE = Text(en="Take {node} out of the HA rule {rule}", fr="Ôter {node} de la règle HA {rule}")
+JOB_TITLE = Text(en="Delete the replication job {job}", fr="Supprimer la tâche de réplication {job}")
+
+
+def check(removal: Removal) -> list[Finding]:
+    if not removal.ring:
+        return [blocker(QUORUM_UNKNOWN)]
+    forbids = [
+        *_check_writable(removal),
+        *_check_single_cluster(removal),
+        *_check_removed(removal),
+        *_check_members_answer(removal),
+        *_check_unused(removal),
+        *_require_facts(removal),
+    ]
+    if not forbids and not find_leftovers(removal).any:
+        forbids = [blocker(NOTHING_TO_DO.format(node=removal.node))]
+    return [*forbids, *_notes(removal)]
+
+
+def _check_writable(removal: Removal) -> list[Finding]:
+    view = removal.view
+    if not view.quorate:
+        return [blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), quorum.RESTORE_QUORUM)]
+    if not quorum.can_write(removal):
+        return [blocker(READ_ONLY.format(executor=removal.executor), quorum.WAIT)]
+    return []
+
+
+def _check_single_cluster(removal: Removal) -> list[Finding]:
+    """In which of them it is to be cleaned up, nobody said."""
+    names = {name: conf.name for name, conf in removal.views.conf.by_node.items()}
+    if len(set(names.values())) < 2:
+        return []
+    return [blocker(TWO_CLUSTERS.format(views=format_by_value(names)), CHECK_CONFIG)]
+
+
+def _check_removed(removal: Removal) -> list[Finding]:
+    node, facts = removal.node, removal.facts
+    remove_first = (REMOVE_FIRST if _looks_removable(removal) else PREPARE_REMOVAL).format(node=node)
+    listed = [name for name, conf in facts.conf.by_node.items() if node in conf.nodes and name != node]
+    known = [name for name, members in facts.members.by_node.items() if node in members.nodes and name != node]
+    own = facts.members.by_node.get(node)
+    found = [blocker(STILL_LISTED.format(node=node, nodes=", ".join(listed)), remove_first)] if listed else []
+    if known:
+        found.append(blocker(STILL_A_MEMBER.format(node=node, nodes=", ".join(known)), remove_first))
+    if own is not None and own.cluster == removal.views.name and not (listed or known):
+        found.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
+    return found
+
+
+def _looks_removable(removal: Removal) -> bool:
+    is_off = removal.is_listed and not removal.is_online and not offline.is_reachable(removal)
+    return is_off and not quorum.check(removal) and not resources.check(removal)
+
+
+def _check_members_answer(removal: Removal) -> list[Finding]:
+    fix = quorum.REPAIR_ACCESS
+    text = MEMBER_UNREACHABLE.format(node=removal.node)
+    return [
+        blocker(text.format(member=m, why=why), fix.format(member=m))
+        for m, why in quorum.member_errors(removal).items()
+    ]
+
+
+def _check_unused(removal: Removal) -> list[Finding]:
+    """What may still be needed, or must not be touched."""
+    node, lists = removal.node, removal.facts.keys.by_node.get(removal.executor)
+    found = [
+        *quorum.check_conf_idle(removal, CHANGING),
+        *resources.check_guests(removal, GUESTS),
+        *resources.check_ha_services(removal, SERVICES),
+    ]
+    if lists and lists.bot in lists.logins_of(node):
+        found.append(blocker(BOT_KEY.format(node=node, name=lists.bot.split()[-1]), RENAME))
+    return found
+
+
+def _require_facts(removal: Removal) -> list[Finding]:
+    facts = removal.facts
+    more = ((facts.storages, FACT_STORAGES), (facts.folders, FACT_FOLDERS), (facts.keys, FACT_KEYS))
+    return resources.require_facts(removal, READ_FAILED, (*resources.required_facts(facts), *more))
+
+
+def _notes(removal: Removal) -> list[Finding]:
+    """What is told, and not touched."""
+    alone = [id_ for id_, left in resources.referencing_storages(removal).items() if not left]
+    lonely = [
+        rule
+        for rule in resources.referencing_rules(removal)
+        if not rule.negative and not rule.nodes_without(removal.node)
+    ]
+    found = [
+        Finding(
+            Severity.NOTE,
+            resources.ONLY_IN_STORAGE.format(node=removal.node, storage=id_),
+            resources.REMOVE_STORAGE.format(storage=id_),
+        )
+        for id_ in alone
+    ]
+    return [
+        *found,
+        *resources.obsolete_rules(removal),
+        *(
+            Finding(Severity.WARNING, RULE_KEPT.format(node=removal.node, rule=r.name), resources.suggest_rule_fix(r))
+            for r in lonely
+        ),
+        *([Finding(Severity.NOTE, HA_FORGETS.format(node=removal.node))] if _is_in_ha(removal) else []),
+        *([Finding(Severity.NOTE, IN_MAINTENANCE.format(node=removal.node))] if removal.in_maintenance else []),
+    ]
+
+
+def _is_in_ha(removal: Removal) -> bool:
+    own = removal.facts.ha.by_node.get(removal.executor)
+    return own is not None and removal.node in own.nodes
+
+
+CHECK_CONFIG = Text(
+    en="The nodes of one table of config.toml are those of one cluster: correct it, or `reset` the one that strayed",
+    fr="Les nœuds d'une table de config.toml sont ceux d'un seul cluster : corrigez-la, ou faites un `reset` de celui qui s'est égaré",
+)
+REMOVE_FIRST = Text(en="First: /pve-cluster remove {node}", fr="D'abord : /pve-cluster remove {node}")
+RESET = Text(
+    en="Power it off, or separate it: /pve-cluster reset {node}",
+    fr="Éteignez-le, ou séparez-le : /pve-cluster reset {node}",
+)
+RENAME = Text(
+    en="Give the bot's key another comment in /etc/pve/priv/authorized_keys",
+    fr="Donnez un autre commentaire à la clé du bot dans /etc/pve/priv/authorized_keys",
+)
+FACT_STORAGES = Text(en="what the storages name", fr="ce que nomment les stockages")
+FACT_FOLDERS = Text(en="what lies in /etc/pve/nodes", fr="ce qu'il y a dans /etc/pve/nodes")
+FACT_KEYS = Text(en="which keys the cluster knows", fr="quelles clés le cluster connaît")
+RULE_KEPT = Text(
+    code="remove.cleanup-rule-kept",
+    en="The HA rule {rule} is for {node} alone: it is not touched",
+    fr="La règle HA {rule} est pour {node} seul : elle reste telle quelle",
+)
+HA_FORGETS = Text(
+    code="remove.ha-still-lists-node",
+    en="HA still lists {node}; it forgets a removed node by itself after a while",
+    fr="La HA liste encore {node} ; elle oublie d'elle-même un nœud retiré au bout d'un moment",
+)
+PREPARE_REMOVAL = Text(
+    en="Remove the node first: once it is empty and powered off, run `remove {node}`",
+    fr="Retirez d'abord le nœud : une fois qu'il est vide et éteint, lancez `remove {node}`",
+)
+IN_MAINTENANCE = Text(
+    code="remove.leftover-maintenance",
+    en="HA still has a maintenance request for {node}. If a node joins with this name, run `maintenance leave {node}` afterwards",
+    fr="La HA a encore une demande de maintenance pour {node}. Si un nœud de ce nom rejoint le cluster, lancez ensuite "
+    "`maintenance leave {node}`",
+)

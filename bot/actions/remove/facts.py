@@ -6,28 +6,27 @@ import re
 from dataclasses import dataclass, field
 from functools import cached_property
 
-from bot.action import NOT_ASKED, EachNode
-from bot.cluster.api_status import ApiStatus
-from bot.cluster.ceph import Ceph
-from bot.cluster.clock import Clock
-from bot.cluster.conf_change import ConfChange
-from bot.cluster.corosync_conf import CorosyncConf, is_ip
-from bot.cluster.guests import Guests
-from bot.cluster.ha import Ha
-from bot.cluster.ha_clock import NO_CLOCKS
-from bot.cluster.ha_rules import HaRules
-from bot.cluster.key_lists import KeyLists
-from bot.cluster.local_guests import LocalGuests
-from bot.cluster.lrm import Lrms
-from bot.cluster.members import Members
-from bot.cluster.node_folders import NodeFolders
-from bot.cluster.others import without
-from bot.cluster.paths import Paths
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.replication import Replication
-from bot.cluster.storages import Storages
-from bot.cluster.views import Views
-from bot.names import NodeName
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.conf.model import CorosyncConf, is_ip
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.config import HaRules
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.reachability import Paths
+from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.pve.api_status import ApiStatus
+from bot.cluster.pve.ceph import Ceph
+from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_dirs import NodeFolders
+from bot.cluster.pve.replication import Replication
+from bot.cluster.pve.storages import Storages
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.names import NodeName
 
 _HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # never an option of ping
 
@@ -40,25 +39,25 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    guests: EachNode[Guests]
-    files: EachNode[LocalGuests]
-    ha: EachNode[Ha]
-    lrm: EachNode[Lrms]
-    rules: EachNode[HaRules]
-    storages: EachNode[Storages]
-    replication: EachNode[Replication]
-    ceph: EachNode[Ceph]
-    change: EachNode[ConfChange]
-    folders: EachNode[NodeFolders]
-    keys: EachNode[KeyLists]
-    api: EachNode[ApiStatus]
-    paths: EachNode[Paths] = NOT_ASKED
-    clocks: EachNode[Clock] = NO_CLOCKS
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    guests: PerNode[Guests]
+    files: PerNode[LocalGuests]
+    ha: PerNode[Ha]
+    lrm: PerNode[Lrms]
+    rules: PerNode[HaRules]
+    storages: PerNode[Storages]
+    replication: PerNode[Replication]
+    ceph: PerNode[Ceph]
+    change: PerNode[ConfChange]
+    folders: PerNode[NodeFolders]
+    keys: PerNode[KeyLists]
+    api: PerNode[ApiStatus]
+    paths: PerNode[Paths] = NOT_QUERIED
+    clocks: PerNode[Clock] = NO_CLOCKS
 
-    def of(self, node: NodeName) -> Removal:
+    def for_node(self, node: NodeName) -> Removal:
         return Removal(node, self)
 
 
@@ -70,25 +69,27 @@ class Removal:
     facts: Facts
 
     @cached_property
-    def views(self) -> Views:
+    def views(self) -> ClusterViews:
         """The cluster as all the others see it: the node's own word of it may be old."""
         facts = self.facts
-        return Views(
-            without(facts.quorum, self.node), without(facts.members, self.node), without(facts.conf, self.node)
+        return ClusterViews(
+            exclude_nodes(facts.quorum, self.node),
+            exclude_nodes(facts.members, self.node),
+            exclude_nodes(facts.conf, self.node),
         )
 
     @cached_property
-    def ring(self) -> dict[NodeName, View]:
+    def ring(self) -> dict[NodeName, QuorumView]:
         """The views of those that answer, of the ring that counts."""
         return self.views.ring
 
     @property
     def executor(self) -> NodeName:
         """Where it runs: the node of that ring with the lowest id that answers. `check` refuses if there is none."""
-        return self.views.lowest
+        return self.views.lowest_node
 
     @property
-    def view(self) -> View:
+    def view(self) -> QuorumView:
         return self.ring[self.executor]
 
     @property
@@ -97,7 +98,7 @@ class Removal:
         return self.facts.conf.by_node.get(self.executor)
 
     @property
-    def silent_members(self) -> tuple[NodeName, ...]:
+    def unreachable_members(self) -> tuple[NodeName, ...]:
         """In the ring, but without a word on it."""
         ids = self.view.member_ids
         return tuple(name for name, id_ in self.views.ids.items() if id_ in ids and name not in {*self.ring, self.node})
@@ -128,13 +129,15 @@ class Removal:
         facts = self.facts
         confs = [conf.nodes[self.node] for conf in facts.conf.by_node.values() if self.node in conf.nodes]
         listed = [m.nodes[self.node].address for m in facts.members.by_node.values() if self.node in m.nodes]
-        keys = [name for lists in facts.keys.by_node.values() for name in lists.names_of(self.node, self.taken)]
+        keys = [
+            name for lists in facts.keys.by_node.values() for name in lists.names_of(self.node, self.other_addresses)
+        ]
         found = {address for node in confs for address in node.addresses.values()} | {*listed, *keys}
-        others = {one for one in found - self.taken if one.lower() != self.node.lower()}
+        others = {one for one in found - self.other_addresses if one.lower() != self.node.lower()}
         return tuple(sorted(one for one in others if is_ip(one) or _HOST.fullmatch(one)))
 
     @cached_property
-    def taken(self) -> frozenset[str]:
+    def other_addresses(self) -> frozenset[str]:
         """The addresses of the others."""
         facts = self.facts
         confs = [node for conf in facts.conf.by_node.values() for name, node in conf.nodes.items() if name != self.node]
@@ -144,7 +147,7 @@ class Removal:
             | {node.address for nodes in listed for name, node in nodes.items() if name != self.node}
         )
 
-    def answers(self, node: NodeName) -> bool:
+    def answers_over_ssh(self, node: NodeName) -> bool:
         """Whether *node* said anything at all over SSH."""
         facts = self.facts
         asked = (facts.quorum, facts.members, facts.conf, facts.files, facts.ha, facts.storages, facts.folders)

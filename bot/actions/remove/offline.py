@@ -2,30 +2,32 @@
 
 from __future__ import annotations
 
-from bot.action import Finding, Level, no
-from bot.actions.remove import refusals, standing
+from bot.actions.remove import quorum, refusals
 from bot.actions.remove.facts import Removal
-from bot.cluster.paths import Door, Paths
-from bot.names import NodeName
-from bot.text import Text
+from bot.cluster.host.reachability import Paths, PortState
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
 
 
 def check(removal: Removal) -> list[Finding]:
     """A node that answers anything, in any way, is not off."""
-    return [*_in_the_ring(removal), *_by_the_bot(removal), *_by_members(removal)]
+    return [*_check_membership(removal), *_check_bot_probes(removal), *_check_member_probes(removal)]
 
 
-def tried(removal: Removal) -> list[Finding]:
+def probe_warnings(removal: Removal) -> list[Finding]:
     """What was tried and came to nothing: what the approvers answer for."""
     node, facts = removal.node, removal.facts
-    if removal.answers(node) or node in facts.api.by_node or node not in facts.quorum.silent:
+    if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
         return []
     addresses = ", ".join(removal.addresses) or "—"
-    told = SILENT.fill(node=node, why=facts.quorum.silent[node], addresses=addresses, members=", ".join(removal.ring))
-    return [Finding(Level.WARNING, told), Finding(Level.WARNING, NEVER_AGAIN.fill(node=node))]
+    told = UNREACHABLE.format(
+        node=node, why=facts.quorum.silent[node], addresses=addresses, members=", ".join(removal.ring)
+    )
+    return [Finding(Severity.WARNING, told), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
 
 
-def _in_the_ring(removal: Removal) -> list[Finding]:
+def _check_membership(removal: Removal) -> list[Finding]:
     node, id_ = removal.node, removal.views.ids[removal.node]
     listed = removal.facts.members.by_node
     seeing = [
@@ -34,67 +36,77 @@ def _in_the_ring(removal: Removal) -> list[Finding]:
         if id_ in view.member_ids
         or (member in listed and node in listed[member].nodes and listed[member].nodes[node].online)
     ]
-    return [no(refusals.ONLINE.fill(node=node, nodes=", ".join(seeing)), _power_off(node))] if seeing else []
+    return [blocker(refusals.ONLINE.format(node=node, nodes=", ".join(seeing)), _power_off(node))] if seeing else []
 
 
-def _by_the_bot(removal: Removal) -> list[Finding]:
+def _check_bot_probes(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
     asked = {*facts.quorum.by_node, *facts.quorum.silent}
     untold = [
-        no(refusals.NOT_CONFIGURED.fill(node=one), CONFIGURE.fill(node=one))
-        for one in standing.dead(removal)
+        blocker(refusals.NOT_CONFIGURED.format(node=one), CONFIGURE.format(node=one))
+        for one in quorum.required_offline(removal)
         if one not in asked
     ]
-    over_ssh = [no(refusals.ANSWERS_SSH.fill(node=node), _power_off(node))] if removal.answers(node) else []
-    by_api = [no(refusals.ANSWERS_API.fill(node=node), _power_off(node))] if node in facts.api.by_node else []
+    over_ssh = (
+        [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(node))] if removal.answers_over_ssh(node) else []
+    )
+    by_api = [blocker(refusals.ANSWERS_API.format(node=node), _power_off(node))] if node in facts.api.by_node else []
     return [*untold, *over_ssh, *by_api]
 
 
-def _by_members(removal: Removal) -> list[Finding]:
+def _check_member_probes(removal: Removal) -> list[Finding]:
     node = removal.node
     heard = [
-        no(refusals.ANSWERS_MEMBER.fill(node=node, address=at, ways=", ".join(ways), member=by), _power_off(node))
-        for at, (by, ways) in _signs(removal).items()
+        blocker(
+            refusals.ANSWERS_MEMBER.format(node=node, address=at, ways=", ".join(ways), member=by), _power_off(node)
+        )
+        for at, (by, ways) in _responding_addresses(removal).items()
     ]
-    mute = {member: why for member in removal.ring if (why := _not_tried(removal, member))}
-    text = refusals.NOT_TRIED.fill(node=node)
-    return [*heard, *(no(text.fill(member=member, why=why)) for member, why in mute.items())]
+    mute = {member: why for member in removal.ring if (why := _probe_error(removal, member))}
+    text = refusals.PROBE_FAILED.format(node=node)
+    return [*heard, *(blocker(text.format(member=member, why=why)) for member, why in mute.items())]
 
 
-def _not_tried(removal: Removal, member: NodeName) -> Text | None:
+def _probe_error(removal: Removal, member: NodeName) -> Text | None:
     paths = removal.facts.paths
     if member in paths.by_node:
         nameless = paths.by_node[member].nameless
         if nameless:
-            return NAMELESS.fill(names=", ".join(sorted(nameless)))
+            return UNRESOLVED.format(names=", ".join(sorted(nameless)))
         has_pinged = {ping.address for ping in paths.by_node[member].echoes}
         return None if has_pinged.issuperset(removal.addresses) else NO_PING
-    return paths.silent.get(member, NOWHERE)
+    return paths.silent.get(member, NO_ADDRESS)
 
 
-def _signs(removal: Removal) -> dict[str, tuple[NodeName, tuple[str, ...]]]:
+def _responding_addresses(removal: Removal) -> dict[str, tuple[NodeName, tuple[str, ...]]]:
     """Each address once, with who heard something of it first, and what. Refusing takes somebody who is there, too."""
     found: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
     for member, paths in removal.facts.paths.by_node.items():
-        for address in sorted(paths.asked - removal.taken):
+        for address in sorted(paths.probed_addresses - removal.other_addresses):
             if paths.reaches(address):
-                found.setdefault(address, (member, _ways(paths, address)))
+                found.setdefault(address, (member, _answered_probes(paths, address)))
     return found
 
 
-def _ways(paths: Paths, address: str) -> tuple[str, ...]:
+def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
     pings = ["ping" for ping, echo in paths.echoes.items() if ping.address == address and echo.received]
-    doors = [(port, door) for port, door in paths.ports.items() if port.address == address and door is not Door.SILENT]
+    doors = [
+        (port, door) for port, door in paths.ports.items() if port.address == address and door is not PortState.SILENT
+    ]
     return (*pings, *(f"TCP {port.number} {door}" for port, door in doors))
 
 
-def is_heard(removal: Removal) -> bool:
+def is_reachable(removal: Removal) -> bool:
     """Whether anything answers where the node was, to the bot or to a member."""
-    return removal.answers(removal.node) or removal.node in removal.facts.api.by_node or bool(_signs(removal))
+    return (
+        removal.answers_over_ssh(removal.node)
+        or removal.node in removal.facts.api.by_node
+        or bool(_responding_addresses(removal))
+    )
 
 
 def _power_off(node: NodeName) -> Text:
-    return POWER_OFF.fill(node=node)
+    return POWER_OFF.format(node=node)
 
 
 POWER_OFF = Text(
@@ -106,17 +118,17 @@ CONFIGURE = Text(
     fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
 )
 NO_PING = Text(en="there is no ping there", fr="il n'y a pas de ping là-bas")
-NAMELESS = Text(
+UNRESOLVED = Text(
     en="it does not know what {names} means: put it into /etc/hosts there, or into the DNS",
     fr="il ne sait pas ce que désigne {names} : mettez-le dans /etc/hosts là-bas, ou au DNS",
 )
-NOWHERE = Text(en="no address of it is known", fr="aucune de ses adresses n'est connue")
-SILENT = Text(
+NO_ADDRESS = Text(en="no address of it is known", fr="aucune de ses adresses n'est connue")
+UNREACHABLE = Text(
     code="remove.node-unreachable",
     en="{node} does not answer the bot: {why}. Nor does anything answer {members} at {addresses} (ping, TCP 22 and 8006)",
     fr="{node} ne répond pas au bot : {why}. Rien ne répond non plus à {members} sur {addresses} (ping, TCP 22 et 8006)",
 )
-NEVER_AGAIN = Text(
+MUST_STAY_OFF = Text(
     code="remove.node-must-stay-off",
     en="{node} must never start again on this network as it is: its old corosync.conf can stop the cluster, and guests that start "
     "with it start a second time",

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from bot.text import Text
+from bot.core.i18n import Text
 
-NO_VIEW = Text(
+QUORUM_UNKNOWN = Text(
     code="remove.quorum-unknown",
     en="No node other than {node} says how the votes stand: nobody can remove it",
     fr="Aucun autre nœud que {node} ne dit où en sont les voix : personne ne peut le retirer",
@@ -54,12 +54,12 @@ ANSWERS_MEMBER = Text(
     en="Something answers at an address of {node}: {address} ({ways}), tried from {member}",
     fr="Quelque chose répond à une adresse de {node} : {address} ({ways}), essayée depuis {member}",
 )
-NOT_TRIED = Text(
+PROBE_FAILED = Text(
     code="remove.probe-failed",
     en="{member} does not say whether {node} answers it: {why}",
     fr="{member} ne dit pas si {node} lui répond : {why}",
 )
-MEMBER_SILENT = Text(
+MEMBER_UNREACHABLE = Text(
     code="remove.member-unreachable",
     en="{member} is in the ring and does not tell the bot how it sees {node}: {why}",
     fr="{member} est dans l'anneau et ne dit pas au bot comment il voit {node} : {why}",
@@ -100,6 +100,6 @@ CEPH = Text(
     en="Ceph has daemons on {node}: {daemons}",
     fr="Ceph a des démons sur {node} : {daemons}",
 )
-NOT_KNOWN = Text(
+READ_FAILED = Text(
     code="remove.read-failed", en="{executor} does not say {what}: {why}", fr="{executor} ne dit pas {what} : {why}"
 )

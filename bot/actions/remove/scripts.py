@@ -1,20 +1,70 @@
-"""What the steps of a clean-up send where no command of Proxmox VE does it: the archive of a directory, the lines of keys."""
+"""MERGED
+
+What must still hold on the executing node right before a step of `remove`.
+
+What the steps of a clean-up send where no command of Proxmox VE does it: the archive of a directory, the lines of keys.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from shlex import quote
 
-from bot.cluster.key_lists import HOSTS, LOGINS
-from bot.cluster.local_guests import NODES
-from bot.names import NodeName
-from bot.run import KEPT
+from bot.actions.remove.facts import Removal
+from bot.cluster.changes import guards
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.pve.guest_config import NODES_DIR, LocalGuests
+from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.core.names import NodeName
+from bot.core.step_ticket import NODE_STATE_DIR
 
-ARCHIVES = f"{KEPT}/nodes-"
+_PING = "ping -n -q -c 2 -i 0.3 -W 1"
+_LISTED = "cat {file} | grep -Eq '^[[:space:]]*name:[[:space:]]*{node}[[:space:]]*$'"
+_ABORT = "{{ echo {why} >&2; exit 1; }}"
+
+
+def cluster_guards(removal: Removal) -> tuple[str, ...]:
+    version = removal.conf.version if removal.conf else 0
+    return guards.require_hostname(removal.executor), *guards.require_conf(removal.views.name, version)
+
+
+def listed_guard(node: NodeName) -> str:
+    return f"{_listed_test(node)} || {_abort(f'{node} is not in corosync.conf')}"
+
+
+def not_listed_guard(node: NodeName) -> str:
+    return f"! {_listed_test(node)} || {_abort(f'{node} is in corosync.conf')}"
+
+
+def no_guests_guard(node: NodeName) -> str:
+    """`find` fails where /etc/pve is away, and that ends the guard."""
+    find = " ".join(map(quote, LocalGuests.ARGV))
+    return (
+        f"files=$({find})\n"
+        f"found=$(printf '%s\\n' \"$files\" | grep -E '^/etc/pve/nodes/{node}/(qemu-server|lxc)/' | tr '\\n' ' ')\n"
+        '[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }'
+    )
+
+
+def no_ping_guard(addresses: tuple[str, ...]) -> str:
+    """Where there is no ping, nobody can say so."""
+    lines = (f"! {_PING} {quote(one)} >/dev/null 2>&1 || {_abort(f'{one} answers')}" for one in addresses)
+    return "\n".join((f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines))
+
+
+def _listed_test(node: NodeName) -> str:
+    return _LISTED.format(file=CorosyncConf.ARGV[1], node=node)
+
+
+def _abort(why: str) -> str:
+    return _ABORT.format(why=quote(why))
+
+
+ARCHIVES = f"{NODE_STATE_DIR}/nodes-"
 
 # As KeyLists has it; want=1 prints the node's lines, want=0 all others: of a line that names others too, what is theirs.
-_LOGINS_OF = """'{ own = !/^#/ && NF && ($NF == name || index($NF, name ".") == 1) } own == want'"""
-_HOSTS_OF = (
+_AUTHORIZED_KEYS_FILTER = """'{ own = !/^#/ && NF && ($NF == name || index($NF, name ".") == 1) } own == want'"""
+_KNOWN_HOSTS_FILTER = (
     """'BEGIN { n = split(names, all, " "); for (i = 1; i <= n; i++) gone[all[i]] } """
     """{ own = 0; rest = ""; n = !/^#/ && NF ? split($1, here, ",") : 0; for (i = 1; i <= n; i++) """
     """if (here[i] in gone) own = 1; else rest = rest (rest == "" ? "" : ",") here[i] } """
@@ -40,20 +90,20 @@ ended() {{
 }}
 trap ended EXIT
 trap 'exit 143' TERM
-cd {NODES}
+cd {NODES_DIR}
 tar -cf "$archive.part" -- "$node"
 tar -df "$archive.part"
 sync "$archive.part"
 mv "$archive.part" "$archive"
-sync {KEPT}
+sync {NODE_STATE_DIR}
 echo "pve-cluster-bot: archive $archive"
 at="removing; all of it is in $archive"
-rm -rf -- "{NODES}/$node"
-echo "pve-cluster-bot: removed {NODES}/$node"
+rm -rf -- "{NODES_DIR}/$node"
+echo "pve-cluster-bot: removed {NODES_DIR}/$node"
 """
 
 # mv is a rename, which /etc/pve does at once or not at all. What is taken out is printed: so it can be put back.
-_FORGET = """set -eu
+_REMOVE_LINES = """set -eu
 umask 077
 file=@FILE@
 trap 'rm -f "$file.new"' EXIT
@@ -68,22 +118,30 @@ def archive_and_remove(node: NodeName) -> tuple[str, ...]:
     return ("sh", "-c", _ARCHIVE, "archive", node)
 
 
-def forget_logins(node: NodeName) -> tuple[str, ...]:
-    return ("sh", "-c", _forget(LOGINS, f'-v name="root@$1" {_LOGINS_OF}'), "forget-logins", node)
+def remove_authorized_keys(node: NodeName) -> tuple[str, ...]:
+    return (
+        "sh",
+        "-c",
+        _remove_lines_script(LOGINS, f'-v name="root@$1" {_AUTHORIZED_KEYS_FILTER}'),
+        "forget-logins",
+        node,
+    )
 
 
-def forget_hosts(names: Sequence[str]) -> tuple[str, ...]:
-    return ("sh", "-c", _forget(HOSTS, f'-v names="$*" {_HOSTS_OF}'), "forget-hosts", *names)
+def remove_known_hosts(names: Sequence[str]) -> tuple[str, ...]:
+    return ("sh", "-c", _remove_lines_script(HOSTS, f'-v names="$*" {_KNOWN_HOSTS_FILTER}'), "forget-hosts", *names)
 
 
-def _forget(file: str, of: str) -> str:
-    return _FORGET.replace("@FILE@", file).replace("@OF@", of)
+def _remove_lines_script(file: str, of: str) -> str:
+    return _REMOVE_LINES.replace("@FILE@", file).replace("@OF@", of)
 
 
-def digest_of_logins(node: NodeName) -> str:
+def authorized_keys_digest(node: NodeName) -> str:
     """A command that prints the SHA-256 of the lines that `forget_logins` would take out."""
-    return f"cat {LOGINS} | awk -v want=1 -v name=root@{node} {_LOGINS_OF} | sha256sum | cut -c -64"
+    return f"cat {LOGINS} | awk -v want=1 -v name=root@{node} {_AUTHORIZED_KEYS_FILTER} | sha256sum | cut -c -64"
 
 
-def digest_of_hosts(names: Sequence[str]) -> str:
-    return f"cat {HOSTS} | awk -v want=1 -v names={quote(' '.join(names))} {_HOSTS_OF} | sha256sum | cut -c -64"
+def known_hosts_digest(names: Sequence[str]) -> str:
+    return (
+        f"cat {HOSTS} | awk -v want=1 -v names={quote(' '.join(names))} {_KNOWN_HOSTS_FILTER} | sha256sum | cut -c -64"
+    )

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
-
-from bot.action import Action, Verb
-from bot.actions.reset import change
-from bot.actions.reset.check import check
+from bot.actions.reset import plan
+from bot.actions.reset.checks import check
 from bot.actions.reset.facts import Args, Facts
-from bot.planned import planned
-from bot.text import Text
+from bot.core.action import Action, Change, Subcommand
+from bot.core.i18n import Text
 
 SUMMARY = Text(
     en="Separate a node that is stuck or was removed, so that it can join anew; needs approval",
@@ -19,13 +16,22 @@ ACTION = Action(
     name="reset",
     summary=SUMMARY,
     verbs=(
-        Verb(
+        Subcommand(
             name="reset",
             summary=SUMMARY,
             args=Args,
             facts=Facts,
-            report=change.report,
-            change=replace(planned(change, check), confirm=change.confirm, settle_s=change.SETTLE_S),
+            report=plan.report,
+            change=Change(
+                words=plan.summarize,
+                check=check,
+                plan=plan.plan,
+                rests_on=plan.preconditions,
+                undo=plan.describe_undo,
+                votes=plan.predict_votes,
+                confirm=plan.confirmation_word,
+                settle_s=plan.SETTLE_S,
+            ),
         ),
     ),
     help=Text(

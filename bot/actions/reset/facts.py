@@ -4,20 +4,20 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field
 
-from bot.action import EachNode
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.guests import Guests
-from bot.cluster.ha import Ha
-from bot.cluster.identity import Identity
-from bot.cluster.local_guests import LocalGuests
-from bot.cluster.login_keys import LoginKeys
-from bot.cluster.members import Members
-from bot.cluster.mounts import Mounts
-from bot.cluster.others import without
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.storages import Storages
-from bot.cluster.views import Views
-from bot.names import NodeName
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.ha.status import Ha
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.mounts import Mounts
+from bot.cluster.host.ssh_keys import LoginKeys
+from bot.cluster.parsing.results import exclude_nodes
+from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.storages import Storages
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import PerNode
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
@@ -27,37 +27,39 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
-    identity: EachNode[Identity]
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    guests: EachNode[LocalGuests]
-    mounts: EachNode[Mounts]
-    ha: EachNode[Ha]
-    keys: EachNode[LoginKeys]
-    guest_states: EachNode[Guests] = field(default_factory=lambda: EachNode({}, {}))
-    storages: EachNode[Storages] = field(default_factory=lambda: EachNode({}, {}))
+    identity: PerNode[Identity]
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    guests: PerNode[LocalGuests]
+    mounts: PerNode[Mounts]
+    ha: PerNode[Ha]
+    keys: PerNode[LoginKeys]
+    guest_states: PerNode[Guests] = field(default_factory=lambda: PerNode({}, {}))
+    storages: PerNode[Storages] = field(default_factory=lambda: PerNode({}, {}))
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
-    def own(self, node: NodeName) -> Identity:
+    def identity_of(self, node: NodeName) -> Identity:
         """`check` refuses a node that does not say who it is."""
         return self.identity.by_node[node]
 
-    def view(self, node: NodeName) -> View | None:
+    def view(self, node: NodeName) -> QuorumView | None:
         """Of the node itself; None also where its corosync does not run."""
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
 
-    def rest(self, node: NodeName) -> Views:
+    def other_views(self, node: NodeName) -> ClusterViews:
         """The same cluster as all the others see it."""
-        return Views(without(self.quorum, node), without(self.members, node), without(self.conf, node))
+        return ClusterViews(
+            exclude_nodes(self.quorum, node), exclude_nodes(self.members, node), exclude_nodes(self.conf, node)
+        )
 
     def node_id(self, node: NodeName) -> int | None:
         """As its own file has it, else as the others' has it."""
-        own = self.own(node).node_id
-        return own if own is not None else self.rest(node).ids.get(node)
+        own = self.identity_of(node).node_id
+        return own if own is not None else self.other_views(node).ids.get(node)
 
     def is_standalone(self, node: NodeName) -> bool:
         """In no cluster, with nothing left of one, and able to write its own /etc/pve."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.reset.facts import Facts
-from bot.names import NodeName
+from bot.core.names import NodeName
 
 MOUNT_ROOT = "/mnt/pve"
 _AUTOMOUNTED = frozenset({"nfs", "cifs", "cephfs", "glusterfs"})
@@ -11,18 +11,18 @@ _AUTOMOUNTED = frozenset({"nfs", "cifs", "cephfs", "glusterfs"})
 
 def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
     """Return the members whose /etc/pve overrides that of *node*: quorate without it, and fully read."""
-    rest, own_view = facts.rest(node), facts.view(node)
-    partitions = {frozenset(view.member_ids) for view in rest.seen.values() if view.quorate}
+    rest, own_view = facts.other_views(node), facts.view(node)
+    partitions = {frozenset(view.member_ids) for view in rest.by_node.values() if view.quorate}
     if len(partitions) != 1 or (own_view and own_view.quorate):
         return ()
     return tuple(
         name
-        for name, view in rest.seen.items()
+        for name, view in rest.by_node.items()
         if view.quorate
         and rest.ids.get(node) not in view.member_ids
         and (members := facts.members.by_node.get(name))
         and members.quorate
-        and members.cluster == facts.own(node).cluster
+        and members.cluster == facts.identity_of(node).cluster
         and (files := facts.guests.by_node.get(name))
         and files.mounted
         and name in facts.ha.by_node
@@ -31,13 +31,13 @@ def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
 
 def guests(node: NodeName, facts: Facts) -> dict[int, str]:
     """Return the guests that only the outdated copy places on *node*, each with its current node."""
-    own, moved = facts.guests.by_node.get(node), _elsewhere(node, facts)
+    own, moved = facts.guests.by_node.get(node), _moved_guests(node, facts)
     return {id_: moved[id_] for id_ in own.on(node) if id_ in moved} if own else {}
 
 
 def services(node: NodeName, facts: Facts) -> set[str]:
     """Return the HA services that only the outdated copy places on *node*."""
-    moved = {str(id_) for id_ in _elsewhere(node, facts)}
+    moved = {str(id_) for id_ in _moved_guests(node, facts)}
     outdated = services_on(node, facts, node) - services_on(node, facts, *quorate_members(node, facts))
     return {sid for sid in outdated if sid.partition(":")[2] in moved}
 
@@ -54,13 +54,13 @@ def storages(node: NodeName, facts: Facts) -> dict[str, str]:
     The administrator cannot detach them: the file is read-only there, and pvestatd mounts them again.
     """
     config, mounts = facts.storages.by_node.get(node), facts.mounts.by_node.get(node)
-    if config is None or mounts is None or not quorate_members(node, facts) or node in facts.rest(node).ids:
+    if config is None or mounts is None or not quorate_members(node, facts) or node in facts.other_views(node).ids:
         return {}
     known = {f"{MOUNT_ROOT}/{id_}": id_ for id_, storage in config.by_id.items() if storage.type in _AUTOMOUNTED}
     return {target: known[target] for target in sorted(known.keys() & {mount.target for mount in mounts.shared})}
 
 
-def _elsewhere(node: NodeName, facts: Facts) -> dict[int, str]:
+def _moved_guests(node: NodeName, facts: Facts) -> dict[int, str]:
     """Return the guests that every quorate member places on another node."""
     copies = [
         {id_: owner for owner, ids in facts.guests.by_node[name].by_node.items() for id_ in ids}

@@ -4,45 +4,52 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.action import Action, EachNode, Json, Level, NoArgs, Report, Table, Verb
-from bot.actions.wizard.networks import BEST, Common, networks
-from bot.cluster.addresses import Addresses
-from bot.cluster.identity import Identity
-from bot.cluster.members import Members
-from bot.cluster.own_name import OwnName
-from bot.cluster.silence import silent
-from bot.text import Text
+from bot.actions.wizard.networks import DEFAULT_LINK_COUNT, SharedNetwork, shared_networks
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.resolver import OwnName
+from bot.cluster.parsing.results import no_answer_finding
+from bot.cluster.pve.members import Members
+from bot.core.action import Action, Json, NoArgs, PerNode, Report, Severity, Subcommand, Table
+from bot.core.i18n import Text
 
-HOSTS, NETWORKS, SILENT = "hosts", "networks", "silent"
+HOSTS, NETWORKS, UNREACHABLE = "hosts", "networks", "silent"
 
 
 @dataclass(frozen=True)
 class Facts:
-    identity: EachNode[Identity]
-    members: EachNode[Members]
-    addresses: EachNode[Addresses]
-    own_name: EachNode[OwnName]
+    identity: PerNode[Identity]
+    members: PerNode[Members]
+    addresses: PerNode[Addresses]
+    own_name: PerNode[OwnName]
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     """*data* has what the form offers."""
-    found = networks(facts.addresses, facts.own_name)
-    mute = tuple(silent(node, why) for node, why in sorted(facts.identity.silent.items()))
-    data: dict[str, Json] = {HOSTS: _hosts(facts), NETWORKS: [_network(each) for each in found]}
-    data[SILENT] = [*sorted(facts.identity.silent)]
+    found = shared_networks(facts.addresses, facts.own_name)
+    mute = tuple(no_answer_finding(node, why) for node, why in sorted(facts.identity.silent.items()))
+    data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in found]}
+    data[UNREACHABLE] = [*sorted(facts.identity.silent)]
     if not found:
-        level = Level.BAD if facts.addresses.by_node else Level.UNKNOWN
-        return Report(level, NO_NETWORK if facts.addresses.by_node else NOBODY, findings=mute, data=data)
-    return Report(Level.NOTE, OPENS, findings=mute, tables=(_table(found),), next=(_line(found[:BEST]),), data=data)
+        level = Severity.BAD if facts.addresses.by_node else Severity.UNKNOWN
+        return Report(level, NO_NETWORK if facts.addresses.by_node else NO_NODE_ANSWERED, findings=mute, data=data)
+    return Report(
+        Severity.NOTE,
+        OPENS,
+        findings=mute,
+        tables=(_table(found),),
+        next=(_build_command(found[:DEFAULT_LINK_COUNT]),),
+        data=data,
+    )
 
 
-def _hosts(facts: Facts) -> dict[str, Json]:
+def _host_clusters(facts: Facts) -> dict[str, Json]:
     """Of each host that answers the cluster that it is in, "" for none."""
     lists = facts.members.by_node
     return {node: lists[node].cluster if node in lists else own.cluster for node, own in facts.identity.by_node.items()}
 
 
-def _network(each: Common) -> dict[str, Json]:
+def _network_data(each: SharedNetwork) -> dict[str, Json]:
     return {
         "network": str(each.network),
         "is_management": each.is_management,
@@ -51,20 +58,22 @@ def _network(each: Common) -> dict[str, Json]:
     }
 
 
-def _table(found: tuple[Common, ...]) -> Table:
-    rows = tuple((str(each.network), MANAGEMENT if each.is_management else OWN, _ends(each)) for each in found)
-    return Table((NETWORK, KIND, ENDS), rows)
+def _table(found: tuple[SharedNetwork, ...]) -> Table:
+    rows = tuple(
+        (str(each.network), MANAGEMENT if each.is_management else DEDICATED, _format_addresses(each)) for each in found
+    )
+    return Table((NETWORK, KIND, ADDRESSES), rows)
 
 
-def _ends(each: Common) -> str:
+def _format_addresses(each: SharedNetwork) -> str:
     return ", ".join(f"{node} {ip} ({each.interfaces.get(node, '?')})" for node, ip in each.addresses.items())
 
 
-def _line(best: tuple[Common, ...]) -> Text:
+def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
     """Of the hosts that have an address in all of these."""
     hosts = [node for node in best[0].addresses if all(node in each.addresses for each in best)]
     typed = " ".join(f"{node}={','.join(each.addresses[node] for each in best)}" for node in hosts)
-    return TYPE.fill(hosts=typed)
+    return BUILD_COMMAND.format(hosts=typed)
 
 
 OPENS = Text(
@@ -75,21 +84,21 @@ NO_NETWORK = Text(
     en="The hosts that answer have no network in common, so no cluster can be made of them",
     fr="Les hôtes qui répondent n'ont aucun réseau en commun : on ne peut pas en faire un cluster",
 )
-NOBODY = Text(
+NO_NODE_ANSWERED = Text(
     en="No host says which addresses it has, so nobody can say what a cluster could be made of",
     fr="Aucun hôte ne dit quelles adresses il a : on ne peut pas dire de quoi faire un cluster",
 )
-TYPE = Text(en="/pve-cluster build NAME {hosts}", fr="/pve-cluster build NOM {hosts}")
+BUILD_COMMAND = Text(en="/pve-cluster build NAME {hosts}", fr="/pve-cluster build NOM {hosts}")
 NETWORK = Text(en="Network", fr="Réseau")
 KIND = Text(en="Used for", fr="Sert à")
-ENDS = Text(en="Addresses", fr="Adresses")
+ADDRESSES = Text(en="Addresses", fr="Adresses")
 MANAGEMENT = Text(en="management", fr="la gestion")
-OWN = Text(en="free for corosync", fr="libre pour corosync")
+DEDICATED = Text(en="free for corosync", fr="libre pour corosync")
 SUMMARY = Text(en="Lead through a new cluster, step by step", fr="Guider pas à pas vers un nouveau cluster")
 ACTION = Action(
     name="wizard",
     summary=SUMMARY,
-    verbs=(Verb(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
+    verbs=(Subcommand(name="wizard", summary=SUMMARY, args=NoArgs, facts=Facts, report=report),),
     help=Text(
         en="Opens a form: which hosts, over which networks, what stands in the way and how to mend it, and in the end the `build` line "
         "that asks for approval. What you chose is kept: typed again, it goes on where you were, also after a failure.",

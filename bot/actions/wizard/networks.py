@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass
 
-from bot.action import EachNode
-from bot.cluster.addresses import Addresses, Network
-from bot.cluster.own_name import OwnName
-from bot.names import NodeName
+from bot.cluster.host.addresses import Addresses, Network
+from bot.cluster.host.resolver import OwnName
+from bot.core.action import PerNode
+from bot.core.names import NodeName
 
-BEST = 2  # corosync carries on over the second when the first fails; a third adds little
+DEFAULT_LINK_COUNT = 2  # corosync carries on over the second when the first fails; a third adds little
 
 
 @dataclass(frozen=True)
-class Common:
+class SharedNetwork:
     """A network, with the one address of each host in it, and its interface. *is_management*: host names lie in it."""
 
     network: Network
@@ -23,21 +23,21 @@ class Common:
     is_management: bool
 
 
-def networks(addresses: EachNode[Addresses], names: EachNode[OwnName]) -> tuple[Common, ...]:
+def shared_networks(addresses: PerNode[Addresses], names: PerNode[OwnName]) -> tuple[SharedNetwork, ...]:
     """Those in which at least two hosts have an address, or one where there is but one; what suits corosync best first."""
-    found = [_common(network, addresses, names) for network in _all(addresses)]
+    found = [_describe_network(network, addresses, names) for network in _all_networks(addresses)]
     shared = [each for each in found if len(each.addresses) >= min(2, len(addresses.by_node))]
     return tuple(sorted(shared, key=lambda each: (-len(each.addresses), each.is_management, str(each.network))))
 
 
-def _all(addresses: EachNode[Addresses]) -> set[Network]:
+def _all_networks(addresses: PerNode[Addresses]) -> set[Network]:
     every = (address for own in addresses.by_node.values() for one in own.interfaces for address in one.addresses)
     return {address.network for address in every if not (address.ip.is_loopback or address.ip.is_link_local)}
 
 
-def _common(network: Network, addresses: EachNode[Addresses], names: EachNode[OwnName]) -> Common:
-    here = {node: ip for node, own in sorted(addresses.by_node.items()) if (ip := own.inside(network)) is not None}
+def _describe_network(network: Network, addresses: PerNode[Addresses], names: PerNode[OwnName]) -> SharedNetwork:
+    here = {node: ip for node, own in sorted(addresses.by_node.items()) if (ip := own.address_in(network)) is not None}
     cards = {node: addresses.by_node[node].interface_of(ip) for node, ip in here.items()}
     contacts = {node: own.address for node, own in names.by_node.items()}
     is_management = any(contacts.get(node) == ip for node, ip in here.items())
-    return Common(network, here, {node: card.name for node, card in cards.items() if card}, is_management)
+    return SharedNetwork(network, here, {node: card.name for node, card in cards.items() if card}, is_management)

@@ -5,111 +5,110 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
-from bot.demo.cluster import (
+from bot.demo.cluster.handlers import (
     acme,
-    certifying,
-    creating,
-    expected,
-    joining,
-    keeping,
-    maintaining,
-    moving,
-    outside,
+    certs,
+    conf_update,
+    corosync_service,
+    create,
+    guests,
+    ha,
+    ha_manager,
+    join,
+    link_test,
     qdevice,
-    removing,
-    separating,
-    serving,
-    swapping,
-    trying,
+    qnetd,
+    remove,
+    reset,
 )
-from bot.demo.cluster.acting import Act, Asked, Effect, Scripts, act, nothing
-from bot.demo.cluster.said import Said
-from bot.demo.cluster.situation import Situation
-from bot.demo.cluster.tools import NO_CLUSTER, NO_CMAP
+from bot.demo.cluster.handlers.corosync_tools import NO_CLUSTER, NO_CMAP
+from bot.demo.cluster.model import votes
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.program import Effect, Invocation, ProcessOutput, Program, Scripts, no_effect, single_stage
 
 PVECM: Scripts = {
-    "create": creating.pvecm_create,
-    "add": joining.pvecm_add,
-    "delnode": removing.pvecm_delnode,
-    "updatecerts": certifying.pvecm_updatecerts,
+    "create": create.pvecm_create,
+    "add": join.pvecm_add,
+    "delnode": remove.pvecm_delnode,
+    "updatecerts": certs.pvecm_updatecerts,
     "qdevice": qdevice.pvecm_qdevice,
-    "expected": lambda asked: act(lambda now, node, _clock: _expected(now, node, "".join(asked.words))),
+    "expected": lambda asked: single_stage(lambda now, node, _clock: _expected(now, node, "".join(asked.words))),
 }
 SCRIPTS: Scripts = {
-    **separating.SCRIPTS,
-    **creating.SCRIPTS,
-    **joining.SCRIPTS,
-    **removing.SCRIPTS,
-    **swapping.SCRIPTS,
-    **certifying.SCRIPTS,
+    **reset.SCRIPTS,
+    **create.SCRIPTS,
+    **join.SCRIPTS,
+    **remove.SCRIPTS,
+    **conf_update.SCRIPTS,
+    **certs.SCRIPTS,
     **qdevice.SCRIPTS,
-    **serving.SCRIPTS,
-    **trying.SCRIPTS,
+    **corosync_service.SCRIPTS,
+    **link_test.SCRIPTS,
     **acme.SCRIPTS,
-    **moving.SCRIPTS,
-    **maintaining.SCRIPTS,
+    **guests.SCRIPTS,
+    **ha.SCRIPTS,
 }
 
 
-def _mask(now: Situation, node: str, _clock: float) -> tuple[Said, Situation]:
-    return Said("", MASKED), replace(now, masked=now.masked | {node})
+def _mask(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    return ProcessOutput("", MASKED), replace(now, masked=now.masked | {node})
 
 
-def _unmask(now: Situation, node: str, _clock: float) -> tuple[Said, Situation]:
-    return Said("", UNMASKED), replace(now, masked=now.masked - {node})
+def _unmask(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    return ProcessOutput("", UNMASKED), replace(now, masked=now.masked - {node})
 
 
 SYSTEMCTL: Mapping[tuple[str, ...], Effect] = {
     ("mask", "--runtime", "corosync"): _mask,
     ("unmask", "--runtime", "corosync"): _unmask,
-    ("reload-or-restart", "pveproxy"): certifying.reload_pveproxy,
-    ("stop", "corosync"): serving.stop,
-    ("enable", "--now", outside.QNETD): outside.switched(on=True),
-    ("disable", "--now", outside.QNETD): outside.switched(on=False),
+    ("reload-or-restart", "pveproxy"): certs.reload_pveproxy,
+    ("stop", "corosync"): corosync_service.stop,
+    ("enable", "--now", qnetd.QNETD): qnetd.switch_qnetd(on=True),
+    ("disable", "--now", qnetd.QNETD): qnetd.switch_qnetd(on=False),
 }
 
 
-TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Act]] = {
+TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
     "pvenode": acme.pvenode,
-    "qm": lambda words, _secret: moving.moves("qm", words),
-    "pct": lambda words, _secret: moving.moves("pct", words),
-    "ha-manager": lambda words, _secret: keeping.ha_manager(words),
+    "qm": lambda words, _secret: guests.migrate("qm", words),
+    "pct": lambda words, _secret: guests.migrate("pct", words),
+    "ha-manager": lambda words, _secret: ha_manager.ha_manager(words),
 }
 
 
-def read_act(argv: tuple[str, ...], secret: str = "") -> Act:
+def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
     """*secret*: what the command finds on its standard input."""
     match argv:
         case ("pvecm", verb, *words) if verb in PVECM:
-            return PVECM[verb](Asked(tuple(words), secret))
+            return PVECM[verb](Invocation(tuple(words), secret))
         case ("sh", "-c", _, name, *words) if name in SCRIPTS:
-            return SCRIPTS[name](Asked(tuple(words), secret))
+            return SCRIPTS[name](Invocation(tuple(words), secret))
         case (tool, *words) if tool in TOOLS:
             return TOOLS[tool](tuple(words), secret)
-    return _of_system(argv)
+    return _resolve_system_program(argv)
 
 
-def _of_system(argv: tuple[str, ...]) -> Act:
+def _resolve_system_program(argv: tuple[str, ...]) -> Program:
     match argv:
         case ("sleep", seconds):
-            return act(nothing, float(seconds))
+            return single_stage(no_effect, float(seconds))
         case ("env", _, "apt-get", *words):
-            return outside.apt_get(tuple(words))
+            return qnetd.apt_get(tuple(words))
         case ("systemctl", *words) if tuple(words) in SYSTEMCTL:
-            return act(SYSTEMCTL[tuple(words)])
-    return act(lambda now, _node, _clock: (Said("", f"{argv[0]}: not on this node\n", 127), now))
+            return single_stage(SYSTEMCTL[tuple(words)])
+    return single_stage(lambda now, _node, _clock: (ProcessOutput("", f"{argv[0]}: not on this node\n", 127), now))
 
 
-def _expected(now: Situation, node: str, n: str) -> tuple[Said, Situation]:
+def _expected(now: ClusterState, node: str, n: str) -> tuple[ProcessOutput, ClusterState]:
     if now.conf_of(node) is None:
         return NO_CLUSTER, now
     if not now.has_corosync(node):
         return NO_CMAP, now
-    if not n.isdecimal() or not expected.accepts(now, node, int(n)):
+    if not n.isdecimal() or not votes.accepts(now, node, int(n)):
         return REFUSED, now
-    return Said(), expected.force(now, node, int(n))
+    return ProcessOutput(), votes.force(now, node, int(n))
 
 
-REFUSED = Said("", "Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
+REFUSED = ProcessOutput("", "Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)
 MASKED = "Created symlink /run/systemd/system/corosync.service → /dev/null.\n"
 UNMASKED = 'Removed "/run/systemd/system/corosync.service".\n'

@@ -9,32 +9,31 @@ from pathlib import Path
 from threading import RLock
 from uuid import uuid4
 
-from bot.demo.cluster import guard, kept, outside, system, tickets, tools
-from bot.demo.cluster.acting import GivenUp, Stage
-from bot.demo.cluster.blemishes import DEMO, Blemishes
-from bot.demo.cluster.certificates import Authorities
-from bot.demo.cluster.changes import read_act
-from bot.demo.cluster.expected import settled
-from bot.demo.cluster.host import Host
-from bot.demo.cluster.kept import Kept
-from bot.demo.cluster.qnetd import Outside
-from bot.demo.cluster.said import Said
-from bot.demo.cluster.situation import QNETD, Layout, Power, Service, Situation
+from bot.demo.cluster import guard, persistence, reads, tickets
+from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.handlers import corosync_tools, qnetd
+from bot.demo.cluster.host import HostContext
+from bot.demo.cluster.model.ca import CaRegistry
+from bot.demo.cluster.model.defects import DEMO, Defects
+from bot.demo.cluster.model.state import QNETD, ClusterState, Layout, Power, QnetdHostState, Service
+from bot.demo.cluster.model.votes import converge
+from bot.demo.cluster.persistence import SavedState
+from bot.demo.cluster.program import ProcessOutput, ProgramExitError, Stage
 from bot.demo.cluster.tickets import Stdin
-from bot.demo.cluster.units import Left, Step, Units
+from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
 
 
-def pve_prod() -> Situation:
+def pve_prod() -> ClusterState:
     """The situation of the reference's status screen: 4 of 5 votes, pve04 off. It has no guests: it can be reset."""
     layout = Layout(empty=frozenset({"pve04"}))
-    return Situation(layout, outside=Outside(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
+    return ClusterState(layout, outside=QnetdHostState(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
 
 
-def pve_new() -> Situation:
+def pve_new() -> ClusterState:
     """Three empty hosts of which a cluster is to be built."""
     nodes = ("new01", "new02", "new03")
     hosts = Layout("pve-new", nodes, prefix="10.20", has_qdevice=False, standalone=True, empty=frozenset(nodes))
-    return Situation(hosts)
+    return ClusterState(hosts)
 
 
 class SimulatedCluster:
@@ -46,25 +45,25 @@ class SimulatedCluster:
 
     def __init__(
         self,
-        situation: Situation | None = None,
+        situation: ClusterState | None = None,
         clock: Callable[[], float] = time.time,
-        blemishes: Blemishes = DEMO,
+        blemishes: Defects = DEMO,
         file: Path | None = None,
         pace: float = 1.0,
     ) -> None:
-        begin = Kept(situation or pve_prod())
-        known = kept.read(file, begin.situation) if file else begin
+        begin = SavedState(situation or pve_prod())
+        known = persistence.read(file, begin.situation) if file else begin
         self._now, self._file = known.situation, file
         self._blemishes, self._clock, self._pace = blemishes, clock, pace
         self._lock = RLock()
         self.bot_key, self.host_keys = "", dict[str, str]()
         nodes = (*self._now.layout.nodes, QNETD)
         self._boots = {node: known.boots.get(node) or str(uuid4()) for node in nodes}
-        self._units = {node: self._units_of(node, dict(known.tickets.get(node, {}))) for node in nodes}
-        self._authorities = Authorities(self._now.layout, clock())
+        self._units = {node: self._create_units(node, dict(known.tickets.get(node, {}))) for node in nodes}
+        self._authorities = CaRegistry(self._now.layout, clock())
 
     @property
-    def situation(self) -> Situation:
+    def situation(self) -> ClusterState:
         return self._now
 
     @property
@@ -76,9 +75,9 @@ class SimulatedCluster:
         """Raise `ValueError` if there is no such host or power. What runs on a node that goes off ends there."""
         self.change(lambda now: now.with_power(host, Power(power)))
         if power == Power.OFF and host in self._units:
-            self._units[host].cut()
+            self._units[host].power_off()
             self._boots[host] = str(uuid4())
-            self._keep()
+            self._save()
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
         """Raise `ValueError` if there is no such link."""
@@ -88,71 +87,75 @@ class SimulatedCluster:
         """Raise `ValueError` if there is no such node or service."""
         self.change(lambda now: now.with_service(node, Service(name), runs=runs))
 
-    def change(self, changed: Callable[[Situation], Situation]) -> None:
+    def change(self, changed: Callable[[ClusterState], ClusterState]) -> None:
         """As if somebody had been at the hosts themselves."""
         with self._lock:
-            self._now = settled(changed(self._now))
-            self._keep()
+            self._now = converge(changed(self._now))
+            self._save()
 
     def close(self) -> None:
         """End what runs on the nodes."""
         for units in self._units.values():
-            units.cut()
+            units.power_off()
 
-    def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> Said:
+    def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
         """Wrappers that change nothing of the answer (`exec`, `timeout`, `env`, `sudo`) are taken off first."""
-        argv, host = _unwrapped(argv), self._host(node)
+        argv, host = _strip_wrappers(argv), self._host(node)
         if node == QNETD:
-            return tickets.answer(self._units[node], host.boot_id, argv, stdin) or outside.answer(host, argv)
+            return tickets.answer(self._units[node], host.boot_id, argv, stdin) or qnetd.answer(host, argv)
         return (
             tickets.answer(self._units[node], host.boot_id, argv, stdin)
-            or tools.answer(host.now, node, argv, host.clock)
-            or system.answer(host, argv)
+            or corosync_tools.answer(host.now, node, argv, host.clock)
+            or reads.answer(host, argv)
         )
 
-    def _host(self, node: str) -> Host:
+    def _host(self, node: str) -> HostContext:
         known = self._blemishes, self._authorities, self.bot_key, self.host_keys
-        return Host(self._now, node, self._clock(), self._boots[node], *known)
+        return HostContext(self._now, node, self._clock(), self._boots[node], *known)
 
-    def _units_of(self, node: str, known: dict[str, Left]) -> Units:
-        return Units(
-            judge=partial(self._judge, node),
-            act=read_act,
+    def _create_units(self, node: str, known: dict[str, TicketFiles]) -> UnitManager:
+        return UnitManager(
+            judge=partial(self._run_guard, node),
+            act=resolve_program,
             ready=lambda stage: stage.ready(self._now, node, self._clock()),
-            do=partial(self._do, node),
-            changed=self._keep,
+            do=partial(self._run_stage, node),
+            changed=self._save,
             pace=self._pace,
             kept=known,
         )
 
-    def _judge(self, node: str, script: str, limit_s: float) -> Said:
+    def _run_guard(self, node: str, script: str, limit_s: float) -> ProcessOutput:
         host = self._host(node)
-        asked = outside.guarded(host) if node == QNETD else [*tools.GUARDED, *system.guarded(host)]
-        return guard.judge(script, {argv: self.run(node, argv) for argv in asked}, limit_s)
+        asked = (
+            qnetd.guard_commands(host)
+            if node == QNETD
+            else [*corosync_tools.GUARD_COMMANDS, *reads.guard_commands(host)]
+        )
+        return guard.run_guard(script, {argv: self.run(node, argv) for argv in asked}, limit_s)
 
-    def _do(self, node: str, stage: Stage) -> Step:
+    def _run_stage(self, node: str, stage: Stage) -> StageResult:
         with self._lock:
             try:
                 said, now = stage.effect(self._now, node, self._clock())
-                step = Step(said, goes_on=not said.exit)
-            except GivenUp as given_up:
-                now, step = given_up.now or self._now, Step(given_up.said, goes_on=False)
-            self._now = settled(now)
+                step = StageResult(said, goes_on=not said.exit)
+            except ProgramExitError as given_up:
+                now, step = given_up.now or self._now, StageResult(given_up.said, goes_on=False)
+            self._now = converge(now)
         return step
 
-    def _keep(self) -> None:
+    def _save(self) -> None:
         if self._file is not None:
             with self._lock:
                 left = {node: dict(units.kept) for node, units in self._units.items()}
-                kept.write(self._file, Kept(self._now, dict(self._boots), left))
+                persistence.write(self._file, SavedState(self._now, dict(self._boots), left))
 
 
-def _unwrapped(argv: tuple[str, ...]) -> tuple[str, ...]:
+def _strip_wrappers(argv: tuple[str, ...]) -> tuple[str, ...]:
     match argv:
         case ("exec", *rest) | ("sudo", "-n", *rest) | ("timeout", "-k", _, _, *rest):
-            return _unwrapped(tuple(rest))
+            return _strip_wrappers(tuple(rest))
         case ("env", *rest):
             while rest and "=" in rest[0]:
                 rest = rest[1:]
-            return _unwrapped(tuple(rest))
+            return _strip_wrappers(tuple(rest))
     return argv

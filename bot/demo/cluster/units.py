@@ -9,18 +9,17 @@ from collections.abc import Callable
 from dataclasses import dataclass, field, replace
 from itertools import pairwise
 
-from bot.demo.cluster.acting import Act, Stage
-from bot.demo.cluster.said import Said
+from bot.demo.cluster.program import ProcessOutput, Program, Stage
 
-BEFORE, BURNS = ("ExecCondition", "ExecStartPre"), "/usr/bin/mkdir"
+PRE_START_PROPERTIES, SPEND_COMMAND = ("ExecCondition", "ExecStartPre"), "/usr/bin/mkdir"
 LIMIT_S = 90.0  # systemd's own, where a unit names none
 TIMED_OUT = 124
-TOO_LATE = "timeout killed TERM"
+TIMEOUT_RESULT = "timeout killed TERM"
 POLL_S = 0.02
 
 
 @dataclass(frozen=True)
-class Left:
+class TicketFiles:
     """What a node's disk keeps of one ticket."""
 
     guard: str = ""
@@ -31,7 +30,7 @@ class Left:
 
 
 @dataclass(frozen=True)
-class Unit:
+class TransientUnit:
     """What `systemd-run` was told, as far as it matters here. *before*: what runs first, in order."""
 
     ticket: str
@@ -42,63 +41,63 @@ class Unit:
 
 
 @dataclass(frozen=True)
-class Step:
+class StageResult:
     """What became of a stage. *goes_on*: the next one comes."""
 
-    said: Said
+    said: ProcessOutput
     goes_on: bool = True
 
 
 @dataclass
-class Running:
+class RunningUnit:
     """*cut*: its node lost power."""
 
     cut: threading.Event = field(default_factory=threading.Event)
     thread: threading.Thread | None = None
 
 
-def read_unit(words: tuple[str, ...]) -> Unit:
+def parse_unit(words: tuple[str, ...]) -> TransientUnit:
     """Of the words after `systemd-run`. Raise `ValueError` for what is no such unit."""
     at = words.index("--")
     options = words[:at]
     properties = [value.partition("=")[::2] for flag, value in pairwise(options) if flag == "-p"]
     ticket = next((word.partition("pve-cluster-bot-")[2] for word in options if word.startswith("--unit=")), "")
-    before = tuple(tuple(shlex.split(value)) for name, value in properties if name in BEFORE)
+    before = tuple(tuple(shlex.split(value)) for name, value in properties if name in PRE_START_PROPERTIES)
     limit_s = float(dict(properties).get("TimeoutStartSec", LIMIT_S))
-    return Unit(ticket, before, limit_s, words[at + 1 :])
+    return TransientUnit(ticket, before, limit_s, words[at + 1 :])
 
 
 @dataclass
-class Units:
+class UnitManager:
     """*judge* runs a shell script on the node, for so many seconds at most.
 
     *act*: what a command with its secret is; *ready*: whether a stage of it can be done now; *do* does it.
     *changed* is told whenever something on the disk did. *pace*: what a second of a stage's time lasts.
     """
 
-    judge: Callable[[str, float], Said]
-    act: Callable[[tuple[str, ...], str], Act]
+    judge: Callable[[str, float], ProcessOutput]
+    act: Callable[[tuple[str, ...], str], Program]
     ready: Callable[[Stage], bool]
-    do: Callable[[Stage], Step]
+    do: Callable[[Stage], StageResult]
     changed: Callable[[], None]
     pace: float = 1.0
-    kept: dict[str, Left] = field(default_factory=dict)
-    _running: dict[str, Running] = field(default_factory=dict)
+    kept: dict[str, TicketFiles] = field(default_factory=dict)
+    _running: dict[str, RunningUnit] = field(default_factory=dict)
     _lock: threading.RLock = field(default_factory=threading.RLock)
 
-    def start(self, unit: Unit, guard: str) -> Said:
+    def start(self, unit: TransientUnit, guard: str) -> ProcessOutput:
         """`systemd-run --no-block`: started, not awaited."""
         with self._lock:
-            self._keep(unit, guard=guard)
+            self._record(unit, guard=guard)
             if unit.ticket in self._running:
-                return Said("", LOADED.format(ticket=unit.ticket), 1)
-            running = self._running[unit.ticket] = Running()
+                return ProcessOutput("", LOADED.format(ticket=unit.ticket), 1)
+            running = self._running[unit.ticket] = RunningUnit()
             running.thread = threading.Thread(target=self._run, args=(unit, running), name=unit.ticket, daemon=True)
             running.thread.start()
-        return Said()
+        return ProcessOutput()
 
-    def left(self, ticket: str) -> Left:
-        return self.kept.get(ticket, Left())
+    def ticket_files(self, ticket: str) -> TicketFiles:
+        return self.kept.get(ticket, TicketFiles())
 
     def is_active(self, ticket: str) -> bool:
         return ticket in self._running
@@ -106,13 +105,13 @@ class Units:
     def burn(self, ticket: str) -> bool:
         """Whether this burnt it."""
         with self._lock:
-            if self.left(ticket).spent:
+            if self.ticket_files(ticket).spent:
                 return False
-            self.kept[ticket] = replace(self.left(ticket), spent=True)
+            self.kept[ticket] = replace(self.ticket_files(ticket), spent=True)
             self.changed()
             return True
 
-    def cut(self) -> None:
+    def power_off(self) -> None:
         """End all that runs, where it stands and without a trace, as when the power goes."""
         with self._lock:
             ended = list(self._running.values())
@@ -123,33 +122,33 @@ class Units:
             if one.thread is not None:
                 one.thread.join()
 
-    def _run(self, unit: Unit, running: Running) -> None:
-        failed = next(filter(None, (self._fails(unit, words) for words in unit.before)), "")
-        ended = failed or self._act(unit, running)
+    def _run(self, unit: TransientUnit, running: RunningUnit) -> None:
+        failed = next(filter(None, (self._pre_start_failure(unit, words) for words in unit.before)), "")
+        ended = failed or self._run_stages(unit, running)
         with self._lock:
             if running.cut.is_set():
                 return
-            self._keep(unit, result=ended)
+            self._record(unit, result=ended)
             del self._running[unit.ticket]
 
-    def _act(self, unit: Unit, running: Running) -> str:
+    def _run_stages(self, unit: TransientUnit, running: RunningUnit) -> str:
         """How it ended; the last stage has written it down already, together with what it did."""
         end = time.monotonic() + unit.limit_s
         stages = self.act(unit.argv, unit.secret).stages
         for number, stage in enumerate(stages, 1):
-            if not self._comes(stage, running, end):
-                return TOO_LATE
+            if not self._wait_for_stage(stage, running, end):
+                return TIMEOUT_RESULT
             with self._lock:
                 if running.cut.is_set():
                     return ""
                 step = self.do(stage)
                 result = _result(step.said) if not step.goes_on or number == len(stages) else ""
-                self._keep(unit, said=step.said, result=result)
+                self._record(unit, said=step.said, result=result)
             if result:
                 break
         return result
 
-    def _comes(self, stage: Stage, running: Running, end: float) -> bool:
+    def _wait_for_stage(self, stage: Stage, running: RunningUnit, end: float) -> bool:
         """Wait until its time has come and it is ready: false when the unit's own time was over before."""
         takes_s, left_s = stage.takes_s * self.pace, max(end - time.monotonic(), 0)
         running.cut.wait(min(takes_s, left_s))
@@ -159,37 +158,41 @@ class Units:
             running.cut.wait(POLL_S)
         return True
 
-    def _fails(self, unit: Unit, words: tuple[str, ...]) -> str:
+    def _pre_start_failure(self, unit: TransientUnit, words: tuple[str, ...]) -> str:
         """$SERVICE_RESULT if what runs before the command did not succeed, else ""."""
-        said = self._before(unit, words)
+        said = self._run_pre_start(unit, words)
         if said.exit:
-            self._keep(unit, said=said)
-        why = "exec-condition" if words[0] == BURNS else "exit-code"
+            self._record(unit, said=said)
+        why = "exec-condition" if words[0] == SPEND_COMMAND else "exit-code"
         return {0: "", TIMED_OUT: "timeout"}.get(said.exit, why)
 
-    def _before(self, unit: Unit, words: tuple[str, ...]) -> Said:
+    def _run_pre_start(self, unit: TransientUnit, words: tuple[str, ...]) -> ProcessOutput:
         match words:
-            case (program, path) if program == BURNS:
-                return Said() if self.burn(unit.ticket) else Said("", SPENT.format(path=path), 1)
+            case (program, path) if program == SPEND_COMMAND:
+                return ProcessOutput() if self.burn(unit.ticket) else ProcessOutput("", SPENT.format(path=path), 1)
             case ("/usr/bin/sync", _):
-                return Said()
+                return ProcessOutput()
             case ("/bin/sh", "-c", script):
                 return self.judge(script.replace("%%", "%"), unit.limit_s)
             case ("/bin/sh", _):
-                return self.judge(self.left(unit.ticket).guard, unit.limit_s)
-        return Said("", f"{words[0]}: not on this node\n", 127)
+                return self.judge(self.ticket_files(unit.ticket).guard, unit.limit_s)
+        return ProcessOutput("", f"{words[0]}: not on this node\n", 127)
 
-    def _keep(self, unit: Unit, said: Said | None = None, result: str = "", guard: str | None = None) -> None:
+    def _record(
+        self, unit: TransientUnit, said: ProcessOutput | None = None, result: str = "", guard: str | None = None
+    ) -> None:
         """Output is appended; a result that is there stays (`set -C`)."""
-        said = said or Said()
+        said = said or ProcessOutput()
         with self._lock:
-            old = self.left(unit.ticket)
-            new = Left(old.guard if guard is None else guard, old.spent, old.out + said.stdout, old.err + said.stderr)
+            old = self.ticket_files(unit.ticket)
+            new = TicketFiles(
+                old.guard if guard is None else guard, old.spent, old.out + said.stdout, old.err + said.stderr
+            )
             self.kept[unit.ticket] = replace(new, result=old.result or result)
             self.changed()
 
 
-def _result(said: Said) -> str:
+def _result(said: ProcessOutput) -> str:
     return f"{'exit-code' if said.exit else 'success'} exited {said.exit}"
 
 

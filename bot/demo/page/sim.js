@@ -1,4 +1,4 @@
-// The local Slack as the page knows it: who you are, where you are, and what /sim/state says; see bot/demo/slack/sim.py.
+// The local Slack as the page knows it: who you are, where you are, and what /sim/state says; see bot/demo/slack/control_api.py.
 
 import { say, speak } from "./language.js";
 

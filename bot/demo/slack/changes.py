@@ -8,7 +8,7 @@ from dataclasses import dataclass, field
 
 
 @dataclass
-class Changes:
+class ChangeNotifier:
     """Counts what happened. Used on one loop only. *also*: called each time, before anybody is told."""
 
     count: int = 0
@@ -16,7 +16,7 @@ class Changes:
     closed: bool = False
     _waiting: set[asyncio.Future[None]] = field(default_factory=set)
 
-    def happened(self) -> None:
+    def notify(self) -> None:
         self.count += 1
         self.also()
         waiting, self._waiting = self._waiting, set()
@@ -26,7 +26,7 @@ class Changes:
 
     def close(self) -> None:
         self.closed = True
-        self.happened()
+        self.notify()
 
     async def since(self, count: int) -> int:
         """Wait until more than *count* things happened, or this is closed."""

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 
 # These last until they are switched off, or for the number of times asked for.
-LASTING = (
+PERSISTENT = (
     "lost_ack",  # the bot's ack arrives, and is forgotten: the person sees operation_timeout
     "duplicate_delivery",  # each command, click and event is sent twice
     "cut_before_answer",  # the Web API and response_url do it, then drop the connection without an answer
@@ -17,7 +17,7 @@ LASTING = (
     "slow",  # the Web API answers two seconds later
 )
 # These happen once, when they are switched on.
-MOMENTARY = (
+ONE_SHOT = (
     "bot_killed",  # kill -9, in the midst of whatever it does; the demo starts it again
     "cut_sockets",
     "disconnect_warning",
@@ -37,9 +37,9 @@ class Faults:
 
     def switch(self, name: str, *, on: bool, times: int = -1) -> None:
         """Raise `ValueError` if there is no fault *name*."""
-        if name not in LASTING + MOMENTARY:
-            raise ValueError(f"no fault {name!r}: {', '.join(LASTING + MOMENTARY)}")
-        if name in LASTING:
+        if name not in PERSISTENT + ONE_SHOT:
+            raise ValueError(f"no fault {name!r}: {', '.join(PERSISTENT + ONE_SHOT)}")
+        if name in PERSISTENT:
             self.left[name] = times if on else 0
         for tell in self.on_switch:
             tell(name, on)
@@ -47,7 +47,7 @@ class Faults:
     def is_on(self, name: str) -> bool:
         return self.left.get(name, 0) != 0
 
-    def strikes(self, name: str) -> bool:
+    def consume(self, name: str) -> bool:
         """Whether it happens now; counts down."""
         if not self.is_on(name):
             return False
@@ -55,5 +55,5 @@ class Faults:
             self.left[name] -= 1
         return True
 
-    def shown(self) -> dict[str, bool]:
-        return {name: self.is_on(name) for name in LASTING + MOMENTARY}
+    def to_json(self) -> dict[str, bool]:
+        return {name: self.is_on(name) for name in PERSISTENT + ONE_SHOT}

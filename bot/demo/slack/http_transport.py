@@ -43,8 +43,8 @@ class HttpTransport:
         await self.session.close()
 
     async def _send(self, delivery: Delivery) -> Ack:
-        body, content_type = encoded(delivery)
-        headers = signed(body, self.secret, int(self.clock.now())) | {"Content-Type": content_type}
+        body, content_type = encode_delivery(delivery)
+        headers = signature_headers(body, self.secret, int(self.clock.now())) | {"Content-Type": content_type}
         if delivery.retry:
             headers |= {"X-Slack-Retry-Num": str(delivery.retry), "X-Slack-Retry-Reason": delivery.reason}
         try:
@@ -57,7 +57,7 @@ class HttpTransport:
             return Ack(error=NOT_DELIVERED)
 
 
-def encoded(delivery: Delivery) -> tuple[bytes, str]:
+def encode_delivery(delivery: Delivery) -> tuple[bytes, str]:
     if delivery.kind == "slash_commands":
         return urlencode(delivery.payload).encode(), FORM
     text = json.dumps(delivery.payload)
@@ -66,7 +66,7 @@ def encoded(delivery: Delivery) -> tuple[bytes, str]:
     return text.encode(), "application/json"
 
 
-def signed(body: bytes, secret: str, at: int) -> dict[str, str]:
+def signature_headers(body: bytes, secret: str, at: int) -> dict[str, str]:
     """The headers that prove a request comes from Slack."""
     digest = hmac.new(secret.encode(), f"v0:{at}:".encode() + body, hashlib.sha256).hexdigest()
     return {"X-Slack-Request-Timestamp": str(at), "X-Slack-Signature": f"v0={digest}"}

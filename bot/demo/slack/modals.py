@@ -5,7 +5,7 @@ from __future__ import annotations
 from bot.demo.slack.people import APP, BOT, TEAM, Object
 from bot.demo.slack.workspace import View, Workspace, elements_of
 
-DEEPEST = 3
+MAX_DEPTH = 3
 
 
 def stack(workspace: Workspace, user: str) -> list[View]:
@@ -35,17 +35,17 @@ def push(workspace: Workspace, under: View, body: Object) -> View:
 def replace(workspace: Workspace, view: View, body: Object) -> View:
     """What was filled in stays where block_id and action_id stay."""
     kept = view.values
-    view.body, view.hash = _named(workspace, body), _hash(workspace)
+    view.body, view.hash = _with_ids(workspace, body), _hash(workspace)
     view.values = _initial(view.body)
     for block_id, actions in view.values.items():
         actions.update({name: kept[block_id][name] for name in actions if name in kept.get(block_id, {})})
-    workspace.changes.happened()
+    workspace.changes.notify()
     return view
 
 
 def close(workspace: Workspace, view: View) -> None:
     workspace.views.pop(view.id, None)
-    workspace.changes.happened()
+    workspace.changes.notify()
 
 
 def clear(workspace: Workspace, user: str) -> None:
@@ -53,7 +53,7 @@ def clear(workspace: Workspace, user: str) -> None:
         close(workspace, view)
 
 
-def shown(view: View) -> Object:
+def to_json(view: View) -> Object:
     """The view object of the Web API and the payloads."""
     modal: Object = {
         "title": None,
@@ -82,11 +82,11 @@ def shown(view: View) -> Object:
 
 
 def _add(workspace: Workspace, user: str, body: Object, under: View | None) -> View:
-    view = View(workspace.new("V"), user, _named(workspace, body), _hash(workspace))
+    view = View(workspace.new("V"), user, _with_ids(workspace, body), _hash(workspace))
     view.values = _initial(view.body)
     view.previous, view.root = (under.id, under.root) if under else (None, view.id)
     workspace.views[view.id] = view
-    workspace.changes.happened()
+    workspace.changes.notify()
     return view
 
 
@@ -94,7 +94,7 @@ def _hash(workspace: Workspace) -> str:
     return f"{int(workspace.clock.now())}.{workspace.new('h')}"
 
 
-def _named(workspace: Workspace, body: Object) -> Object:
+def _with_ids(workspace: Workspace, body: Object) -> Object:
     return body | {"blocks": workspace.with_ids(body["blocks"])}
 
 
@@ -103,18 +103,18 @@ def _initial(body: Object) -> Object:
     values: Object = {}
     for block in body["blocks"]:
         for element in elements_of(block):
-            if element["type"] in FILLED:
+            if element["type"] in STATE_KEYS:
                 values.setdefault(block["block_id"], {})[element["action_id"]] = initial(element)
     return values
 
 
 def initial(element: Object) -> Object:
     """The state of an element that nobody touched."""
-    key, from_ = FILLED[element["type"]]
+    key, from_ = STATE_KEYS[element["type"]]
     return {"type": element["type"], key: element.get(from_, [] if key.endswith("s") else None)}
 
 
-FILLED = {
+STATE_KEYS = {
     "plain_text_input": ("value", "initial_value"),
     "number_input": ("value", "initial_value"),
     "email_text_input": ("value", "initial_value"),

@@ -58,23 +58,23 @@ def click_in_message(person: Person, channel: Channel, message: Message, action:
         "actions": [action],
     }
     # Slack keeps no ephemeral message, so it cannot send one along.
-    return payload if message.ephemeral_to else payload | {"message": message.shown()}
+    return payload if message.ephemeral_to else payload | {"message": message.to_json()}
 
 
 def click_in_view(person: Person, view: View, action: Object) -> Object:
     return _interaction("block_actions", person) | {
         "container": {"type": "view", "view_id": view.id},
-        "view": modals.shown(view),
+        "view": modals.to_json(view),
         "actions": [action],
     }
 
 
 def submission(person: Person, view: View) -> Object:
-    return _interaction("view_submission", person) | {"view": modals.shown(view), "response_urls": []}
+    return _interaction("view_submission", person) | {"view": modals.to_json(view), "response_urls": []}
 
 
 def closed(person: Person, view: View, *, cleared: bool) -> Object:
-    return _interaction("view_closed", person) | {"view": modals.shown(view), "is_cleared": cleared}
+    return _interaction("view_closed", person) | {"view": modals.to_json(view), "is_cleared": cleared}
 
 
 def home_opened(person: Person, workspace: Workspace) -> Object:
@@ -91,7 +91,7 @@ def home_opened(person: Person, workspace: Workspace) -> Object:
         "token": VERIFICATION_TOKEN,
         "team_id": TEAM,
         "api_app_id": APP,
-        "event": event | ({"view": modals.shown(view)} if view else {}),
+        "event": event | ({"view": modals.to_json(view)} if view else {}),
         "type": "event_callback",
         "event_id": workspace.new("Ev"),
         "event_time": int(now),

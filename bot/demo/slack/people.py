@@ -35,7 +35,7 @@ class Person:
     is_admin: bool = False
     grid_teams: tuple[str, ...] = ()  # the workspaces of an Enterprise Grid user
 
-    def shown(self, *, locale: bool = False) -> Object:
+    def to_json(self, *, locale: bool = False) -> Object:
         """The user object of users.info; a deactivated one has no time zone and no guest flags, as in Slack."""
         common: Object = {
             "id": self.id,
@@ -92,7 +92,7 @@ class Channel:
     def is_im(self) -> bool:
         return self.user is not None
 
-    def shown(self) -> Object:
+    def to_json(self) -> Object:
         """The conversation object of conversations.info."""
         if self.is_im:
             return {"id": self.id, "is_im": True, "user": self.user, "created": 1_700_000_000, "is_archived": False}

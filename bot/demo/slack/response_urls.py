@@ -11,13 +11,13 @@ from starlette.responses import JSONResponse, PlainTextResponse, Response
 
 from bot.demo.slack.content import check_blocks
 from bot.demo.slack.faults import RETRY_AFTER_S, Faults
-from bot.demo.slack.methods.call import Failed
+from bot.demo.slack.methods.call import MethodError
 from bot.demo.slack.people import Object
-from bot.demo.slack.wire import Wire
+from bot.demo.slack.traffic_log import TrafficLog
 from bot.demo.slack.workspace import Message, Workspace
 
-MOST_USES = 5
-LASTS_S = 30 * 60
+MAX_USES = 5
+LIFETIME_S = 30 * 60
 
 
 @dataclass
@@ -36,7 +36,7 @@ class ResponseUrls:
     workspace: Workspace
     faults: Faults
     base_url: str
-    wire: Wire
+    wire: TrafficLog
     urls: dict[str, ResponseUrl] = field(default_factory=dict)
 
     def new(self, user: str, channel: str, source: Message | None = None) -> str:
@@ -48,39 +48,39 @@ class ResponseUrls:
         return self.urls[url.rpartition("/")[2]].uses
 
     async def answer(self, request: Request) -> Response:
-        if self.faults.strikes("web_api_down"):
+        if self.faults.consume("web_api_down"):
             return PlainTextResponse("upstream connect error", 503)
-        if self.faults.strikes("rate_limited"):
+        if self.faults.consume("rate_limited"):
             return PlainTextResponse("rate_limited", 429, {"Retry-After": str(RETRY_AFTER_S)})
         answer = self._answer(self.urls.get(request.path_params["key"]), await request.body())
-        if self.faults.strikes("cut_before_answer"):
+        if self.faults.consume("cut_before_answer"):
             request.state.transport.abort()
         return answer
 
     def _answer(self, url: ResponseUrl | None, text: bytes) -> Response:
-        wrong = self._wrong(url)
+        wrong = self._url_error(url)
         if url is None or wrong:
             return JSONResponse({"ok": False, "error": wrong}, 404)
         try:
             body = json.loads(text)
-            self._take(url, body)
+            self._apply(url, body)
         except (ValueError, AttributeError):
             return PlainTextResponse("invalid_payload", 400)
-        except Failed as failed:
+        except MethodError as failed:
             return PlainTextResponse(failed.error, 400)
         url.uses += 1
         self.wire.note("slack", "response_url", (body, "ok"))
-        self.workspace.changes.happened()
+        self.workspace.changes.notify()
         return PlainTextResponse("ok")
 
-    def _wrong(self, url: ResponseUrl | None) -> str:
+    def _url_error(self, url: ResponseUrl | None) -> str:
         if url is None:
             return "invalid_url"
-        if url.uses >= MOST_USES:
+        if url.uses >= MAX_USES:
             return "used_url"
-        return "expired_url" if self.workspace.clock.now() - url.at > LASTS_S else ""
+        return "expired_url" if self.workspace.clock.now() - url.at > LIFETIME_S else ""
 
-    def _take(self, url: ResponseUrl, body: Any) -> None:
+    def _apply(self, url: ResponseUrl, body: Any) -> None:
         if body.get("delete_original") and url.source in self.workspace.messages:
             self.workspace.remove(url.source)
             return
@@ -89,17 +89,17 @@ class ResponseUrls:
         if body.get("replace_original") and url.source in self.workspace.messages:
             self.workspace.change(url.source, body)
             return
-        say(self.workspace, url.user, url.channel, body)
+        post_reply(self.workspace, url.user, url.channel, body)
 
 
 def check_message(body: Object) -> None:
     """Raise `Failed` if *body* is no message."""
     check_blocks(body.get("blocks") or [], "message")
     if not body.get("text") and not body.get("blocks"):
-        raise Failed("no_text")
+        raise MethodError("no_text")
 
 
-def say(workspace: Workspace, user: str, channel: str, body: Object) -> Message:
+def post_reply(workspace: Workspace, user: str, channel: str, body: Object) -> Message:
     """Post an answer: for its person alone unless it says `in_channel`."""
     ephemeral_to = None if body.get("response_type") == "in_channel" else user
-    return workspace.by_bot(channel, body, ephemeral_to=ephemeral_to)
+    return workspace.post_as_bot(channel, body, ephemeral_to=ephemeral_to)

@@ -20,25 +20,25 @@ from starlette.responses import FileResponse, JSONResponse, PlainTextResponse, R
 from starlette.routing import Route, WebSocketRoute
 from uvicorn.protocols.http.h11_impl import H11Protocol
 
-from bot.demo.slack import kept
-from bot.demo.slack.acts import Acts
-from bot.demo.slack.changes import Changes
+from bot.demo.slack import persistence
+from bot.demo.slack.changes import ChangeNotifier
 from bot.demo.slack.clock import Clock, WallClock
-from bot.demo.slack.events import Post
+from bot.demo.slack.control_api import ControlApi, NodeControls
+from bot.demo.slack.dispatcher import DeliveryDispatcher
 from bot.demo.slack.faults import Faults
 from bot.demo.slack.http_transport import HttpTransport
 from bot.demo.slack.methods.call import SCOPES, App
 from bot.demo.slack.people import Object
 from bot.demo.slack.response_urls import ResponseUrls
-from bot.demo.slack.sim import Nodes, Sim
 from bot.demo.slack.socket_mode import SocketMode
-from bot.demo.slack.web_api import WebApi, parts
-from bot.demo.slack.wire import Wire
+from bot.demo.slack.traffic_log import TrafficLog
+from bot.demo.slack.user_actions import UserActions
+from bot.demo.slack.web_api import WebApi, parse_multipart
 from bot.demo.slack.workspace import Workspace
 
 T = TypeVar("T")
 PAGE = Path(__file__).parent.parent / "page"
-KINDS = {".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
+MEDIA_TYPES = {".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".svg": "image/svg+xml"}
 CLOSE_S = 10
 # Pictures may also be served by the bot itself, on a port of its own.
 POLICY = (
@@ -58,7 +58,7 @@ class LocalSlack:
         *,
         port: int = 0,
         clock: Clock | None = None,
-        nodes: Nodes | None = None,
+        nodes: NodeControls | None = None,
         scopes: frozenset[str] = SCOPES,
         tiers: bool = True,
         command: str = "/pve-cluster",
@@ -73,12 +73,12 @@ class LocalSlack:
         self.clock = clock or WallClock()
         self.workspace = _workspace(self.clock, file)
         self.socket_mode = SocketMode(self.clock, self.faults, self.workspace.changes)
-        wire = Wire(self.clock)
-        self._post = Post(self.socket_mode, self.faults, self.clock, wire)
+        wire = TrafficLog(self.clock)
+        self._post = DeliveryDispatcher(self.socket_mode, self.faults, self.clock, wire)
         self.response_urls = ResponseUrls(self.workspace, self.faults, self.url, wire)
         self.web_api = WebApi(self.workspace, self.app, self.faults, self.url, self._new_socket_url, wire, tiers)
-        self.acts = Acts(self.workspace, self._post, self.response_urls, self.app)
-        self.sim = Sim(self.acts, self.faults, nodes or Nodes(), self.sim_token, wire, tuple(commands))
+        self.acts = UserActions(self.workspace, self._post, self.response_urls, self.app)
+        self.sim = ControlApi(self.acts, self.faults, nodes or NodeControls(), self.sim_token, wire, tuple(commands))
         self._server = _Server(_config(self._routes()))
         self._thread = Thread(target=self._run, name="local-slack", daemon=True)
         self._loop: asyncio.AbstractEventLoop | None = None
@@ -175,7 +175,7 @@ class LocalSlack:
         file = self.workspace.files.get(request.path_params["file"])
         body = await request.body()
         kind = request.headers.get("content-type", "")
-        content = next(iter(parts(kind, body).values())) if kind.startswith("multipart/") else body
+        content = next(iter(parse_multipart(kind, body).values())) if kind.startswith("multipart/") else body
         if file is None or file.content is not None or len(content) != file.length:
             return PlainTextResponse("upload failed", 400)
         file.content = content
@@ -192,7 +192,7 @@ class _Server(uvicorn.Server):
         self.ready.set()
 
 
-class _Cuttable(H11Protocol):
+class _ExposedTransportProtocol(H11Protocol):
     """Lets a request reach its own connection, to cut it or to stop reading from it."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as uvicorn has it
@@ -203,7 +203,7 @@ class _Cuttable(H11Protocol):
 def _config(app: Starlette) -> uvicorn.Config:
     return uvicorn.Config(
         app,
-        http=_Cuttable,
+        http=_ExposedTransportProtocol,
         ws="websockets-sansio",
         lifespan="off",
         log_config=None,
@@ -219,14 +219,14 @@ async def _page(request: Request) -> Response:
     if request.headers.get("host", "").rpartition(":")[0] not in {"127.0.0.1", "localhost", "[::1]"}:
         return JSONResponse({"error": "wrong Host"}, 403)
     file = PAGE / (request.path_params["name"] or "index.html")
-    if file.parent != PAGE or file.suffix not in KINDS or not file.is_file():
+    if file.parent != PAGE or file.suffix not in MEDIA_TYPES or not file.is_file():
         return PlainTextResponse("not found", 404)
     headers = {
         "Content-Security-Policy": POLICY,
         "Referrer-Policy": "no-referrer",
         "Cache-Control": "no-store",
     }
-    return FileResponse(file, media_type=KINDS[file.suffix], headers=headers)
+    return FileResponse(file, media_type=MEDIA_TYPES[file.suffix], headers=headers)
 
 
 def _secret() -> str:
@@ -235,8 +235,8 @@ def _secret() -> str:
 
 def _workspace(clock: Clock, file: Path | None) -> Workspace:
     """As *file* has it, which then follows each change."""
-    workspace = Workspace(clock, Changes())
+    workspace = Workspace(clock, ChangeNotifier())
     if file is not None:
-        kept.read(file, workspace)
-        workspace.changes.also = lambda: kept.write(file, workspace)
+        persistence.read(file, workspace)
+        workspace.changes.also = lambda: persistence.write(file, workspace)
     return workspace

@@ -11,13 +11,13 @@ from uuid import NAMESPACE_URL, uuid5
 from starlette.responses import Response
 from starlette.websockets import WebSocket, WebSocketDisconnect
 
-from bot.demo.slack.changes import Changes
+from bot.demo.slack.changes import ChangeNotifier
 from bot.demo.slack.clock import Clock
 from bot.demo.slack.delivery import ACK_S, NOT_DELIVERED, TIMEOUT, Ack, Delivery
 from bot.demo.slack.faults import Faults
 from bot.demo.slack.people import APP, Object
 
-MOST_CONNECTIONS = 10
+MAX_CONNECTIONS = 10
 REFRESH_S = 18_060
 REFRESH_WHEN_DEBUGGING_S = 360
 HOST = "applink-local"
@@ -29,7 +29,7 @@ class SocketMode:
 
     clock: Clock
     faults: Faults
-    changes: Changes
+    changes: ChangeNotifier
     greeted: int = 0
     sockets: list[WebSocket] = field(default_factory=list)
     tickets: set[str] = field(default_factory=set)
@@ -38,7 +38,7 @@ class SocketMode:
     _later: set[asyncio.Task[None]] = field(default_factory=set)
 
     def __post_init__(self) -> None:
-        self.faults.on_switch.append(self._switched)
+        self.faults.on_switch.append(self._on_fault)
 
     def new_ticket(self) -> str:
         self._counted += 1
@@ -51,14 +51,14 @@ class SocketMode:
         ticket = socket.query_params.get("ticket", "")
         known = ticket in self.tickets
         self.tickets.discard(ticket)  # good for one attempt, also a refused one
-        if not known or self.faults.strikes("refuse_upgrade"):
+        if not known or self.faults.consume("refuse_upgrade"):
             await socket.send_denial_response(Response(status_code=408))
             return
         await socket.accept()
-        if len(self.sockets) >= MOST_CONNECTIONS:
-            await _say_goodbye(socket, "too_many_websockets")
+        if len(self.sockets) >= MAX_CONNECTIONS:
+            await _disconnect(socket, "too_many_websockets")
             return
-        await self._talk(socket, debugging=socket.query_params.get("debug_reconnects") == "true")
+        await self._receive_loop(socket, debugging=socket.query_params.get("debug_reconnects") == "true")
 
     async def deliver(self, delivery: Delivery) -> Ack:
         if not self.sockets:
@@ -69,7 +69,7 @@ class SocketMode:
         answer: asyncio.Future[Object] = asyncio.get_running_loop().create_future()
         self.acks[envelope_id] = answer
         try:
-            return await self._sent(envelope(envelope_id, delivery), answer, begun)
+            return await self._send_and_wait(envelope(envelope_id, delivery), answer, begun)
         finally:
             del self.acks[envelope_id]
 
@@ -79,7 +79,7 @@ class SocketMode:
         for socket in list(self.sockets):
             await socket.close(1001)
 
-    async def _sent(self, text: str, answer: asyncio.Future[Object], begun: float) -> Ack:
+    async def _send_and_wait(self, text: str, answer: asyncio.Future[Object], begun: float) -> Ack:
         if not self.faults.is_on("silent_socket"):
             socket = self.sockets[self._counted % len(self.sockets)]
             try:
@@ -97,7 +97,7 @@ class SocketMode:
             else Ack(error=TIMEOUT, took_s=took_s)
         )
 
-    async def _talk(self, socket: WebSocket, *, debugging: bool) -> None:
+    async def _receive_loop(self, socket: WebSocket, *, debugging: bool) -> None:
         self.sockets.append(socket)
         lasts_s = REFRESH_WHEN_DEBUGGING_S if debugging else REFRESH_S
         try:
@@ -106,23 +106,23 @@ class SocketMode:
             else:
                 await socket.send_text(json.dumps(_hello(len(self.sockets), lasts_s)))
                 self.greeted += 1
-                self.changes.happened()
+                self.changes.notify()
             while True:
-                self._heard(await socket.receive_text())
+                self._on_ack(await socket.receive_text())
         except WebSocketDisconnect:
             pass
         finally:
             self.sockets.remove(socket)
-            self.changes.happened()
+            self.changes.notify()
 
-    def _heard(self, text: str) -> None:
+    def _on_ack(self, text: str) -> None:
         """An ack names its envelope; one that nobody waits for any more is too late."""
         said = json.loads(text)
         answer = self.acks.get(said.get("envelope_id", ""))
         if answer is not None and not answer.done():
             answer.set_result(said)
 
-    def _switched(self, name: str, on: bool) -> None:  # noqa: FBT001 # the signature of Faults.on_switch
+    def _on_fault(self, name: str, on: bool) -> None:  # noqa: FBT001 # the signature of Faults.on_switch
         if name == "silent_socket":
             for socket in self.sockets:
                 (_pause if on else _resume)(socket)
@@ -130,7 +130,7 @@ class SocketMode:
             for socket in self.sockets:
                 socket.state.transport.abort()
         elif name.startswith("disconnect_") and on:
-            self._later |= {asyncio.ensure_future(_say_goodbye(one, name[11:])) for one in self.sockets}
+            self._later |= {asyncio.ensure_future(_disconnect(one, name[11:])) for one in self.sockets}
 
 
 def envelope(envelope_id: str, delivery: Delivery) -> str:
@@ -154,7 +154,7 @@ def _hello(number: int, lasts_s: int) -> Object:
     }
 
 
-async def _say_goodbye(socket: WebSocket, reason: str) -> None:
+async def _disconnect(socket: WebSocket, reason: str) -> None:
     """Say why, and close: at once, except for the warning (the close follows some ten seconds later)."""
     await socket.send_text(json.dumps({"type": "disconnect", "reason": reason, "debug_info": {"host": HOST}}))
     if reason != "warning":

@@ -16,10 +16,10 @@ from starlette.requests import Request
 from starlette.responses import JSONResponse, Response
 
 from bot.demo.slack.faults import RETRY_AFTER_S, SLOW_S, Faults
-from bot.demo.slack.methods.call import App, Call, Failed, Method, invalid_arguments
+from bot.demo.slack.methods.call import App, Method, MethodCall, MethodError, invalid_arguments
 from bot.demo.slack.methods.registry import METHODS
 from bot.demo.slack.people import Object
-from bot.demo.slack.wire import Wire
+from bot.demo.slack.traffic_log import TrafficLog
 from bot.demo.slack.workspace import Workspace
 
 BURST = 10  # chat.postMessage: one a second in a channel, short bursts allowed
@@ -32,7 +32,7 @@ class WebApi:
     faults: Faults
     base_url: str
     new_ticket: Callable[[], str]
-    wire: Wire
+    wire: TrafficLog
     tiers: bool = True
     calls: list[tuple[str, Object]] = field(default_factory=list)
     _times: dict[tuple[str, str], list[float]] = field(default_factory=dict)
@@ -44,13 +44,13 @@ class WebApi:
         if self.latency_s:
             await request.body()  # the client may be gone afterwards
             await asyncio.sleep(self.latency_s)
-        if self.faults.strikes("web_api_down"):
+        if self.faults.consume("web_api_down"):
             return Response("upstream connect error", 503)
-        if self.faults.strikes("slow"):
+        if self.faults.consume("slow"):
             await self.workspace.clock.sleep(SLOW_S)
         name = request.path_params["method"]
         try:
-            given = arguments(request.headers.get("content-type", ""), await request.body())
+            given = parse_arguments(request.headers.get("content-type", ""), await request.body())
         except ValueError:
             return JSONResponse({"ok": False, "error": "invalid_json"})
         given = dict(request.query_params) | given
@@ -60,41 +60,41 @@ class WebApi:
             return JSONResponse({"ok": False, "error": "ratelimited"}, 429, {"Retry-After": str(wait_s)})
         answer = self._result(name, request.headers.get("authorization", ""), given)
         self.wire.note("slack", name, (given, answer))
-        if self.faults.strikes("cut_before_answer"):
+        if self.faults.consume("cut_before_answer"):
             request.state.transport.abort()
         return JSONResponse(answer, headers={"X-OAuth-Scopes": ",".join(sorted(self.app.scopes))})
 
     def _result(self, name: str, authorization: str, args: Object) -> Object:
         try:
-            method = self._allowed(name, authorization.removeprefix("Bearer").strip() or str(args.pop("token", "")))
+            method = self._authorize(name, authorization.removeprefix("Bearer").strip() or str(args.pop("token", "")))
             self.calls.append((name, args))
             if name in self.errors:
                 return {"ok": False, "error": self.errors[name]}
             missing = [one for one in method.required if args.get(one) in (None, "")]
             if missing:
                 raise invalid_arguments(*(f"missing required field: {one}" for one in missing))
-            call = Call(args, self.workspace, self.app, self.base_url, self.new_ticket)
+            call = MethodCall(args, self.workspace, self.app, self.base_url, self.new_ticket)
             return {"ok": True} | method.run(call)
-        except Failed as failed:
+        except MethodError as failed:
             return {"ok": False, "error": failed.error} | failed.more
 
-    def _allowed(self, name: str, token: str) -> Method:
+    def _authorize(self, name: str, token: str) -> Method:
         method = METHODS.get(name)
         if method is None:
-            raise Failed("unknown_method", req_method=name)
+            raise MethodError("unknown_method", req_method=name)
         if not token:
-            raise Failed("not_authed")
+            raise MethodError("not_authed")
         if token not in {self.app.bot_token, self.app.app_token}:
-            raise Failed("invalid_auth")
+            raise MethodError("invalid_auth")
         if (token == self.app.app_token) != (method.token == "app"):
-            raise Failed("not_allowed_token_type")
+            raise MethodError("not_allowed_token_type")
         for scope in method.scopes:
-            _need(scope, self.app)
+            _require_scope(scope, self.app)
         return method
 
     def _wait_s(self, name: str, args: Object) -> int:
         """Seconds to wait before this call may be made; 0 if now. Counts it."""
-        if self.faults.strikes("rate_limited"):
+        if self.faults.consume("rate_limited"):
             return RETRY_AFTER_S
         method = METHODS.get(name)
         if method is None or not self.tiers:
@@ -112,7 +112,7 @@ class WebApi:
         return 0
 
 
-def arguments(content_type: str, body: bytes) -> Object:
+def parse_arguments(content_type: str, body: bytes) -> Object:
     """What was sent: a form, JSON, multipart, or nothing. Raise `ValueError` for broken JSON."""
     if not body:
         return {}
@@ -122,11 +122,11 @@ def arguments(content_type: str, body: bytes) -> Object:
             raise ValueError("not an object")
         return found
     if content_type.startswith("multipart/form-data"):
-        return {name: value.decode() for name, value in parts(content_type, body).items()}
+        return {name: value.decode() for name, value in parse_multipart(content_type, body).items()}
     return dict(parse_qsl(body.decode(), keep_blank_values=True))
 
 
-def parts(content_type: str, body: bytes) -> dict[str, bytes]:
+def parse_multipart(content_type: str, body: bytes) -> dict[str, bytes]:
     """The named parts of a multipart body."""
     head = f"Content-Type: {content_type}\r\n\r\n".encode()
     message = email.parser.BytesParser(policy=email.policy.HTTP).parsebytes(head + body)
@@ -142,6 +142,6 @@ def _content(part: Any) -> bytes:
     return payload if isinstance(payload, bytes) else b""
 
 
-def _need(scope: str, app: App) -> None:
+def _require_scope(scope: str, app: App) -> None:
     if scope not in app.scopes:
-        raise Failed("missing_scope", needed=scope, provided=",".join(sorted(app.scopes)))
+        raise MethodError("missing_scope", needed=scope, provided=",".join(sorted(app.scopes)))

@@ -7,7 +7,7 @@ from collections import Counter
 from copy import deepcopy
 from dataclasses import dataclass, field
 
-from bot.demo.slack.changes import Changes
+from bot.demo.slack.changes import ChangeNotifier
 from bot.demo.slack.clock import Clock
 from bot.demo.slack.people import BOT, BOT_USER, CHANNELS, GROUPS, PEOPLE, Channel, Group, Object, Person
 
@@ -28,7 +28,7 @@ class Message:
     metadata: Object | None = None
     files: list[Object] = field(default_factory=list)
 
-    def shown(self) -> Object:
+    def to_json(self) -> Object:
         """The message object of the Web API."""
         shown: Object = {"type": "message", "user": self.user, "text": self.text, "ts": self.ts}
         shown |= {"blocks": self.blocks} if self.blocks else {}
@@ -89,7 +89,7 @@ class Workspace:
     """All that is kept. Ids are counted, so that two runs are alike."""
 
     clock: Clock
-    changes: Changes
+    changes: ChangeNotifier
     people: dict[str, Person] = field(default_factory=lambda: {one.id: one for one in PEOPLE})
     groups: dict[str, Group] = field(default_factory=lambda: {one.id: one for one in GROUPS})
     channels: dict[str, Channel] = field(default_factory=lambda: {one.id: one for one in CHANNELS})
@@ -121,10 +121,10 @@ class Workspace:
     def post(self, message: Message) -> Message:
         message.blocks = self.with_ids(message.blocks)
         self.messages.append(message)
-        self.changes.happened()
+        self.changes.notify()
         return message
 
-    def by_bot(self, channel: str, body: Object, *, ephemeral_to: str | None = None) -> Message:
+    def post_as_bot(self, channel: str, body: Object, *, ephemeral_to: str | None = None) -> Message:
         """Post what the bot sends; *body* was checked."""
         said = Message(channel, self.new_ts(), BOT_USER, body.get("text") or "", body.get("blocks") or [])
         said.bot_id, said.ephemeral_to = BOT, ephemeral_to
@@ -135,11 +135,11 @@ class Workspace:
         message.text = body.get("text") or ""
         message.blocks = self.with_ids(body.get("blocks") or [])
         message.edited = self.new_ts()
-        self.changes.happened()
+        self.changes.notify()
 
     def remove(self, message: Message) -> None:
         self.messages.remove(message)
-        self.changes.happened()
+        self.changes.notify()
 
     def find(self, channel: str, ts: str) -> Message | None:
         return next((one for one in self.messages if (one.channel, one.ts) == (channel, ts)), None)

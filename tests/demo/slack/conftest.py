@@ -7,7 +7,7 @@ from collections.abc import Iterator
 import pytest
 
 from bot.demo.slack.server import LocalSlack
-from tests.demo.slack.running import running_slack
+from tests.demo.slack.helpers import running_slack
 
 
 @pytest.fixture

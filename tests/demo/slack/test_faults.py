@@ -7,7 +7,7 @@ import asyncio
 import aiohttp
 import pytest
 
-from tests.demo.slack.running import Person, app_of, call, connected, running_slack, sim, until
+from tests.demo.slack.helpers import Person, app_of, call, connected, running_slack, sim, until
 
 pytestmark = pytest.mark.integration
 

@@ -10,8 +10,8 @@ import pytest
 from slack_sdk.errors import SlackApiError
 
 from bot.demo.slack.methods.call import SCOPES
-from tests.demo.slack.hand_clock import HandClock
-from tests.demo.slack.running import SECTION, call, client_of, running_slack, sim
+from tests.demo.slack.helpers import SECTION, call, client_of, running_slack, sim
+from tests.demo.slack.manual_clock import ManualClock
 
 
 async def test_auth_test_names_the_scopes_in_its_header(local_slack):
@@ -129,7 +129,7 @@ async def test_every_wire_form_says_the_same(local_slack, form):
 
 
 async def test_a_tier_that_is_used_up_says_when_to_come_back():
-    clock = HandClock()
+    clock = ManualClock()
     with running_slack(clock=clock) as slack:
         answers = [await call(slack, "usergroups.list") for _ in range(21)]
         assert [one["status"] for one in answers] == [200] * 20 + [429]

@@ -5,17 +5,24 @@ from enum import EnumType
 
 from typer.main import get_command
 
-from bot.audit.typed import Filter, Format
+from bot.app.factories.base import all_actions
 from bot.cli import app
-from bot.command_line import SLASH
-from bot.config import Config
-from bot.event import Kind
-from bot.filter_words import KEYS
-from bot.french_words import ACTIONS, VERBS, says, with_action
-from bot.help import with_help
-from bot.known_words import ALIASES, OLD_OPTIONS, meant
-from bot.usage import common, options, positionals
-from bot.wiring import all_actions
+from bot.commands.aliases import (
+    ALIASES,
+    FRENCH_ACTIONS,
+    FRENCH_SUBCOMMANDS,
+    OLD_OPTIONS,
+    expand_alias,
+    matches_keyword,
+    translate_action,
+)
+from bot.commands.audit_filters import FILTER_ALIASES
+from bot.commands.help import with_help
+from bot.commands.parser import SLASH
+from bot.commands.usage import common_options, options, positionals
+from bot.config.loader import Config
+from bot.core.events import EventType
+from bot.services.audit.args import Filter, Format
 from tests.release.surface import ROOT, Entries
 
 
@@ -38,7 +45,7 @@ def slash_commands() -> Entries:
         for verb in action.verbs:
             path = f"{SLASH} {name}" if verb.name == name else f"{SLASH} {name} {verb.name}"
             arguments = {f"ARG{n}": word for n, word in enumerate(positionals(verb), 1)}
-            arguments |= {w.option + ("" if w.is_flag else "="): w for w in (*options(verb), *common(verb))}
+            arguments |= {w.option + ("" if w.is_flag else "="): w for w in (*options(verb), *common_options(verb))}
             yield path, arguments
             for label, word in arguments.items():
                 if isinstance(word.kind, EnumType):
@@ -46,11 +53,14 @@ def slash_commands() -> Entries:
 
 
 def slash_aliases() -> Entries:
-    yield from ((f"French action {with_action([word])[0]}", [word]) for word in ACTIONS)
-    yield from ((f"French subcommand {verb}", [w for w in words if says(w, verb)]) for verb, words in VERBS.items())
-    yield from ((f"audit filter {Filter(f'{key}:x').name}", [key]) for key in KEYS)
+    yield from ((f"French action {translate_action([word])[0]}", [word]) for word in FRENCH_ACTIONS)
+    yield from (
+        (f"French subcommand {verb}", [w for w in words if matches_keyword(w, verb)])
+        for verb, words in FRENCH_SUBCOMMANDS.items()
+    )
+    yield from ((f"audit filter {Filter(f'{key}:x').name}", [key]) for key in FILTER_ALIASES)
     yield from ((f"option {new}", [old]) for old, new in OLD_OPTIONS.items())
-    yield from ((f"shell {' '.join(words)}", meant(words)) for words in ALIASES)
+    yield from ((f"shell {' '.join(words)}", expand_alias(words)) for words in ALIASES)
 
 
 def config_keys() -> Entries:
@@ -81,7 +91,7 @@ def alerts() -> Entries:
 
 
 def event_kinds() -> Entries:
-    return ((kind.value.partition(".")[0], [kind.value]) for kind in Kind)
+    return ((kind.value.partition(".")[0], [kind.value]) for kind in EventType)
 
 
 def export_formats() -> Entries:

@@ -19,21 +19,25 @@ from urllib.request import urlopen
 
 from slack_bolt.async_app import AsyncApp
 
-from bot import store, wiring
-from bot.act import Deed
+from bot import store
+from bot.app.container import SharedResources, build_container
+from bot.app.factories import base
+from bot.app.web.reloadable import ReloadableApp
+from bot.approvals.messages import InteractionType
 from bot.cli import main
-from bot.cli.doing import account
-from bot.config import database_url
+from bot.cli.do import shell_account
+from bot.config.loader import database_url
 from bot.demo.slack.server import LocalSlack
-from bot.parts import Ground, put_together
-from bot.slack import clicks, editing, filling, forms, parts
-from bot.slack.wizard import inputs, pages
-from bot.slack.wizard.draft import Page
-from bot.steady import now_us
-from bot.store.copying import Copied, copy
-from bot.web.front import Front
-from tests.demo.asking import Card, cards, until
-from tests.demo.running import Demo, running_demo
+from bot.services.clock import now_us
+from bot.slack.handlers import buttons as handlers_buttons
+from bot.slack.handlers import conf_editor
+from bot.slack.views import block_kit, command_form
+from bot.slack.views import modals as views_modals
+from bot.slack.views.wizard import inputs, pages
+from bot.slack.views.wizard.draft import Page
+from bot.store.admin.copy import CopyResult, copy_database
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, cards, until
 from tests.release.surface import Entries, format_entries
 
 READS = (
@@ -93,7 +97,7 @@ def _keys(path: str, value: object, opaque: tuple[str, ...] = ()) -> Entries:
 
 def collect(folder: Path) -> dict[str, list[str]]:
     (folder / "policy.toml").write_text(
-        f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{account().user}"]\n'
+        f'[people.alice]\naccounts = ["T0LOCAL/U0ALICE"]\nlogins = ["{shell_account().user}"]\n'
     )
     cli = Cli()
     with running_demo(folder, "--http") as demo, chdir(folder):
@@ -155,7 +159,9 @@ def _run_offline_commands(cli: Cli) -> None:
     cli.run("audit checkpoint")  # pruning keeps the newest checkpoint, so it needs two
     cli.run("audit prune --keep 0 --to .")
     # Only the output matters here, and a real copy needs a PostgreSQL server.
-    with patch.object(sys.modules[copy.__module__], copy.__name__, return_value=Copied("target", 1, "00")):
+    with patch.object(
+        sys.modules[copy_database.__module__], copy_database.__name__, return_value=CopyResult("target", 1, "00")
+    ):
         cli.run("db copy --to sqlite:///unused.db")
 
 
@@ -175,15 +181,17 @@ def _run_recovery(cli: Cli) -> None:
 
 async def _inspect_application(config_file: Path) -> dict[str, list[str]]:
     """Build the application as `serve` does, without starting it."""
-    config = wiring.load(config_file)
+    config = base.load_config(config_file)
     with ExitStack() as stack:
-        engine = store.ready_engine(database_url(config))
+        engine = store.open_checked_engine(database_url(config))
         stack.callback(engine.dispose)
         spies = {
             kind: stack.enter_context(patch.object(AsyncApp, kind, autospec=True, side_effect=getattr(AsyncApp, kind)))
             for kind in ("action", "view", "view_closed", "event")
         }
-        built = put_together(config, Ground(engine, store.SqlInbox(engine, now_us), Front(), None), stack)
+        built = build_container(
+            config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), None), stack
+        )
         listeners = {kind: [call.args[1] for call in spy.call_args_list] for kind, spy in spies.items()}
         routes = [*built.web.routes, *stack.enter_context(closing(LocalSlack())).sim.routes()]
         return {
@@ -203,14 +211,21 @@ def _metrics(registry) -> Entries:
 
 def _slack_ids(listeners: dict[str, list]) -> Entries:
     """Yield the ids that the views define and that a listener other than the catch-all accepts."""
-    modals = [f"form/{kind}" for kind in forms.KINDS]
+    modals = [f"form/{kind}" for kind in views_modals.KINDS]
     wizard = [pages.ASK, pages.AGAIN, pages.DEVICE, f"wizard/{Page.HOSTS}", f"wizard/{Page.NETWORKS}"]
-    buttons = [*Deed, *modals, clicks.AGAIN, parts.ASK, parts.FILL, *(f"turn/{n}" for n in range(10))]
+    buttons = [
+        *InteractionType,
+        *modals,
+        handlers_buttons.AGAIN,
+        block_kit.COMMAND_ACTION_ID,
+        block_kit.FORM_ACTION_ID,
+        *(f"turn/{n}" for n in range(10)),
+    ]
     buttons += [f"{pages.BACK}/{page}" for page in (Page.HOSTS, Page.NETWORKS)]
-    buttons += [inputs.CHOSEN + name for name in (pages.HOSTS, pages.FIRST, pages.LINK0, pages.LINK1)]
+    buttons += [inputs.ACTION_PREFIX + name for name in (pages.HOSTS, pages.FIRST, pages.LINK0, pages.LINK1)]
     candidates = {
         "action": buttons,
-        "view": [*modals, *wizard, editing.EDITED, filling.FILLED],
+        "view": [*modals, *wizard, conf_editor.CALLBACK_ID, command_form.CALLBACK_ID],
         "view_closed": wizard,
         "event": ["app_home_opened"],
     }

@@ -16,15 +16,15 @@ from typing import Any
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
 
-from bot.cli.doing import account
+from bot.cli.do import shell_account
 from bot.demo.cluster.simulated import SimulatedCluster, pve_new
 from bot.demo.nodes import SimulatedNodes
-from bot.demo.run import Around, Wanted
+from bot.demo.run import DemoEnvironment, DemoOptions
 from bot.demo.slack.server import LocalSlack
 from bot.store import open_engine
-from tests.demo.asking import until
-from tests.demo.running import ENGLISH, Site
-from tests.program import Program
+from tests.demo.demo_process import ENGLISH, Site
+from tests.demo.request_cards import until
+from tests.support.program import Program
 
 # A plan records the port and host key of each node it runs on. These ports are below Linux's ephemeral range.
 PORTS = {"pve01": 29411, "new01": 29412}
@@ -84,7 +84,7 @@ def deploy(folder: Path, url: str, *, cooldown: bool = True) -> Iterator[Deploym
         (folder / name).write_text(secret)
     (folder / "host_keys.json").write_text(json.dumps({node: _host_key(node) for node in PORTS}))
     (folder / "node_ports.json").write_text(json.dumps(PORTS))
-    people = f'[people.operator]\naccounts = ["T0LOCAL/U0CAROL"]\nlogins = ["{account().user}"]\n'
+    people = f'[people.operator]\naccounts = ["T0LOCAL/U0CAROL"]\nlogins = ["{shell_account().user}"]\n'
     policy = '[[policy]]\nclusters = ["pve-prod"]\nactions = ["ha"]\ncooldown_min = 1\n' if cooldown else ""
     (folder / "policy.toml").write_text(SETTINGS + people + policy)
     with (
@@ -94,7 +94,7 @@ def deploy(folder: Path, url: str, *, cooldown: bool = True) -> Iterator[Deploym
         LocalSlack() as slack,
     ):
         assert {node: nodes.endpoints[node].port for node in PORTS} == PORTS, "A port that the fixture needs is in use"
-        around = Around(Wanted(), folder, slack, nodes)
+        around = DemoEnvironment(DemoOptions(), folder, slack, nodes)
         around.write()
         around.connect(0)
         config = folder / "config.toml"

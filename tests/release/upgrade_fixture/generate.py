@@ -14,13 +14,13 @@ from tempfile import TemporaryDirectory
 from typing import Self
 
 from bot import store
-from bot.cli.doing import do
-from bot.cli.prune import prune
-from bot.steady import go_on_from
-from tests.demo.asking import ask, until
+from bot.cli.audit_prune import prune
+from bot.cli.do import do
+from bot.services.clock import advance_to
+from tests.demo.request_cards import submit_request, until
 from tests.demo.test_wizard import HOSTS, NETWORKS, NEW, opened, page, sends
 from tests.release.upgrade_fixture.deployment import Deployment, deploy
-from tests.store.postgres import running
+from tests.store.postgres import running_postgres
 
 START_US = 4_102_488_000_000_000  # 2100-01-01 12:00 UTC
 OUTBOX_EMPTY = "NOT EXISTS (SELECT 1 FROM outbox WHERE done_us IS NULL)"
@@ -38,7 +38,7 @@ def wait_for(site: Deployment, condition: str) -> None:
 
 
 def run_request(site: Deployment, line: str) -> None:
-    card = ask(site, line)
+    card = submit_request(site, line)
     card.click("U0BOB", "approve")
     card.becomes("done")
     until(lambda: card.thread or None)
@@ -64,13 +64,13 @@ def populate(site: Deployment) -> None:
 
 def add_open_requests(site: Deployment) -> None:
     with site.serving():
-        ask(site, "create pve-new --node new01", channel=NEW)
-        card = ask(site, "ha add 100")
+        submit_request(site, "create pve-new --node new01", channel=NEW)
+        card = submit_request(site, "ha add 100")
         card.click("U0BOB", "approve")
         until(lambda: "Approved by" in card.text or None)
         wait_for(site, OUTBOX_EMPTY)
     # The bot stopped during the cooldown. Record a command after its end, so that the request is due at the next start.
-    go_on_from(site.events()[-1]["at_us"] + 61_000_000)
+    advance_to(site.events()[-1]["at_us"] + 61_000_000)
     with suppress(SystemExit):
         do(site.folder / "config.toml", ["requests"])
 
@@ -105,7 +105,7 @@ def main(target: Path) -> None:
         generate(f"sqlite:///{name}/bot.db", target / "sqlite")
         with closing(sqlite3.connect(f"{name}/bot.db")) as database:
             (target / "sqlite/dump.sql").write_text("\n".join(database.iterdump()) + "\n")
-    with running() as server:
+    with running_postgres() as server:
         url = server.new("fixture")
         generate(url, target / "postgresql")
         dump = subprocess.check_output([server.bin / "pg_dump", "--inserts", "--no-owner", url], text=True)

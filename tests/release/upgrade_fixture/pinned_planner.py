@@ -7,19 +7,20 @@ import json
 import os
 from dataclasses import replace
 
-from bot import plan, propose
 from bot.cli import main
+from bot.commands import planner as commands_planner
+from bot.core import plan
 
 
 def pin_plans(texts: list[str]) -> None:
-    pinned = {stored.action: stored for stored in map(plan.read, texts)}
-    live_planner = propose.plan
+    pinned = {stored.action: stored for stored in map(plan.parse_plan, texts)}
+    live_planner = commands_planner.build_plan
 
     def planner(*args: object, **kwargs: object) -> plan.Plan:
         live = live_planner(*args, **kwargs)
         return replace(live, steps=pinned[live.action].steps, rests_on=pinned[live.action].rests_on)
 
-    propose.plan = planner
+    commands_planner.build_plan = planner
 
 
 if __name__ == "__main__":

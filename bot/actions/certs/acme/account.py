@@ -6,21 +6,18 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from shlex import join
 
-from bot.action import Finding, Json, Level, Report, Step, Votes, no
 from bot.actions.certs import steps
-from bot.actions.certs.acme import check as forbids
-from bot.actions.certs.acme import refusals
-from bot.actions.certs.acme import words as said
-from bot.actions.certs.acme.facts import Facts
-from bot.actions.certs.acme.facts import rests_on as resting
-from bot.actions.certs.acme.typed import AcmeId, Directory, Mail
-from bot.actions.certs.facts import votes_of
-from bot.cluster import guard
-from bot.text import Text, same
+from bot.actions.certs.acme import checks, messages
+from bot.actions.certs.acme.args import AcmeId, DirectoryUrl, EmailAddress
+from bot.actions.certs.acme.facts import Facts, acme_preconditions
+from bot.actions.certs.facts import current_votes
+from bot.cluster.changes import guards
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, verbatim
 
-LETS_ENCRYPT = Directory("https://acme-v02.api.letsencrypt.org/directory")
-LETS_ENCRYPT_STAGING = Directory("https://acme-staging-v02.api.letsencrypt.org/directory")
-LIMIT_S = 120
+LETS_ENCRYPT = DirectoryUrl("https://acme-v02.api.letsencrypt.org/directory")
+LETS_ENCRYPT_STAGING = DirectoryUrl("https://acme-staging-v02.api.letsencrypt.org/directory")
+TIMEOUT_S = 120
 # pvenode asks on its standard input whether the authority's terms are agreed to; a unit has none to type on.
 _SCRIPT = """printf 'y\\n' | pvenode acme account register "$1" "$2" --directory "$3\""""
 
@@ -28,70 +25,85 @@ _SCRIPT = """printf 'y\\n' | pvenode acme account register "$1" "$2" --directory
 @dataclass(frozen=True)
 class Args:
     name: AcmeId
-    mail: Mail
-    directory: Directory = field(default=LETS_ENCRYPT, kw_only=True)
+    mail: EmailAddress
+    directory: DirectoryUrl = field(default=LETS_ENCRYPT, kw_only=True)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
     return [
-        *forbids.on(facts.one, facts),
-        *_there(args, facts),
-        Finding(Level.WARNING, TERMS),
-        Finding(Level.NOTE, CONTACT),
-        *_binding_limit(args, facts),
+        *checks.check_node(facts.executor, facts),
+        *_check_name_free(args, facts),
+        Finding(Severity.WARNING, TERMS),
+        Finding(Severity.NOTE, CONTACT),
+        *_eab_note(args, facts),
     ]
 
 
-def _binding_limit(args: Args, facts: Facts) -> tuple[Finding, ...]:
+def _eab_note(args: Args, facts: Facts) -> tuple[Finding, ...]:
     """Pvenode prompts for a key ID and a key when the CA requires them (pve-manager, acme_register in CLI/pvenode.pm)."""
     if args.directory in {LETS_ENCRYPT, LETS_ENCRYPT_STAGING}:
         return ()
     command = join(("pvenode", "acme", "account", "register", args.name, args.mail, "--directory", args.directory))
-    return (Finding(Level.NOTE, NO_EAB, REGISTER_MANUALLY.fill(node=facts.one, command=command)),)
+    return (Finding(Severity.NOTE, NO_EAB, REGISTER_MANUALLY.format(node=facts.executor, command=command)),)
 
 
-def _there(args: Args, facts: Facts) -> Iterator[Finding]:
+def _check_name_free(args: Args, facts: Facts) -> Iterator[Finding]:
     if args.name in facts.account_names:
-        yield no(refusals.ACCOUNT_THERE.fill(name=args.name), said.LOOK)
+        yield blocker(checks.ACCOUNT_THERE.format(name=args.name), messages.SEE_LIST)
 
 
-def words(args: Args, _facts: Facts) -> Text:
-    return WORDS.fill(name=args.name, directory=args.directory, mail=args.mail)
+def summarize(args: Args, _facts: Facts) -> Text:
+    return SUMMARY.format(name=args.name, directory=args.directory, mail=args.mail)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     argv = ("sh", "-c", _SCRIPT, "register-acme", args.name, args.mail, args.directory)
-    guarded = guard.guard(*steps.standing(facts.one, facts))
-    return (Step(facts.one, TITLE.fill(name=args.name), argv, guarded, timeout_s=LIMIT_S, marker=said.DONE_MARKER),)
+    guarded = guards.build_guard(*steps.node_guards(facts.executor, facts))
+    return (
+        Step(
+            facts.executor,
+            TITLE.format(name=args.name),
+            argv,
+            guarded,
+            timeout_s=TIMEOUT_S,
+            marker=messages.DONE_MARKER,
+        ),
+    )
 
 
-def rests_on(_args: Args, facts: Facts) -> dict[str, Json]:
-    return resting(facts.one, facts)
+def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
+    return acme_preconditions(facts.executor, facts)
 
 
-def votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = votes_of(facts, facts.one)
+def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now = current_votes(facts, facts.executor)
     return now, now
 
 
-def undo(args: Args, facts: Facts) -> Text:
-    return UNDO.fill(node=facts.one, name=args.name)
+def describe_undo(args: Args, facts: Facts) -> Text:
+    return UNDO.format(node=facts.executor, name=args.name)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
     data: dict[str, Json] = {"account": args.name, "accounts": [*sorted(after.account_names)]}
     if not after.accounts.by_node:
-        return Report(Level.UNKNOWN, said.NO_ANSWER.fill(node=before.one), next=(said.LOOK,), data=data)
+        return Report(
+            Severity.UNKNOWN, messages.NO_ANSWER.format(node=before.executor), next=(messages.SEE_LIST,), data=data
+        )
     if args.name not in after.account_names:
-        return Report(Level.BAD, said.NOT_DONE, findings=_binding_limit(args, before), next=(said.LOOK,), data=data)
-    return Report(Level.GOOD, DONE.fill(name=args.name), next=(same("/pve-cluster certs acme list"),), data=data)
+        return Report(
+            Severity.BAD, messages.NOT_DONE, findings=_eab_note(args, before), next=(messages.SEE_LIST,), data=data
+        )
+    return Report(
+        Severity.GOOD, DONE.format(name=args.name), next=(verbatim("/pve-cluster certs acme list"),), data=data
+    )
 
 
-def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
     return report(args, before, after)
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Register the ACME account {name} with {directory}, for {mail}",
     fr="Enregistrer le compte ACME {name} auprès de {directory}, pour {mail}",
 )

@@ -4,19 +4,17 @@ from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.action import EachNode, Json
 from bot.actions.certs.facts import Facts as OfCertificates
-from bot.cluster.acme_accounts import AcmeAccounts
-from bot.cluster.acme_plugins import AcmePlugins
-from bot.cluster.node_acme import NodeAcme
-from bot.names import NodeName
+from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
+from bot.core.action import Json, PerNode
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(OfCertificates):
-    accounts: EachNode[AcmeAccounts]
-    plugins: EachNode[AcmePlugins]
-    acme: EachNode[NodeAcme]
+    accounts: PerNode[AcmeAccounts]
+    plugins: PerNode[AcmePlugins]
+    acme: PerNode[NodeAcme]
 
     @property
     def account_names(self) -> frozenset[str]:
@@ -28,12 +26,12 @@ class Facts(OfCertificates):
         return {name: api for found in self.plugins.by_node.values() for name, api in found.api_of.items()}
 
     @property
-    def one(self) -> NodeName:
+    def executor(self) -> NodeName:
         """On which something is done that is the whole cluster's: a member that answers. `check` refuses if none does."""
-        return min((node for node in self.members_asked if node in self.identity.by_node), default=self.nodes[0])
+        return min((node for node in self.queried_members if node in self.identity.by_node), default=self.nodes[0])
 
 
-def rests_on(node: NodeName, facts: Facts, **more: Json) -> dict[str, Json]:
+def acme_preconditions(node: NodeName, facts: Facts, **more: Json) -> dict[str, Json]:
     return {
         "cluster": facts.identity.by_node[node].cluster,
         "config_version": facts.version(node),

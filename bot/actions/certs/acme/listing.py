@@ -5,33 +5,31 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from bot.action import EachNode, Finding, Json, Level, NoArgs, Report, Table
-from bot.actions.certs import words as of_all
-from bot.actions.certs.acme.domain import shown
-from bot.actions.certs.status import day
-from bot.cluster.acme_accounts import AcmeAccounts
-from bot.cluster.acme_plugins import STANDALONE, AcmePlugins
-from bot.cluster.certificates import CUSTOM, Certificates
-from bot.cluster.node_acme import NodeAcme
-from bot.cluster.silence import silent
-from bot.text import Text, same
+from bot.actions.certs import messages
+from bot.actions.certs.acme.domain import format_domains
+from bot.actions.certs.status import format_date
+from bot.cluster.certs.acme import STANDALONE, AcmeAccounts, AcmePlugins, NodeAcme
+from bot.cluster.certs.facts import CUSTOM, Certificates
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, verbatim
 
 
 @dataclass(frozen=True)
 class Facts:
-    certificates: EachNode[Certificates]
-    accounts: EachNode[AcmeAccounts]
-    plugins: EachNode[AcmePlugins]
-    acme: EachNode[NodeAcme]
+    certificates: PerNode[Certificates]
+    accounts: PerNode[AcmeAccounts]
+    plugins: PerNode[AcmePlugins]
+    acme: PerNode[NodeAcme]
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     accounts, plugins = facts.accounts.any, facts.plugins.any
     if accounts is None or plugins is None or not facts.acme.by_node:
-        return Report(Level.UNKNOWN, NOBODY, findings=tuple(_silences(facts)))
-    findings = (*_silences(facts), *_missing(facts, accounts, plugins))
+        return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=tuple(_unreachable_findings(facts)))
+    findings = (*_unreachable_findings(facts), *_check_references(facts, accounts, plugins))
     pairs = (
-        (ACCOUNTS, ", ".join(accounts.names) or of_all.NONE),
+        (ACCOUNTS, ", ".join(accounts.names) or messages.NONE),
         (PLUGINS, ", ".join(f"{name} ({api})" if api else name for name, api in plugins.api_of.items())),
     )
     data: dict[str, Json] = {
@@ -39,25 +37,25 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         "plugins": dict(plugins.api_of),
         "domains": {node: dict(found.plugin_of) for node, found in facts.acme.by_node.items()},
     }
-    level = Level.WARNING if findings else Level.GOOD
+    level = Severity.WARNING if findings else Severity.GOOD
     count = sum(bool(found.plugin_of) for found in facts.acme.by_node.values())
-    headline = HEADLINE.fill(nodes=of_all.nodes(count))
+    headline = HEADLINE.format(nodes=messages.node_count(count))
     return Report(
-        level, headline, pairs, findings, (_table(facts),), next=(same("/pve-cluster help certs"),), data=data
+        level, headline, pairs, findings, (_table(facts),), next=(verbatim("/pve-cluster help certs"),), data=data
     )
 
 
-def _silences(facts: Facts) -> Iterator[Finding]:
-    yield from (silent(node, why) for node, why in facts.acme.silent.items())
+def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
+    yield from (no_answer_finding(node, why) for node, why in facts.acme.silent.items())
 
 
-def _missing(facts: Facts, accounts: AcmeAccounts, plugins: AcmePlugins) -> Iterator[Finding]:
+def _check_references(facts: Facts, accounts: AcmeAccounts, plugins: AcmePlugins) -> Iterator[Finding]:
     """What the next renewal would fail on."""
     for node, found in facts.acme.by_node.items():
         if found.plugin_of and found.account not in accounts.names:
-            yield Finding(Level.BAD, NO_ACCOUNT.fill(node=node, name=found.account))
+            yield Finding(Severity.BAD, NO_ACCOUNT.format(node=node, name=found.account))
         for plugin in sorted({*found.plugin_of.values()} - {STANDALONE, *plugins.api_of}):
-            yield Finding(Level.BAD, NO_PLUGIN.fill(node=node, name=plugin))
+            yield Finding(Severity.BAD, NO_PLUGIN.format(node=node, name=plugin))
 
 
 def _table(facts: Facts) -> Table:
@@ -65,13 +63,13 @@ def _table(facts: Facts) -> Table:
     for node, found in facts.acme.by_node.items():
         read = facts.certificates.by_node.get(node)
         own = read.by_file.get(CUSTOM) if read else None
-        certificate = f"{own.issuer}, {day(own.not_after_us)}" if own else "—"
-        rows.append((node, shown(found) or "—", found.account, certificate))
+        certificate = f"{own.issuer}, {format_date(own.not_after_us)}" if own else "—"
+        rows.append((node, format_domains(found) or "—", found.account, certificate))
     return Table((NODE, DOMAINS, ACCOUNT, CERTIFICATE), tuple(rows))
 
 
 HEADLINE = Text(en="ACME domains are set on {nodes}", fr="Des domaines ACME sont définis sur {nodes}")
-NOBODY = Text(
+NO_NODE_ANSWERED = Text(
     en="What there is of ACME is unknown: no node answered", fr="L'état d'ACME est inconnu : aucun nœud n'a répondu"
 )
 NO_ACCOUNT = Text(

@@ -5,24 +5,21 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
-from bot.action import Finding, Json, Level, Report, Step, Votes, no
-from bot.actions.certs import renew, steps
-from bot.actions.certs import words as of_all
-from bot.actions.certs.acme import check as forbids
-from bot.actions.certs.acme import refusals
-from bot.actions.certs.acme import words as said
-from bot.actions.certs.acme.domain import shown
-from bot.actions.certs.acme.facts import Facts
-from bot.actions.certs.acme.facts import rests_on as resting
-from bot.actions.certs.facts import votes_of
-from bot.actions.certs.status import day
-from bot.cluster import guard
-from bot.cluster.certificates import CUSTOM
-from bot.cluster.node_acme import ASK
-from bot.names import NodeName
-from bot.text import Text, same
+from bot.actions.certs import messages, renew, steps
+from bot.actions.certs.acme import checks
+from bot.actions.certs.acme import messages as said
+from bot.actions.certs.acme.domain import format_domains
+from bot.actions.certs.acme.facts import Facts, acme_preconditions
+from bot.actions.certs.facts import current_votes
+from bot.actions.certs.status import format_date
+from bot.cluster.certs.acme import DIGEST_COMMAND
+from bot.cluster.certs.facts import CUSTOM
+from bot.cluster.changes import guards
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
 
-LIMIT_S = 900  # DNS takes its time, and pvenode asks the authority again and again
+TIMEOUT_S = 900  # DNS takes its time, and pvenode asks the authority again and again
 SETTLE_S = 20
 
 
@@ -32,94 +29,104 @@ class Args:
     force: bool = field(default=False, kw_only=True)
 
 
-def on(args: Args) -> tuple[NodeName, ...]:
+def nodes_to_query(args: Args) -> tuple[NodeName, ...]:
     return (args.node,)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
-    return [*forbids.on(args.node, facts), *_settings(args.node, facts), *_there(args, facts), *_notes(args, facts)]
+    return [
+        *checks.check_node(args.node, facts),
+        *_check_settings(args.node, facts),
+        *_check_existing_certificate(args, facts),
+        *_notes(args, facts),
+    ]
 
 
-def _settings(node: NodeName, facts: Facts) -> Iterator[Finding]:
+def _check_settings(node: NodeName, facts: Facts) -> Iterator[Finding]:
     acme = facts.acme.by_node.get(node)
     if acme is None:
         return
     if not acme.plugin_of:
-        yield no(refusals.NO_DOMAINS.fill(node=node), SET_FIRST.fill(node=node))
+        yield blocker(checks.NO_DOMAINS.format(node=node), SET_FIRST.format(node=node))
         return
-    yield from forbids.account(acme.account, facts)
+    yield from checks.check_account(acme.account, facts)
     for plugin in sorted({*acme.plugin_of.values()}):
-        yield from forbids.plugin(plugin, facts)
+        yield from checks.check_plugin(plugin, facts)
 
 
-def _there(args: Args, facts: Facts) -> Iterator[Finding]:
+def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:
     found = facts.certificate(args.node, CUSTOM)
     if found and not args.force:
-        yield no(refusals.CERTIFICATE_THERE.fill(node=args.node), FORCE.fill(node=args.node))
+        yield blocker(checks.CERTIFICATE_THERE.format(node=args.node), FORCE.format(node=args.node))
     elif found:
-        yield Finding(Level.WARNING, REPLACED.fill(issuer=found.issuer, until=day(found.not_after_us)))
+        yield Finding(Severity.WARNING, REPLACED.format(issuer=found.issuer, until=format_date(found.not_after_us)))
 
 
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     acme = facts.acme.by_node.get(args.node)
     if acme and acme.plugin_of:
-        yield Finding(Level.NOTE, FOR.fill(domains=shown(acme), account=acme.account))
-    yield Finding(Level.WARNING, renew.PINNED.fill(node=args.node), renew.PIN)
-    yield Finding(Level.NOTE, renew.DROPS.fill(node=args.node))
-    yield Finding(Level.NOTE, LASTS)
+        yield Finding(Severity.NOTE, ORDER_DETAILS.format(domains=format_domains(acme), account=acme.account))
+    yield Finding(Severity.WARNING, renew.FINGERPRINT_CHANGES.format(node=args.node), renew.SEE_FINGERPRINT)
+    yield Finding(Severity.NOTE, renew.SESSIONS_INTERRUPTED.format(node=args.node))
+    yield Finding(Severity.NOTE, AUTO_RENEWAL)
 
 
-def words(args: Args, facts: Facts) -> Text:
-    return WORDS.fill(node=args.node, domains=", ".join(facts.acme.by_node[args.node].plugin_of))
+def summarize(args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(node=args.node, domains=", ".join(facts.acme.by_node[args.node].plugin_of))
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    held = guard.same("settings of the node", ASK, facts.acme.by_node[args.node].digest)
-    guarded = guard.guard(*steps.standing(args.node, facts), held)
+    held = guards.require_output("settings of the node", DIGEST_COMMAND, facts.acme.by_node[args.node].digest)
+    guarded = guards.build_guard(*steps.node_guards(args.node, facts), held)
     argv = ("pvenode", "acme", "cert", "order", *(("--force", "1") if args.force else ()))
-    return (Step(args.node, TITLE.fill(node=args.node), argv, guarded, timeout_s=LIMIT_S, marker=said.DONE_MARKER),)
+    return (Step(args.node, TITLE.format(node=args.node), argv, guarded, timeout_s=TIMEOUT_S, marker=said.DONE_MARKER),)
 
 
-def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     settings, custom = facts.acme.by_node[args.node].digest, facts.fingerprint(args.node, CUSTOM)
-    return resting(args.node, facts, settings=settings, custom=custom)
+    return acme_preconditions(args.node, facts, settings=settings, custom=custom)
 
 
-def votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = votes_of(facts, args.node)
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now = current_votes(facts, args.node)
     return now, now
 
 
-def undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.fill(node=args.node)
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
     node = args.node
-    level, text = _seen(node, before, after)
-    fix = of_all.RESTART.fill(node=node) if text is NOT_SHOWN else said.LOOK
-    findings = () if level is Level.GOOD else (Finding(Level.NOTE, fix),)
-    data: dict[str, Json] = {"fingerprint": after.fingerprint(node, CUSTOM), "served": after.shown(node)}
-    tables = (renew.table((node,), before, after),)
+    level, text = _outcome(node, before, after)
+    fix = messages.RESTART.format(node=node) if text is NOT_SERVED else said.SEE_LIST
+    findings = () if level is Severity.GOOD else (Finding(Severity.NOTE, fix),)
+    data: dict[str, Json] = {"fingerprint": after.fingerprint(node, CUSTOM), "served": after.served_fingerprint(node)}
+    tables = (renew.certificate_table((node,), before, after),)
     return Report(
-        level, text.fill(node=node), findings=findings, tables=tables, next=(same("/pve-cluster certs"),), data=data
+        level,
+        text.format(node=node),
+        findings=findings,
+        tables=tables,
+        next=(verbatim("/pve-cluster certs"),),
+        data=data,
     )
 
 
-def _seen(node: NodeName, before: Facts, after: Facts) -> tuple[Level, Text]:
+def _outcome(node: NodeName, before: Facts, after: Facts) -> tuple[Severity, Text]:
     if node not in after.certificates.by_node or node not in after.served.by_node:
-        return Level.UNKNOWN, said.NO_ANSWER
+        return Severity.UNKNOWN, said.NO_ANSWER
     if after.fingerprint(node, CUSTOM) in {"", before.fingerprint(node, CUSTOM)}:
-        return Level.BAD, NOT_ORDERED
-    return (Level.GOOD, ORDERED) if after.serves(node) else (Level.BAD, NOT_SHOWN)
+        return Severity.BAD, NOT_ORDERED
+    return (Severity.GOOD, ORDERED) if after.serves_current_certificate(node) else (Severity.BAD, NOT_SERVED)
 
 
-def left(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
     """What the authority has signed it has signed; only the file says whether it came."""
     return report(args, before, after)
 
 
-WORDS = Text(
+SUMMARY = Text(
     en="Order a certificate of the ACME authority for {node}: {domains}",
     fr="Commander un certificat de l'autorité ACME pour {node} : {domains}",
 )
@@ -127,7 +134,7 @@ TITLE = Text(
     en="Order it on {node}; pvenode writes pveproxy-ssl.pem and reloads pveproxy",
     fr="Le commander sur {node} ; pvenode écrit pveproxy-ssl.pem et recharge pveproxy",
 )
-FOR = Text(
+ORDER_DETAILS = Text(
     code="acme.order-summary",
     en="Domains and plugins: {domains}; account {account}",
     fr="Domaines et plugins : {domains} ; compte {account}",
@@ -145,7 +152,7 @@ REPLACED = Text(
     en="The pveproxy-ssl.pem that is there is written over: signed by {issuer}, until {until}; its key too, and no copy is kept",
     fr="Le pveproxy-ssl.pem présent est écrasé : signé par {issuer}, jusqu'au {until} ; sa clé aussi, et aucune copie n'est gardée",
 )
-LASTS = Text(
+AUTO_RENEWAL = Text(
     code="acme.automatic-renewal",
     en="pve-daily-update.timer renews it by itself 30 days before the end. Authorities limit how often one may order",
     fr="pve-daily-update.timer le renouvelle seul 30 jours avant la fin. Les autorités limitent la fréquence des commandes",
@@ -162,7 +169,7 @@ NOT_ORDERED = Text(
     en="{node} has no new certificate: the output of the step says how far the order came",
     fr="{node} n'a pas de nouveau certificat : la sortie de l'étape dit jusqu'où est allée la commande",
 )
-NOT_SHOWN = Text(
+NOT_SERVED = Text(
     en="{node} has a new certificate, but port 8006 does not show it",
     fr="{node} a un nouveau certificat, mais le port 8006 ne le montre pas",
 )

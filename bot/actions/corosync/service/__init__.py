@@ -2,41 +2,33 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
+from bot.actions.corosync.service import restart, start, stop
+from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
+from bot.core.action import Change, Subcommand
+from bot.core.i18n import Text
 
-from bot.action import Verb
-from bot.actions.corosync.service import (
-    restart,
-    restart_check,
-    restart_told,
-    start,
-    start_check,
-    start_told,
-    stop,
-    stop_check,
-    stop_told,
-)
-from bot.actions.corosync.service.facts import Args, Facts, Rolling
-from bot.planned import planned
-from bot.text import Text
-
-RESTART = Verb(
+RESTART = Subcommand(
     name="restart",
     summary=Text(
         en="Restart corosync, one node after the other while the quorum holds, or on one; needs approval",
         fr="Redémarrer corosync, un nœud après l'autre tant que le quorum tient, ou sur un seul ; demande approbation",
     ),
-    args=Rolling,
+    args=RestartArgs,
     facts=Facts,
-    report=restart_told.report,
-    change=replace(
-        planned(restart, restart_check.check),
-        statement=restart.statement,
-        settle_s=restart_told.SETTLE_S,
-        left=restart_told.left,
+    report=restart.report,
+    change=Change(
+        words=restart.summarize,
+        check=restart.check,
+        plan=restart.plan,
+        rests_on=restart.preconditions,
+        undo=restart.describe_undo,
+        votes=restart.predict_votes,
+        statement=restart.attestation,
+        settle_s=restart.SETTLE_S,
+        left=restart.failure_report,
     ),
 )
-START = Verb(
+START = Subcommand(
     name="start",
     summary=Text(
         en="Start corosync on a node where it does not run; needs approval",
@@ -44,10 +36,19 @@ START = Verb(
     ),
     args=Args,
     facts=Facts,
-    report=start_told.report,
-    change=replace(planned(start, start_check.check), settle_s=start_told.SETTLE_S, left=start_told.left),
+    report=start.report,
+    change=Change(
+        words=start.summarize,
+        check=start.check,
+        plan=start.plan,
+        rests_on=start.preconditions,
+        undo=start.describe_undo,
+        votes=start.predict_votes,
+        settle_s=start.SETTLE_S,
+        left=start.failure_report,
+    ),
 )
-STOP = Verb(
+STOP = Subcommand(
     name="stop",
     summary=Text(
         en="Stop corosync on a node, where the others keep the quorum; needs approval",
@@ -55,7 +56,16 @@ STOP = Verb(
     ),
     args=Args,
     facts=Facts,
-    report=stop_told.report,
-    change=replace(planned(stop, stop_check.check), settle_s=stop_told.SETTLE_S, left=stop_told.left),
+    report=stop.report,
+    change=Change(
+        words=stop.summarize,
+        check=stop.check,
+        plan=stop.plan,
+        rests_on=stop.preconditions,
+        undo=stop.describe_undo,
+        votes=stop.predict_votes,
+        settle_s=stop.SETTLE_S,
+        left=stop.failure_report,
+    ),
 )
-VERBS = (RESTART, START, STOP)
+SUBCOMMANDS = (RESTART, START, STOP)

@@ -5,33 +5,31 @@ from __future__ import annotations
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from bot.action import EachNode, Json
-from bot.cluster.clock import Clock
-from bot.cluster.cmap import LoadedTotem
-from bot.cluster.conf_change import ConfChange
-from bot.cluster.conf_copies import Copies
-from bot.cluster.conf_files import LocalConf, SharedConf
-from bot.cluster.conf_test import ConfTest
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.corosync_unit import CorosyncUnit
-from bot.cluster.guests import Guests
-from bot.cluster.ha import Ha
-from bot.cluster.ha_clock import NO_CLOCKS
-from bot.cluster.ha_package import HaPackage
-from bot.cluster.ha_standing import HaStanding
-from bot.cluster.identity import Identity
-from bot.cluster.lrm import Lrms
-from bot.cluster.members import Members
-from bot.cluster.quorum import Quorum, View
-from bot.cluster.udp_sockets import UdpSockets
-from bot.cluster.views import Views
-from bot.cluster.votes_without import seen_without, votes_left
-from bot.cluster.writable import Writable
-from bot.names import NodeName
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync.cmap import LoadedTotem
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.corosync.service import CorosyncUnit
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.ha.watchdog import WatchdogState
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.pve.guests import Guests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import votes_left, weakest_peer_view
+from bot.core.action import Json, PerNode
+from bot.core.names import NodeName
 
 
 @dataclass(frozen=True)
-class Rolling:
+class RestartArgs:
     """*node*: None for all, one after the other."""
 
     node: NodeName | None = field(default=None, kw_only=True)
@@ -44,23 +42,23 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
-    identity: EachNode[Identity]
-    unit: EachNode[CorosyncUnit]
-    quorum: EachNode[Quorum]
-    members: EachNode[Members]
-    conf: EachNode[CorosyncConf]
-    shared: EachNode[SharedConf]
-    local: EachNode[LocalConf]
-    tried: EachNode[ConfTest]
-    loaded: EachNode[LoadedTotem]
-    sockets: EachNode[UdpSockets]
-    writable: EachNode[Writable]
-    change: EachNode[ConfChange]
-    guests: EachNode[Guests]
-    ha: EachNode[Ha]
-    ha_package: EachNode[HaPackage]
-    lrm: EachNode[Lrms]
-    clocks: EachNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+    identity: PerNode[Identity]
+    unit: PerNode[CorosyncUnit]
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+    tried: PerNode[ConfTest]
+    loaded: PerNode[LoadedTotem]
+    sockets: PerNode[UdpSockets]
+    writable: PerNode[Writable]
+    change: PerNode[ConfChange]
+    guests: PerNode[Guests]
+    ha: PerNode[Ha]
+    ha_package: PerNode[HaPackage]
+    lrm: PerNode[Lrms]
+    clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
@@ -68,23 +66,23 @@ class Facts:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
     @property
-    def views(self) -> Views:
-        return Views(self.quorum, self.members, self.conf)
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
 
     @property
-    def copies(self) -> Copies:
-        return Copies(self.shared, self.local)
+    def copies(self) -> ConfCopies:
+        return ConfCopies(self.shared, self.local)
 
     @property
-    def standing(self) -> HaStanding:
-        return HaStanding(self.ha, self.ha_package, self.lrm, self.clocks)
+    def watchdogs(self) -> WatchdogState:
+        return WatchdogState(self.ha, self.ha_package, self.lrm, self.clocks)
 
     @property
     def ids(self) -> Mapping[NodeName, int]:
         """The nodes of the cluster by their numbers, the lowest first."""
         return dict(sorted(self.views.ids.items(), key=lambda one: one[1]))
 
-    def view(self, node: NodeName) -> View | None:
+    def view(self, node: NodeName) -> QuorumView | None:
         """As the node itself sees it; None also where its corosync does not run."""
         own = self.quorum.by_node.get(node)
         return own.view if own else None
@@ -94,20 +92,20 @@ class Facts:
         best = self.views.best
         return best is not None and self.ids.get(node) in best.member_ids
 
-    def without(self, node: NodeName) -> View | None:
+    def view_without(self, node: NodeName) -> QuorumView | None:
         """As `seen_without`."""
-        return seen_without(self.views, node)
+        return weakest_peer_view(self.views, node)
 
-    def left(self, node: NodeName) -> int:
+    def remaining_votes(self, node: NodeName) -> int:
         """The votes that are left to the others without it."""
         return votes_left(self.views, node)
 
     @property
-    def counted(self) -> dict[str, Json]:
+    def votes_by_node(self) -> dict[str, Json]:
         """The votes as each node of the ring counts them, and what its QDevice is to it."""
-        return {node: [view.total, self.views.cell(node)] for node, view in self.views.ring.items()}
+        return {node: [view.total, self.views.qdevice_flags(node)] for node, view in self.views.ring.items()}
 
-    def is_written(self, node: NodeName) -> bool:
+    def is_writable(self, node: NodeName) -> bool:
         """Whether /etc/pve takes writes there: its file system has found corosync, and quorum."""
         own = self.writable.by_node.get(node)
         return own is not None and own.writable
@@ -115,4 +113,4 @@ class Facts:
     def runs(self, node: NodeName) -> bool | None:
         """Whether corosync runs there; None: the node does not say."""
         own = self.unit.by_node.get(node)
-        return own.runs if own else None
+        return own.is_running if own else None

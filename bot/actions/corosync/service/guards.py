@@ -5,45 +5,54 @@ from __future__ import annotations
 from shlex import join
 
 from bot.actions.corosync.service.facts import Facts
-from bot.cluster import guard
-from bot.cluster.conf_test import ConfTest
-from bot.cluster.ha import Ha
-from bot.cluster.identity import CONF
-from bot.cluster.local_guests import NODES
-from bot.cluster.lrm import FILE, HOLDING
-from bot.cluster.quorum import View
-from bot.cluster.writable import Writable
-from bot.names import NodeName
+from bot.cluster.changes import guards
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.ha.status import LRM_FILE, WATCHDOG_STATES, Ha
+from bot.cluster.host.identity import CONF
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.names import NodeName
 
 
-def before_restart(node: NodeName, facts: Facts, view: View) -> str:
+def before_restart(node: NodeName, facts: Facts, view: QuorumView) -> str:
     """All are in the ring with the approved votes, of which the margin was made; /etc/pve is whole; it could come back."""
-    return guard.guard(
-        *_own(node, facts), *guard.ring(view), guard.cells(view), *_in_force(facts), _TAKES_WRITES, _WOULD_START
+    return guards.build_guard(
+        *_identity_guards(node, facts),
+        *guards.require_ring(view),
+        guards.require_qdevice_flags(view),
+        *_loaded_version_guard(facts),
+        _WRITABLE,
+        _WOULD_START,
     )
 
 
-def before_stop(node: NodeName, facts: Facts, view: View) -> str:
-    return guard.guard(*_own(node, facts), *guard.ring(view), guard.cells(view), _NO_HA.replace("@NODE@", node))
+def before_stop(node: NodeName, facts: Facts, view: QuorumView) -> str:
+    return guards.build_guard(
+        *_identity_guards(node, facts),
+        *guards.require_ring(view),
+        guards.require_qdevice_flags(view),
+        _NO_HA.replace("@NODE@", node),
+    )
 
 
 def before_start(node: NodeName, facts: Facts) -> str:
-    return guard.guard(*_own(node, facts), guard.corosync_is_down(), _WOULD_START)
+    return guards.build_guard(*_identity_guards(node, facts), guards.require_corosync_stopped(), _WOULD_START)
 
 
-def _in_force(facts: Facts) -> tuple[str, ...]:
+def _loaded_version_guard(facts: Facts) -> tuple[str, ...]:
     """What the others run with is what is read at the start."""
     file = facts.views.file
-    return (guard.in_force(file.version),) if file else ()
+    return (guards.require_loaded_version(file.version),) if file else ()
 
 
-def _own(node: NodeName, facts: Facts) -> tuple[str, ...]:
+def _identity_guards(node: NodeName, facts: Facts) -> tuple[str, ...]:
     """It is that host, and its file is the approved one's version."""
     own = facts.identity.by_node[node]
-    return (guard.host(node), *guard.conf(own.cluster, own.conf.version if own.conf else 0, CONF))
+    return (guards.require_hostname(node), *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF))
 
 
-_TAKES_WRITES = f'[ -n "$({join(Writable.ARGV)})" ] || {{ echo "/etc/pve is read-only" >&2; exit 1; }}'
+_WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || {{ echo "/etc/pve is read-only" >&2; exit 1; }}'
 _WOULD_START = (
     f'{join(ConfTest.ARGV)} >/dev/null 2>&1 || {{ echo "corosync would not start with its file" >&2; exit 1; }}'
 )
@@ -57,7 +66,7 @@ services=""
 found=$(printf '%s' "$services" | tr -d '\\n' | grep -o '{{[^{{}}]*}}' | grep '"node" *: *"@NODE@"' |
   grep -Ev '"state" *: *"({"|".join(sorted(Ha.AT_REST))})"') || :
 [ -z "$found" ] || {{ echo "HA has services here" >&2; exit 1; }}
-lrm={NODES}/@NODE@/{FILE}
+lrm={NODES_DIR}/@NODE@/{LRM_FILE}
 held=""
-[ ! -e "$lrm" ] || held=$(find "$lrm" -mmin -1 -exec grep -Eq '"state" *: *"({"|".join(HOLDING)})"' {{}} ';' -print)
+[ ! -e "$lrm" ] || held=$(find "$lrm" -mmin -1 -exec grep -Eq '"state" *: *"({"|".join(WATCHDOG_STATES)})"' {{}} ';' -print)
 [ -z "$held" ] || {{ echo "HA holds the watchdog here" >&2; exit 1; }}"""

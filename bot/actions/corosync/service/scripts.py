@@ -5,15 +5,15 @@ They prove it by what is seen, not by `Quorate: Yes` alone: the cluster file sys
 
 from __future__ import annotations
 
-from bot.cluster.ha_pause import ARMED, FREEZE, FUNCTIONS, KEEP, LONGEST_S
-from bot.cluster.identity import CONF
-from bot.cluster.seen_there import SEEN
-from bot.cluster.shell_wait import RETRY_FOR
+from bot.cluster.changes.guards import STATUS_FUNCTIONS
+from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_WAIT_S, WAIT_ARMED_FUNCTIONS
+from bot.cluster.host.identity import CONF
+from bot.cluster.host.shell_retry import RETRY_FOR
 
-BACK, JOINED = "is back in the ring", "corosync runs"
+RESTARTED_MARKER, STARTED_MARKER = "is back in the ring", "corosync runs"
 WAIT_S = 60  # a ring forms in seconds, and pmxcfs looks for corosync every ten
 _STOP_S = 100  # a unit that will not end is killed after 90 s: seen of corosync-qdevice
-RESTART_S = LONGEST_S + _STOP_S + WAIT_S + 60
+RESTART_S = MAX_HA_WAIT_S + _STOP_S + WAIT_S + 60
 START_S = _STOP_S + WAIT_S
 
 # Comments would be shown on the card as commands; why each line stands here:
@@ -21,7 +21,7 @@ START_S = _STOP_S + WAIT_S
 # found     said at the end by who gave up waiting
 _RESTART = f"""set -eu
 node=$1 members=$2 votes=$3 ha=$4
-{SEEN}{RETRY_FOR}{FUNCTIONS}{ARMED}ended() {{
+{STATUS_FUNCTIONS}{RETRY_FOR}{DISARM_FUNCTIONS}{WAIT_ARMED_FUNCTIONS}ended() {{
   code=$?
   trap - EXIT
   trap '' TERM
@@ -48,7 +48,7 @@ at="restarting corosync"
 systemctl restart corosync
 at="waiting for corosync to be as it was"
 retry_for {WAIT_S} is_back || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
-say "$node {BACK}: $members nodes, $votes votes, /etc/pve takes writes"
+say "$node {RESTARTED_MARKER}: $members nodes, $votes votes, /etc/pve takes writes"
 at="having HA armed again"
 if [ -n "$disarmed" ]; then arm; disarmed=""; armed; fi
 """
@@ -56,7 +56,7 @@ if [ -n "$disarmed" ]; then arm; disarmed=""; armed; fi
 # --no-block  it gives up by itself, and corosync's members do not wait for it
 _START = f"""set -eu
 members=$1 quorate=$2
-{SEEN}{RETRY_FOR}
+{STATUS_FUNCTIONS}{RETRY_FOR}
 joined() {{
   found="corosync does not run"
   systemctl is-active --quiet corosync || return 1
@@ -75,7 +75,7 @@ if grep -Eq '^[[:space:]]*device[[:space:]]*[{{]' {CONF} && systemctl is-enabled
   systemctl start --no-block corosync-qdevice || say "corosync-qdevice was not started" >&2
 fi
 retry_for {WAIT_S} joined || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
-say "{JOINED}: $(field Nodes) nodes, quorate: $(field Quorate)"
+say "{STARTED_MARKER}: $(field Nodes) nodes, quorate: $(field Quorate)"
 """
 
 

@@ -1,31 +1,98 @@
-"""corosync start --node NODE: one step, which ends when the node has joined those that it can join."""
+"""MERGED
+
+What forbids `corosync start`.
+
+corosync start --node NODE: one step, which ends when the node has joined those that it can join.
+
+What forbids `corosync start`, all of it at once, and what its approvers must know.
+
+What is told after `corosync start`: whether it runs, and which ring it is in.
+"""
 
 from __future__ import annotations
 
-from bot.action import Json, Step, Votes
-from bot.actions.corosync.service import scripts
+from collections.abc import Iterator
+
+from bot.actions.corosync.service import checks, messages, scripts
+from bot.actions.corosync.service.checks import (
+    APART,
+    BROKEN,
+    CHANGING,
+    FLAWED,
+    LOADED_VERSION_MISMATCH,
+    MASKED,
+    NO_SUCH_NODE,
+    NOT_CONFIGURED,
+    NOT_KNOWN,
+    OTHER_HOST,
+    OTHER_SOCKET,
+    SILENT,
+)
 from bot.actions.corosync.service.facts import Args, Facts
 from bot.actions.corosync.service.guards import before_start
-from bot.cluster.corosync_conf import CorosyncConf
-from bot.cluster.quorum import View
-from bot.cluster.vote_rules import quorum_of, survives, voters
-from bot.cluster.votes_without import as_votes, own_votes
-from bot.text import Text
+from bot.actions.corosync.service.table import node_table, report_data
+from bot.cluster.conf.files import config_version
+from bot.cluster.conf.lint.engine import lint
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, node_votes, voters, votes_needed
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+__all__ = [
+    "APART",
+    "BROKEN",
+    "CHANGING",
+    "FLAWED",
+    "LOADED_VERSION_MISMATCH",
+    "MASKED",
+    "NOT_CONFIGURED",
+    "NOT_KNOWN",
+    "NO_CONF",
+    "NO_SUCH_NODE",
+    "OTHER_CLUSTER",
+    "OTHER_FILE",
+    "OTHER_HOST",
+    "OTHER_SOCKET",
+    "RUNS",
+    "SILENT",
+]
+RUNS = Text(
+    code="corosync.start-already-running", en="corosync runs on {node} already", fr="corosync tourne déjà sur {node}"
+)
+NO_CONF = Text(
+    code="corosync.start-conf-missing",
+    en="{node} has no /etc/corosync/corosync.conf: it is in no cluster, and corosync does not start without one",
+    fr="{node} n'a pas de /etc/corosync/corosync.conf : il n'est dans aucun cluster, et corosync ne démarre pas sans",
+)
+OTHER_CLUSTER = Text(
+    code="corosync.start-cluster-mismatch",
+    en="The file of {node} is of the cluster {own}, that of the others of {rest}",
+    fr="Le fichier de {node} est du cluster {own}, celui des autres de {rest}",
+)
+OTHER_FILE = Text(
+    code="corosync.start-conf-mismatch",
+    en="The file of {node} (version {own}) is not the one with which the others run (version {rest}): started so, it stops by itself at "
+    "best, and hangs /etc/pve on all nodes at worst",
+    fr="Le fichier de {node} (version {own}) n'est pas celui des autres (version {rest}) : démarré ainsi, il s'arrête de lui-même au "
+    "mieux, et bloque /etc/pve sur tous les nœuds au pire",
+)
 
 
-def words(args: Args, facts: Facts) -> Text:
-    return WORDS.fill(node=args.node, cluster=facts.views.name)
+def summarize(args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(node=args.node, cluster=facts.views.name)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    after = _after(args, facts)
-    argv = scripts.start(members=_members(facts) + 1, quorate=after.quorate)
-    title = (START if after.quorate else START_ALONE).fill(node=args.node)
+    after = _votes_after_join(args, facts)
+    argv = scripts.start(members=_member_count(facts) + 1, quorate=after.quorate)
+    title = (START if after.quorate else START_WITHOUT_QUORUM).format(node=args.node)
     lines = before_start(args.node, facts)
-    return (Step(args.node, title, argv, lines, timeout_s=scripts.START_S, marker=scripts.JOINED),)
+    return (Step(args.node, title, argv, lines, timeout_s=scripts.START_S, marker=scripts.STARTED_MARKER),)
 
 
-def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     best = facts.views.best
     return {
         "cluster": facts.views.name,
@@ -38,45 +105,227 @@ def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
     }
 
 
-def votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
     best = facts.views.best
-    return (as_votes(best) if best else None), _after(args, facts)
+    return (as_votes(best) if best else None), _votes_after_join(args, facts)
 
 
-def _members(facts: Facts) -> int:
+def _member_count(facts: Facts) -> int:
     return len(facts.views.best.members) if facts.views.best else 0
 
 
-def _after(args: Args, facts: Facts) -> Votes:
+def _votes_after_join(args: Args, facts: Facts) -> Votes:
     """When it has joined: what is expected never falls by that."""
-    best, own = facts.views.best, own_votes(facts.views, args.node)
+    best, own = facts.views.best, node_votes(facts.views, args.node)
     others = voters(best) if best else ()
     present = sum(others) + own
-    expected = max(_expected(best, facts.views.file), present)
-    needed = quorum_of(expected)
-    return Votes(present, expected, needed, present >= needed, survives((*others, own), needed))
+    expected = max(_expected_votes(best, facts.views.file), present)
+    needed = votes_needed(expected)
+    return Votes(present, expected, needed, present >= needed, count_tolerated_failures((*others, own), needed))
 
 
-def _expected(best: View | None, file: CorosyncConf | None) -> int:
+def _expected_votes(best: QuorumView | None, file: CorosyncConf | None) -> int:
     if best is not None:
         return best.expected
     return file.votes if file else 0
 
 
-def undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.fill(node=args.node)
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
 
 
-WORDS = Text(en="Start corosync on {node}, of {cluster}", fr="Démarrer corosync sur {node}, de {cluster}")
+SUMMARY = Text(en="Start corosync on {node}, of {cluster}", fr="Démarrer corosync sur {node}, de {cluster}")
 START = Text(
     en="Start corosync on {node}, and wait until it is in the ring with quorum and its /etc/pve takes writes",
     fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau avec quorum et que son /etc/pve accepte les écritures",
 )
-START_ALONE = Text(
+START_WITHOUT_QUORUM = Text(
     en="Start corosync on {node}, and wait until it is in the ring; that has no quorum yet",
     fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau, qui n'a pas encore le quorum",
 )
 UNDO = Text(
     en="Stop it again: /pve-cluster corosync stop --node {node}",
     fr="L'arrêter de nouveau : /pve-cluster corosync stop --node {node}",
+)
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    node = args.node
+    if bad := [*checks.check_member(node, facts)] or [*checks.check_host(node, facts)]:
+        return bad
+    if facts.identity.by_node[node].conf is None:
+        return [blocker(NO_CONF.format(node=node), JOIN.format(node=node))]
+    if facts.runs(node):
+        return [blocker(RUNS.format(node=node), RESTART.format(node=node))]
+    return [
+        *checks.check_can_start(node, facts),
+        *checks.require_fact(node, facts.local, messages.FACT_FILE),
+        *_check_conf_matches(args, facts),
+        *(found for one in _possibly_running_peers(args, facts) for found in _require_peer_facts(one, facts)),
+        *checks.check_loaded_conf([one for one in facts.ids if one != node], facts),
+        *checks.require_conf_facts(node, facts.change),
+        *checks.check_no_pending_change(facts),
+        *_notes(args, facts),
+    ]
+
+
+def suggest_start(node: NodeName, facts: Facts) -> Text:
+    """Suggest `corosync start` only if it would be accepted."""
+    is_refused = any(finding.blocks for finding in check(Args(node=node), facts))
+    return CANNOT_START if is_refused else messages.TO_START.format(node=node)
+
+
+def _possibly_running_peers(args: Args, facts: Facts) -> Iterator[NodeName]:
+    """Those that answer, and may run. Of one that is silent people are told: it may be off, as all are before the first start."""
+    for node in facts.ids:
+        if node != args.node and node not in facts.identity.silent and facts.runs(node) is not False:
+            yield node
+
+
+def _require_peer_facts(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    yield from checks.require_fact(node, facts.quorum, messages.FACT_RING)
+    yield from checks.require_conf_facts(node, facts.local)
+
+
+def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Whether it is the one with which the others run."""
+    node, own = args.node, facts.identity.by_node[args.node]
+    running = {other for other in facts.views.by_node if other != node}
+    rest = {facts.identity.by_node[other].cluster for other in running if other in facts.identity.by_node} - {""}
+    local = facts.local.by_node[node].text if node in facts.local.by_node else None
+    if rest and own.cluster not in rest:
+        yield blocker(
+            OTHER_CLUSTER.format(node=node, own=own.cluster, rest=", ".join(sorted(rest))), messages.CHECK_CONFIG
+        )
+    elif other := next((text for text in _local_confs(running, facts) if local is not None and text != local), None):
+        yield blocker(OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other)), COPY_CONF)
+    yield from checks.lint_findings(lint(local, node) if local else (), FLAWED)
+
+
+def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
+    """Of those that run."""
+    for node, file in facts.local.by_node.items():
+        if node in nodes and file.text is not None:
+            yield file.text
+
+
+def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
+    before, after = predict_votes(args, facts)
+    if after is not None and after.quorate:
+        yield Finding(
+            Severity.NOTE, (KEEPS_QUORUM if before and before.quorate else GAINS_QUORUM).format(**_vote_values(after))
+        )
+    elif after is not None:
+        yield Finding(Severity.WARNING, STILL_NO_QUORUM.format(**_vote_values(after)), messages.STATUS)
+
+
+def _vote_values(after: Votes) -> dict[str, int]:
+    return {"present": after.present, "needed": after.needed}
+
+
+CANNOT_START = Text(
+    en="corosync cannot be started there yet. Find the cause: /pve-cluster diagnose",
+    fr="corosync ne peut pas encore y être démarré. Cherchez la cause : /pve-cluster diagnose",
+)
+JOIN = Text(
+    en="To make it a member: /pve-cluster help join",
+    fr="Pour en faire un membre : /pve-cluster help join",
+)
+RESTART = Text(
+    en="To restart it, use `corosync restart --node {node}`, which requires all nodes to be online",
+    fr="Pour le redémarrer, utilisez `corosync restart --node {node}`, qui exige que tous les nœuds soient en ligne",
+)
+COPY_CONF = Text(
+    en="Put the file of the others into its /etc/corosync/corosync.conf first, by hand; if it was removed from the cluster: "
+    "/pve-cluster help reset",
+    fr="Mettez d'abord le fichier des autres dans son /etc/corosync/corosync.conf, à la main ; s'il a été retiré du cluster : "
+    "/pve-cluster help reset",
+)
+KEEPS_QUORUM = Text(
+    code="corosync.start-keeps-quorum",
+    en="With it, {present} {present:vote is|votes are} present, {needed} needed",
+    fr="Avec lui, {present} voix {present:est présente|sont présentes}, il en faut {needed}",
+)
+GAINS_QUORUM = Text(
+    code="corosync.start-gains-quorum",
+    en="With it there is quorum: {present} {present:vote is|votes are} present, {needed} needed. Guests that start at boot, and what waits for /etc/pve, may start then",
+    fr="Avec lui il y a quorum : {present} voix {present:est présente|sont présentes}, il en faut {needed}. Les machines qui démarrent avec le nœud, et ce qui attend /etc/pve, peuvent alors démarrer",
+)
+STILL_NO_QUORUM = Text(
+    code="corosync.start-no-quorum",
+    en="With it there is still no quorum: {present} of {needed} votes needed",
+    fr="Avec lui il n'y a toujours pas de quorum : {present} voix sur {needed} nécessaires",
+)
+
+
+SETTLE_S = 30
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    return _build_report(args, *_outcome(args, after), after)
+
+
+def _outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
+    best, runs = after.views.best, after.runs(args.node)
+    if runs is None:
+        return Severity.UNKNOWN, NODE_STATE_UNKNOWN
+    if not runs:
+        return Severity.BAD, NOT_RUNNING
+    if best is None or not after.in_ring(args.node):
+        return Severity.BAD, ISOLATED
+    if not best.quorate:
+        return Severity.WARNING, WITHOUT_QUORUM
+    if not after.is_writable(args.node):
+        return Severity.WARNING, READ_ONLY
+    return (Severity.GOOD, JOINED) if _has_qdevice_vote(args, after) else (Severity.WARNING, WITHOUT_QDEVICE)
+
+
+def _has_qdevice_vote(args: Args, after: Facts) -> bool:
+    """Whether the node counts the QDevice's vote, where the file has one: `corosync stop` stops its daemon too."""
+    file = after.views.file
+    return not (file and file.device) or (after.views.qdevice_flags(args.node) or "").startswith("A,V")
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    level, text = _outcome(args, after)
+    return _build_report(args, level if level is not Severity.GOOD else Severity.WARNING, text, after)
+
+
+def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Report:
+    best = after.views.best
+    counts = {"count": len(best.members), "present": best.total, "needed": best.needed} if best else {}
+    log = () if level is Severity.GOOD else (messages.log_command(args.node),)
+    again = (messages.start_command(args.node),) if after.runs(args.node) is False else ()
+    return Report(
+        level,
+        text.format(node=args.node, **counts),
+        tables=(node_table(after),),
+        next=(*log, *again, messages.STATUS),
+        data=report_data(after),
+    )
+
+
+JOINED = Text(
+    en="corosync runs on {node}, in a ring of {count} nodes with quorum, and its /etc/pve takes writes",
+    fr="corosync tourne sur {node}, dans un anneau de {count} nœuds avec quorum, et son /etc/pve accepte les écritures",
+)
+READ_ONLY = Text(
+    en="corosync runs on {node}, in a ring with quorum, but its /etc/pve is still read-only: systemctl restart pve-cluster, if that stays",
+    fr="corosync tourne sur {node}, dans un anneau avec quorum, mais son /etc/pve est encore en lecture seule : systemctl restart pve-cluster, si cela dure",
+)
+WITHOUT_QDEVICE = Text(
+    en="corosync runs on {node}, in a ring of {count} nodes with quorum, but without the QDevice's vote: /pve-cluster qdevice status",
+    fr="corosync tourne sur {node}, dans un anneau de {count} nœuds avec quorum, mais sans la voix du QDevice : /pve-cluster qdevice status",
+)
+WITHOUT_QUORUM = Text(
+    en="corosync runs on {node}, in a ring without quorum: {present} of {needed} votes needed {present:is|are} present",
+    fr="corosync tourne sur {node}, dans un anneau sans quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+)
+ISOLATED = Text(
+    en="corosync runs on {node}, but the others do not have it in their ring",
+    fr="corosync tourne sur {node}, mais les autres ne l'ont pas dans leur anneau",
+)
+NOT_RUNNING = Text(en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}")
+NODE_STATE_UNKNOWN = Text(
+    en="{node} does not say whether its corosync runs", fr="{node} ne dit pas si son corosync tourne"
 )

@@ -1,27 +1,79 @@
-"""corosync stop --node NODE: its vote is gone and its /etc/pve is read-only until it is started again; guests go on."""
+"""MERGED
+
+What forbids `corosync stop`.
+
+corosync stop --node NODE: its vote is gone and its /etc/pve is read-only until it is started again; guests go on.
+
+What forbids `corosync stop`, all of it at once, and what its approvers must know.
+
+What is told after `corosync stop`: whether it stopped, and what the others see.
+"""
 
 from __future__ import annotations
 
-from bot.action import Json, Step, Votes
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.corosync.service import checks, messages, start
+from bot.actions.corosync.service.checks import CHANGING, NO_SUCH_NODE, NOT_CONFIGURED, NOT_KNOWN, OTHER_HOST, SILENT
 from bot.actions.corosync.service.facts import Args, Facts
 from bot.actions.corosync.service.guards import before_stop
-from bot.cluster.votes_without import as_votes, votes_without
-from bot.text import Text
+from bot.actions.corosync.service.table import node_table, report_data
+from bot.cluster.ha.status import Ha
+from bot.cluster.quorum.votes import as_votes, votes_without
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text
+
+__all__ = [
+    "ALREADY_STOPPED",
+    "CHANGING",
+    "LOSES_QUORUM",
+    "NOT_CONFIGURED",
+    "NOT_KNOWN",
+    "NO_SUCH_NODE",
+    "OTHER_HOST",
+    "SERVICES",
+    "SILENT",
+    "WATCHDOG",
+]
+ALREADY_STOPPED = Text(
+    code="corosync.stop-already-stopped",
+    en="corosync does not run on {node} already",
+    fr="corosync ne tourne déjà pas sur {node}",
+)
+LOSES_QUORUM = Text(
+    code="corosync.stop-loses-quorum",
+    en="Without {node} the others lose the quorum: {left} {left:vote|votes} would be left, and {needed} are needed",
+    fr="Sans {node} les autres perdent le quorum : il resterait {left} voix, et il en faut {needed}",
+)
+SERVICES = Text(
+    code="corosync.stop-ha-services",
+    en="HA has services on {node} ({services}): without corosync it is reset by its watchdog after {seconds} s, with all its guests",
+    fr="La HA a des services sur {node} ({services}) : sans corosync son watchdog le réinitialise après {seconds} s, avec toutes ses machines",
+)
+WATCHDOG = Text(
+    code="corosync.stop-watchdog-active",
+    en="HA still holds the watchdog of {node}, though it runs nothing there: without corosync that resets the node after {seconds} s, with "
+    "all its guests",
+    fr="La HA tient encore le watchdog de {node}, bien qu'elle n'y fasse rien tourner : sans corosync il réinitialise le nœud après "
+    "{seconds} s, avec toutes ses machines",
+)
+
 
 TIMEOUT_S = 120  # a unit that will not end is killed after 90 s
 
 
-def words(args: Args, facts: Facts) -> Text:
-    return WORDS.fill(node=args.node, cluster=facts.views.name)
+def summarize(args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(node=args.node, cluster=facts.views.name)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    lines = before_stop(args.node, facts, facts.views.seen[args.node])
+    lines = before_stop(args.node, facts, facts.views.by_node[args.node])
     argv = ("systemctl", "stop", "corosync")
-    return (Step(args.node, STOP.fill(node=args.node), argv, lines, timeout_s=TIMEOUT_S),)
+    return (Step(args.node, STOP.format(node=args.node), argv, lines, timeout_s=TIMEOUT_S),)
 
 
-def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     view = facts.view(args.node)
     best = facts.views.best
     return {
@@ -30,19 +82,19 @@ def rests_on(args: Args, facts: Facts) -> dict[str, Json]:
         "node": args.node,
         "ring": [*sorted(view.member_ids)] if view else None,
         "votes": view.total if view else None,
-        "counted": facts.counted,
+        "counted": facts.votes_by_node,
         "best": [*sorted(best.member_ids)] if best else None,
         "quorate": best.quorate if best else None,
-        "services": [*services(args, facts)],
+        "services": [*ha_services(args, facts)],
     }
 
 
-def services(args: Args, facts: Facts) -> tuple[str, ...]:
+def ha_services(args: Args, facts: Facts) -> tuple[str, ...]:
     """HA's there, as any node knows them: also while it is disarmed, for somebody will arm it again."""
     return tuple(sorted({sid for ha in facts.ha.by_node.values() for sid in ha.active_on(args.node)}))
 
 
-def votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
     """Of the ring that counts."""
     best = facts.views.best
     if best is None:
@@ -50,11 +102,11 @@ def votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
     return as_votes(best), votes_without(facts.views, args.node) if facts.in_ring(args.node) else as_votes(best)
 
 
-def undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.fill(node=args.node)
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
 
 
-WORDS = Text(en="Stop corosync on {node}, of {cluster}", fr="Arrêter corosync sur {node}, de {cluster}")
+SUMMARY = Text(en="Stop corosync on {node}, of {cluster}", fr="Arrêter corosync sur {node}, de {cluster}")
 STOP = Text(
     en="Stop corosync on {node}: its vote is gone, its /etc/pve is read-only, its guests go on",
     fr="Arrêter corosync sur {node} : sa voix manque, son /etc/pve est en lecture seule, ses machines continuent",
@@ -62,4 +114,169 @@ STOP = Text(
 UNDO = Text(
     en="Start it again: /pve-cluster corosync start --node {node}",
     fr="Le redémarrer : /pve-cluster corosync start --node {node}",
+)
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    node = args.node
+    if bad := [*checks.check_member(node, facts)] or [*checks.check_host(node, facts)]:
+        return bad
+    return [
+        *checks.require_fact(node, facts.quorum, messages.FACT_RING),
+        *_check_running(args, facts),
+        *_check_quorum(args, facts),
+        *_check_ha(args, facts),
+        *checks.require_conf_facts(node, facts.change),
+        *checks.check_no_pending_change(facts),
+        *_notes(args, facts),
+    ]
+
+
+def _check_running(args: Args, facts: Facts) -> Iterator[Finding]:
+    if args.node in facts.quorum.by_node and facts.view(args.node) is None:
+        yield blocker(ALREADY_STOPPED.format(node=args.node), start.suggest_start(args.node, facts))
+
+
+def _check_quorum(args: Args, facts: Facts) -> Iterator[Finding]:
+    best = facts.views.best
+    if best is None or not facts.in_ring(args.node):
+        return
+    left = facts.remaining_votes(args.node)
+    if best.quorate and left < best.needed:
+        yield blocker(LOSES_QUORUM.format(node=args.node, left=left, needed=best.needed), BRING_BACK)
+    elif best.quorate:
+        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(left=left, needed=best.needed))
+    else:
+        yield Finding(Severity.WARNING, ALREADY_NO_QUORUM.format(present=best.total, needed=best.needed))
+
+
+def _check_ha(args: Args, facts: Facts) -> Iterator[Finding]:
+    yield from checks.require_fact(args.node, facts.ha, messages.FACT_SERVICES)
+    yield from checks.require_fact(args.node, facts.lrm, messages.FACT_WATCHDOG)
+    if found := ha_services(args, facts):
+        text = SERVICES.format(node=args.node, services=", ".join(found), seconds=Ha.WATCHDOG_S)
+        yield replace(blocker(text, MOVE_AWAY), ask=f"maintenance enter {args.node}")
+    elif args.node in facts.watchdogs.armed:
+        text = WATCHDOG.format(node=args.node, seconds=Ha.WATCHDOG_S)
+        yield replace(blocker(text, RELEASE_WATCHDOG), ask=f"maintenance enter {args.node}")
+
+
+def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
+    node, known = args.node, facts.guests.by_node
+    count = known[node].on(node) if node in known else None
+    guests = (
+        GUESTS_KEEP_RUNNING.format(node=node, running=count.running) if count else GUEST_COUNT_UNKNOWN.format(node=node)
+    )
+    yield Finding(Severity.NOTE, guests)
+    yield Finding(Severity.NOTE, STAYS_STOPPED.format(node=node))
+
+
+BRING_BACK = Text(
+    en="Bring nodes that are away back first: /pve-cluster status",
+    fr="Ramenez d'abord les nœuds absents : /pve-cluster status",
+)
+MOVE_AWAY = Text(
+    en="Move them first, which HA itself does in maintenance mode:",
+    fr="Déplacez-les d'abord, ce que la HA fait elle-même en mode maintenance :",
+)
+RELEASE_WATCHDOG = Text(
+    en="It lets go ten minutes after its last service has gone, also one that is stopped; in maintenance mode at once:",
+    fr="Elle le lâche dix minutes après le départ de son dernier service, même arrêté ; en mode maintenance, aussitôt :",
+)
+KEEPS_QUORUM = Text(
+    code="corosync.stop-keeps-quorum",
+    en="The others keep the quorum: {left} {left:vote is|votes are} left, {needed} needed",
+    fr="Les autres gardent le quorum : il reste {left} voix, il en faut {needed}",
+)
+ALREADY_NO_QUORUM = Text(
+    code="corosync.stop-no-quorum",
+    en="There is no quorum now either: {present} of {needed} votes needed {present:is|are} present",
+    fr="Il n'y a pas non plus de quorum maintenant : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+)
+GUESTS_KEEP_RUNNING = Text(
+    code="corosync.stop-running-guests",
+    en="{running} {running:guest runs|guests run} on {node}, and {running:goes|go} on; as its /etc/pve is read-only, none can be started, changed or migrated there",
+    fr="{running} {running:machine tourne|machines tournent} sur {node} et {running:continue|continuent} ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+)
+GUEST_COUNT_UNKNOWN = Text(
+    code="corosync.stop-guest-impact",
+    en="Guests of {node} go on; as its /etc/pve is read-only, none can be started, changed or migrated there",
+    fr="Les machines de {node} continuent ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+)
+STAYS_STOPPED = Text(
+    code="corosync.stop-duration",
+    en="It stays so until /pve-cluster corosync start --node {node}, or until {node} boots; a change of corosync.conf meanwhile makes "
+    "its file an old one",
+    fr="Cela reste ainsi jusqu'à /pve-cluster corosync start --node {node}, ou jusqu'au démarrage de {node} ; un changement de corosync.conf "
+    "entre-temps rend son fichier périmé",
+)
+
+
+SETTLE_S = 30  # the others miss it at once: it says goodbye
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    level, text = _outcome(args, after)
+    findings = (Finding(Severity.NOTE, READ_ONLY_UNTIL_START.format(node=args.node)),) if level is Severity.GOOD else ()
+    return _build_report(args, level, text, after, findings)
+
+
+def _outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
+    best, runs = after.views.best, after.runs(args.node)
+    if runs is None:
+        return Severity.UNKNOWN, NODE_STATE_UNKNOWN
+    if runs:
+        return Severity.BAD, STILL_RUNS
+    if best is None:
+        return Severity.BAD, NO_RING
+    if after.in_ring(args.node):
+        return Severity.WARNING, STILL_MEMBER
+    return (Severity.GOOD, STOPPED) if best.quorate else (Severity.WARNING, WITHOUT_QUORUM)
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    level, text = _outcome(args, after)
+    return _build_report(args, level if level is not Severity.GOOD else Severity.WARNING, text, after, ())
+
+
+def _build_report(args: Args, level: Severity, text: Text, after: Facts, findings: tuple[Finding, ...]) -> Report:
+    best = after.views.best
+    counts = {"present": best.total, "needed": best.needed} if best else {"present": 0, "needed": 0}
+    next_ = (
+        (messages.start_command(args.node),) if after.runs(args.node) is False else (messages.log_command(args.node),)
+    )
+    return Report(
+        level,
+        text.format(node=args.node, **counts),
+        findings=findings,
+        tables=(node_table(after),),
+        next=(*next_, messages.STATUS),
+        data=report_data(after),
+    )
+
+
+STOPPED = Text(
+    en="corosync is stopped on {node}; the others keep the quorum: {present} {present:vote is|votes are} present, {needed} needed",
+    fr="corosync est arrêté sur {node} ; les autres gardent le quorum : {present} voix {present:présente|présentes}, il en faut {needed}",
+)
+WITHOUT_QUORUM = Text(
+    en="corosync is stopped on {node}; the others have no quorum: {present} of {needed} votes needed {present:is|are} present",
+    fr="corosync est arrêté sur {node} ; les autres n'ont pas le quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+)
+STILL_RUNS = Text(en="corosync still runs on {node}", fr="corosync tourne encore sur {node}")
+STILL_MEMBER = Text(
+    en="corosync is stopped on {node}, and the others still have it in their ring",
+    fr="corosync est arrêté sur {node}, et les autres l'ont encore dans leur anneau",
+)
+NO_RING = Text(
+    en="corosync is stopped on {node}, and no other node says which ring it is in",
+    fr="corosync est arrêté sur {node}, et aucun autre nœud ne dit dans quel anneau il est",
+)
+NODE_STATE_UNKNOWN = Text(
+    en="{node} does not say whether its corosync runs", fr="{node} ne dit pas si son corosync tourne"
+)
+READ_ONLY_UNTIL_START = Text(
+    code="corosync.stop-pmxcfs-read-only",
+    en="Its guests go on; /etc/pve is read-only there until corosync runs again",
+    fr="Ses machines continuent ; /etc/pve y est en lecture seule jusqu'à ce que corosync tourne de nouveau",
 )

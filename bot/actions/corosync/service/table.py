@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-from bot.action import Cell, Json, Table
-from bot.actions.corosync.service import words
+from bot.actions.corosync.service import messages
 from bot.actions.corosync.service.facts import Facts
-from bot.names import NodeName
+from bot.core.action import Cell, Json, Table
+from bot.core.names import NodeName
 
 
-def table(facts: Facts) -> Table:
-    columns = (words.NODE, words.RUNS, words.QUORATE, words.MEMBERS, words.WRITES)
-    return Table(columns, tuple((node, _unit(node, facts), *_seen(node, facts)) for node in facts.ids))
+def node_table(facts: Facts) -> Table:
+    columns = (messages.NODE, messages.UNIT_COLUMN, messages.QUORATE, messages.MEMBERS, messages.PMXCFS_COLUMN)
+    return Table(columns, tuple((node, _unit_cell(node, facts), *_membership_cells(node, facts)) for node in facts.ids))
 
 
-def data(facts: Facts) -> dict[str, Json]:
+def report_data(facts: Facts) -> dict[str, Json]:
     best = facts.views.best
     return {
         "runs": {node: facts.runs(node) for node in facts.ids},
@@ -22,13 +22,13 @@ def data(facts: Facts) -> dict[str, Json]:
     }
 
 
-def _unit(node: NodeName, facts: Facts) -> str:
+def _unit_cell(node: NodeName, facts: Facts) -> str:
     own = facts.unit.by_node.get(node)
     return own.active if own else "–"
 
 
-def _seen(node: NodeName, facts: Facts) -> tuple[Cell, Cell, Cell]:
+def _membership_cells(node: NodeName, facts: Facts) -> tuple[Cell, Cell, Cell]:
     view, writes = facts.view(node), facts.writable.by_node.get(node)
-    quorate: Cell = "–" if view is None else words.YES if view.quorate else words.NO
+    quorate: Cell = "–" if view is None else messages.YES if view.quorate else messages.NO
     members = "–" if view is None else str(len(view.members))
-    return quorate, members, "–" if writes is None else words.WRITABLE if writes.writable else words.READ_ONLY
+    return quorate, members, "–" if writes is None else messages.WRITABLE if writes.writable else messages.READ_ONLY

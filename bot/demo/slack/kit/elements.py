@@ -6,12 +6,12 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from bot.demo.slack.kit.rules import Rule, boolean, list_of, number, one_of, shape, string, typed, wrong
-from bot.demo.slack.kit.texts import LONGEST, plain, text
+from bot.demo.slack.kit.rules import Rule, boolean, by_type, format_error, list_of, number, one_of, shape, string
+from bot.demo.slack.kit.texts import TEXT_MAX, plain, text
 
-MOST_OPTIONS = 100
+MAX_OPTIONS = 100
 _ID = {"action_id": string(255)}
-_URL = string(LONGEST)
+_URL = string(TEXT_MAX)
 confirm = shape(
     {"title": plain(100), "text": text(300), "confirm": plain(30), "deny": plain(30)},
     {"style": one_of("primary", "danger")},
@@ -31,14 +31,14 @@ _in_list = _option(text(75))  # checkboxes and radio buttons may use mrkdwn
 
 def _menu(initial: dict[str, Rule]) -> Rule:
     """Either options or groups of them, never both."""
-    options = list_of(_in_menu, MOST_OPTIONS)
-    groups = list_of(shape({"label": plain(75), "options": options}), MOST_OPTIONS)
+    options = list_of(_in_menu, MAX_OPTIONS)
+    groups = list_of(shape({"label": plain(75), "options": options}), MAX_OPTIONS)
     fields = shape({}, {**_select, **initial, "options": options, "option_groups": groups})
 
     def check(value: Any, at: str) -> Iterator[str]:
         yield from fields(value, at)
         if ("options" in value) == ("option_groups" in value):
-            yield wrong("either options or option_groups is needed", at)
+            yield format_error("either options or option_groups is needed", at)
 
     return check
 
@@ -46,7 +46,7 @@ def _menu(initial: dict[str, Rule]) -> Rule:
 def _pattern(pattern: str, what: str) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if not isinstance(value, str) or not re.fullmatch(pattern, value):
-            yield wrong(f"must be {what}", at)
+            yield format_error(f"must be {what}", at)
 
     return check
 
@@ -68,10 +68,10 @@ button = shape(
 _ticks = {**_common, "initial_options": list_of(_in_list, 10)}
 _pick = {"initial_user": string(255), "initial_channel": string(255), "initial_conversation": string(255)}
 _several = {"max_selected_items": number(1, 100)}
-PRESSED: dict[str, Rule] = {
+INTERACTIVE_ELEMENTS: dict[str, Rule] = {
     "button": button,
     "static_select": _menu({"initial_option": _in_menu}),
-    "multi_static_select": _menu({"initial_options": list_of(_in_menu, MOST_OPTIONS), **_several}),
+    "multi_static_select": _menu({"initial_options": list_of(_in_menu, MAX_OPTIONS), **_several}),
     "overflow": shape({"options": list_of(_in_menu, 5)}, {**_ID, "confirm": confirm}),
     "checkboxes": shape({"options": list_of(_in_list, 10)}, _ticks),
     "radio_buttons": shape({"options": list_of(_in_list, 10)}, {**_common, "initial_option": _in_list}),
@@ -93,25 +93,25 @@ PRESSED: dict[str, Rule] = {
         },
     ),
 }
-_MENUS_FOR_INPUT = {name: rule for name, rule in PRESSED.items() if name not in {"button", "overflow"}}
-FILLED_IN: dict[str, Rule] = {
+_MENUS_FOR_INPUT = {name: rule for name, rule in INTERACTIVE_ELEMENTS.items() if name not in {"button", "overflow"}}
+INPUT_ELEMENTS: dict[str, Rule] = {
     **_MENUS_FOR_INPUT,
     "plain_text_input": shape(
         {},
         {
             **_input,
-            "initial_value": string(LONGEST, least=0),
+            "initial_value": string(TEXT_MAX, least=0),
             "multiline": boolean,
-            "min_length": number(0, LONGEST),
-            "max_length": number(1, LONGEST),
+            "min_length": number(0, TEXT_MAX),
+            "max_length": number(1, TEXT_MAX),
         },
     ),
     "number_input": shape(
         {"is_decimal_allowed": boolean},
         {**_input, "initial_value": string(255), "min_value": string(255), "max_value": string(255)},
     ),
-    "email_text_input": shape({}, {**_input, "initial_value": string(LONGEST)}),
-    "url_text_input": shape({}, {**_input, "initial_value": string(LONGEST)}),
+    "email_text_input": shape({}, {**_input, "initial_value": string(TEXT_MAX)}),
+    "url_text_input": shape({}, {**_input, "initial_value": string(TEXT_MAX)}),
 }
 image = {"alt_text": string(2000)}
 _image_fields = {"image_url": _URL, "slack_file": shape({}, {"id": string(255), "url": _URL})}
@@ -124,12 +124,12 @@ def image_of(more: dict[str, Rule]) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         yield from fields(value, at)
         if ("image_url" in value) == ("slack_file" in value):
-            yield wrong("either image_url or slack_file is needed", at)
+            yield format_error("either image_url or slack_file is needed", at)
 
     return check
 
 
 IMAGE = image_of({})
-ACCESSORY = typed({**PRESSED, "image": IMAGE})
-IN_ACTIONS = typed(PRESSED)
-IN_INPUT = typed(FILLED_IN)
+ACCESSORY = by_type({**INTERACTIVE_ELEMENTS, "image": IMAGE})
+IN_ACTIONS = by_type(INTERACTIVE_ELEMENTS)
+IN_INPUT = by_type(INPUT_ELEMENTS)

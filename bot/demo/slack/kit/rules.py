@@ -8,18 +8,18 @@ from typing import Any, TypeAlias
 Rule: TypeAlias = Callable[[Any, str], Iterator[str]]
 
 
-def wrong(what: str, at: str) -> str:
+def format_error(what: str, at: str) -> str:
     return f"{what} [json-pointer:{at}]"
 
 
 def string(most: int, least: int = 1) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if not isinstance(value, str):
-            yield wrong("must be a string", at)
+            yield format_error("must be a string", at)
         elif len(value) < least:
-            yield wrong(f"must be at least {least} characters long", at)
+            yield format_error(f"must be at least {least} characters long", at)
         elif len(value) > most:
-            yield wrong(f"must be less than {most + 1} characters", at)
+            yield format_error(f"must be less than {most + 1} characters", at)
 
     return check
 
@@ -27,22 +27,22 @@ def string(most: int, least: int = 1) -> Rule:
 def number(least: float, most: float) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if isinstance(value, bool) or not isinstance(value, int | float):
-            yield wrong("must be a number", at)
+            yield format_error("must be a number", at)
         elif not least <= value <= most:
-            yield wrong(f"must be from {least} to {most}", at)
+            yield format_error(f"must be from {least} to {most}", at)
 
     return check
 
 
 def boolean(value: Any, at: str) -> Iterator[str]:
     if not isinstance(value, bool):
-        yield wrong("must be a boolean", at)
+        yield format_error("must be a boolean", at)
 
 
 def one_of(*words: Any) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if value not in words:
-            yield wrong(f"must be one of {', '.join(map(str, words))}", at)
+            yield format_error(f"must be one of {', '.join(map(str, words))}", at)
 
     return check
 
@@ -50,12 +50,12 @@ def one_of(*words: Any) -> Rule:
 def list_of(rule: Rule, most: int, least: int = 1) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         if not isinstance(value, list):
-            yield wrong("must be an array", at)
+            yield format_error("must be an array", at)
             return
         if len(value) < least:
-            yield wrong(f"no fewer than {least} items allowed", at)
+            yield format_error(f"no fewer than {least} items allowed", at)
         if len(value) > most:
-            yield wrong(f"no more than {most} items allowed", at)
+            yield format_error(f"no more than {most} items allowed", at)
         for index, item in enumerate(value):
             yield from rule(item, f"{at}/{index}")
 
@@ -68,35 +68,35 @@ def shape(required: Mapping[str, Rule], optional: Mapping[str, Rule] | None = No
 
     def check(value: Any, at: str) -> Iterator[str]:
         if not isinstance(value, dict):
-            yield wrong("must be an object", at)
+            yield format_error("must be an object", at)
             return
         for name in required.keys() - value.keys():
-            yield wrong(f"missing required field: {name}", at)
+            yield format_error(f"missing required field: {name}", at)
         for name, inside in value.items():
             if name in known:
                 yield from known[name](inside, f"{at}/{name}")
             elif name != "type":
-                yield wrong(f"invalid additional property: {name}", at)
+                yield format_error(f"invalid additional property: {name}", at)
 
     return check
 
 
-def typed(kinds: Mapping[str, Rule]) -> Rule:
+def by_type(kinds: Mapping[str, Rule]) -> Rule:
     """An object whose `type` chooses the rule."""
 
     def check(value: Any, at: str) -> Iterator[str]:
         kind = value.get("type") if isinstance(value, dict) else None
         if not isinstance(kind, str):
-            yield wrong("missing required field: type", at)
+            yield format_error("missing required field: type", at)
         elif kind not in kinds:
-            yield wrong(f"unsupported type: {kind}", f"{at}/type")
+            yield format_error(f"unsupported type: {kind}", f"{at}/type")
         else:
             yield from kinds[kind](value, at)
 
     return check
 
 
-def both(*rules: Rule) -> Rule:
+def all_of(*rules: Rule) -> Rule:
     def check(value: Any, at: str) -> Iterator[str]:
         for rule in rules:
             yield from rule(value, at)

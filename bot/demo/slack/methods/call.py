@@ -24,7 +24,7 @@ SCOPES = frozenset(
 )
 
 
-class Failed(Exception):
+class MethodError(Exception):
     """The method answers `ok: false`. *more*: what else the answer says."""
 
     def __init__(self, error: str, **more: object) -> None:
@@ -45,7 +45,7 @@ class App:
 
 
 @dataclass
-class Call:
+class MethodCall:
     """*args*: as they came over the wire, JSON in forms decoded. *base_url*: where this Slack is."""
 
     args: Mapping[str, Any]
@@ -69,17 +69,17 @@ class Call:
         try:
             return json.loads(value) if value else None
         except ValueError:
-            raise Failed(error) from None
+            raise MethodError(error) from None
 
-    def need_scope(self, *any_of: str) -> None:
+    def require_scope(self, *any_of: str) -> None:
         """Raise `Failed` unless the app has one of the scopes."""
         if not self.app.scopes & set(any_of):
-            raise Failed("missing_scope", needed=",".join(any_of), provided=",".join(sorted(self.app.scopes)))
+            raise MethodError("missing_scope", needed=",".join(any_of), provided=",".join(sorted(self.app.scopes)))
 
     def channel(self) -> Channel:
         found = self.workspace.channels.get(self.text("channel"))
         if found is None or (found.is_private and self.app_is_not_in(found)):
-            raise Failed("channel_not_found")
+            raise MethodError("channel_not_found")
         return found
 
     def app_is_not_in(self, channel: Channel) -> bool:
@@ -87,7 +87,7 @@ class Call:
 
     def person(self, name: str = "user", error: str = "user_not_found") -> Person:
         if self.text(name) not in self.workspace.people:
-            raise Failed(error)
+            raise MethodError(error)
         return self.workspace.people[self.text(name)]
 
     def page(self, items: list[Any]) -> tuple[list[Any], Object]:
@@ -100,13 +100,13 @@ class Call:
         if not self.text("cursor"):
             return 0
         if not self.text("cursor").isdecimal():
-            raise Failed("invalid_cursor")
+            raise MethodError("invalid_cursor")
         return int(self.text("cursor"))
 
     def _limit(self) -> int:
         given = self.text("limit") or "100"
         if not given.isdecimal() or not 1 <= int(given) <= 1000:
-            raise Failed("invalid_limit")
+            raise MethodError("invalid_limit")
         return int(given)
 
 
@@ -115,12 +115,12 @@ class Method:
     """*per_minute*: its tier. *scopes*: all of them are needed; what depends on arguments, *run* asks for."""
 
     name: str
-    run: Callable[[Call], Object]
+    run: Callable[[MethodCall], Object]
     required: tuple[str, ...] = ()
     scopes: tuple[str, ...] = ()
     per_minute: int | None = None
     token: str = "bot"
 
 
-def invalid_arguments(*messages: str) -> Failed:
-    return Failed("invalid_arguments", response_metadata={"messages": [f"[ERROR] {one}" for one in messages]})
+def invalid_arguments(*messages: str) -> MethodError:
+    return MethodError("invalid_arguments", response_metadata={"messages": [f"[ERROR] {one}" for one in messages]})

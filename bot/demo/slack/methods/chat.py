@@ -2,85 +2,85 @@
 
 from __future__ import annotations
 
-from bot.demo.slack.content import TRUNCATED_AT, UPDATE_MOST, message_of
-from bot.demo.slack.methods.call import Call, Failed, Method
+from bot.demo.slack.content import TRUNCATED_AT, UPDATE_MAX_BYTES, validate_message
+from bot.demo.slack.methods.call import Method, MethodCall, MethodError
 from bot.demo.slack.people import BOT, TEAM_DOMAIN, Channel, Object
 from bot.demo.slack.workspace import Message
 
 
-def post(call: Call) -> Object:
+def post(call: MethodCall) -> Object:
     channel = _open_channel(call)
     _check_thread(call, channel)
-    said = call.workspace.by_bot(channel.id, message_of(call))
-    return {"channel": channel.id, "ts": said.ts, "message": said.shown()}
+    said = call.workspace.post_as_bot(channel.id, validate_message(call))
+    return {"channel": channel.id, "ts": said.ts, "message": said.to_json()}
 
 
-def post_ephemeral(call: Call) -> Object:
+def post_ephemeral(call: MethodCall) -> Object:
     channel = _open_channel(call)
     if call.text("user") not in channel.members:
-        raise Failed("user_not_in_channel")
+        raise MethodError("user_not_in_channel")
     if len(call.text("text")) > TRUNCATED_AT:
-        raise Failed("msg_too_long")
-    said = call.workspace.by_bot(channel.id, message_of(call), ephemeral_to=call.text("user"))
+        raise MethodError("msg_too_long")
+    said = call.workspace.post_as_bot(channel.id, validate_message(call), ephemeral_to=call.text("user"))
     return {"message_ts": said.ts}
 
 
-def update(call: Call) -> Object:
+def update(call: MethodCall) -> Object:
     message = _own_message(call, "cant_update_message")
     if call.workspace.channels[message.channel].is_archived:
-        raise Failed("is_inactive")
+        raise MethodError("is_inactive")
     # Documented as characters, but measured as UTF-8 bytes (openclaw/openclaw pull request 115027).
-    if len(call.text("text").encode()) > UPDATE_MOST:
-        raise Failed("msg_too_long")
-    body = message_of(call)
+    if len(call.text("text").encode()) > UPDATE_MAX_BYTES:
+        raise MethodError("msg_too_long")
+    body = validate_message(call)
     call.workspace.change(message, body)
-    return {"channel": message.channel, "ts": message.ts, "text": message.text, "message": message.shown()}
+    return {"channel": message.channel, "ts": message.ts, "text": message.text, "message": message.to_json()}
 
 
-def delete(call: Call) -> Object:
+def delete(call: MethodCall) -> Object:
     message = _own_message(call, "cant_delete_message")
     call.workspace.remove(message)
     return {"channel": message.channel, "ts": message.ts}
 
 
-def permalink(call: Call) -> Object:
+def permalink(call: MethodCall) -> Object:
     channel = call.channel()
     ts = call.text("message_ts")
     if call.workspace.find(channel.id, ts) is None:
-        raise Failed("message_not_found")
+        raise MethodError("message_not_found")
     return {
         "channel": channel.id,
         "permalink": f"https://{TEAM_DOMAIN}.slack.com/archives/{channel.id}/p{ts.replace('.', '')}",
     }
 
 
-def _open_channel(call: Call) -> Channel:
+def _open_channel(call: MethodCall) -> Channel:
     """Where to post: a channel by id, or a person's direct messages by user id."""
     person = call.workspace.people.get(call.text("channel"))
     if person is not None and not person.deleted:
         return call.workspace.direct(person.id)
     channel = call.channel()
     if channel.is_archived:
-        raise Failed("is_archived")
+        raise MethodError("is_archived")
     if call.app_is_not_in(channel):
-        raise Failed("not_in_channel")
+        raise MethodError("not_in_channel")
     return channel
 
 
-def _check_thread(call: Call, channel: Channel) -> None:
+def _check_thread(call: MethodCall, channel: Channel) -> None:
     thread = call.text("thread_ts")
     parent = call.workspace.find(channel.id, thread) if thread else None
     if parent is not None and parent.ephemeral_to:
-        raise Failed("cannot_reply_to_message")
+        raise MethodError("cannot_reply_to_message")
 
 
-def _own_message(call: Call, not_ours: str) -> Message:
+def _own_message(call: MethodCall, not_ours: str) -> Message:
     channel = call.channel()
     message = call.workspace.find(channel.id, call.text("ts"))
     if message is None or message.ephemeral_to:  # an ephemeral one can only be changed through its response_url
-        raise Failed("message_not_found")
+        raise MethodError("message_not_found")
     if message.bot_id != BOT:
-        raise Failed(not_ours)
+        raise MethodError(not_ours)
     return message
 
 

@@ -2,60 +2,60 @@
 
 from __future__ import annotations
 
-from bot.demo.slack.methods.call import Call, Failed, Method
+from bot.demo.slack.methods.call import Method, MethodCall, MethodError
 from bot.demo.slack.people import BOT_USER, Channel, Object
 
 _KINDS = {"public_channel", "private_channel", "mpim", "im"}
 
 
-def info(call: Call) -> Object:
+def info(call: MethodCall) -> Object:
     channel = call.channel()
-    call.need_scope(_read_scope(channel))
+    call.require_scope(_read_scope(channel))
     members = {"num_members": len(channel.members)} if call.flag("include_num_members") else {}
-    return {"channel": channel.shown() | members}
+    return {"channel": channel.to_json() | members}
 
 
-def members(call: Call) -> Object:
+def members(call: MethodCall) -> Object:
     channel = call.channel()
-    call.need_scope(_read_scope(channel))
+    call.require_scope(_read_scope(channel))
     part, more = call.page(sorted(channel.members))
     return {"members": part} | more
 
 
-def list_(call: Call) -> Object:
+def list_(call: MethodCall) -> Object:
     kinds = set((call.text("types") or "public_channel").replace(" ", "").split(","))
     if not kinds <= _KINDS:
-        raise Failed("invalid_types")
+        raise MethodError("invalid_types")
     for kind in sorted(kinds):
-        call.need_scope(_SCOPE_OF_KIND[kind])
+        call.require_scope(_SCOPE_OF_KIND[kind])
     chosen = [one for one in call.workspace.channels.values() if _kind(one) in kinds and _is_visible(one)]
     if call.flag("exclude_archived"):
         chosen = [one for one in chosen if not one.is_archived]
     part, more = call.page(chosen)
-    return {"channels": [one.shown() for one in part]} | more
+    return {"channels": [one.to_json() for one in part]} | more
 
 
-def open_(call: Call) -> Object:
+def open_(call: MethodCall) -> Object:
     """Only direct messages with one person: the bot has no mpim:write."""
     users = [one for one in call.text("users").replace(" ", "").split(",") if one]
     if call.text("channel"):
         return {"channel": {"id": call.channel().id}}
     if not users:
-        raise Failed("users_list_not_supplied")
-    call.need_scope("im:write" if len(users) == 1 else "mpim:write")
+        raise MethodError("users_list_not_supplied")
+    call.require_scope("im:write" if len(users) == 1 else "mpim:write")
     if len(users) > 1:
-        raise Failed("method_not_supported_for_channel_type")
+        raise MethodError("method_not_supported_for_channel_type")
     return _direct(call, users[0])
 
 
-def _direct(call: Call, user: str) -> Object:
+def _direct(call: MethodCall, user: str) -> Object:
     person = call.workspace.people.get(user)
     if person is None:
-        raise Failed("user_not_found")
+        raise MethodError("user_not_found")
     if person.deleted:
-        raise Failed("user_disabled")
+        raise MethodError("user_disabled")
     channel = call.workspace.direct(user)
-    return {"channel": channel.shown() if call.flag("return_im") else {"id": channel.id}}
+    return {"channel": channel.to_json() if call.flag("return_im") else {"id": channel.id}}
 
 
 def _kind(channel: Channel) -> str:

@@ -2,39 +2,39 @@
 
 from __future__ import annotations
 
-from bot.demo.slack.methods.call import Call, Failed, Method
+from bot.demo.slack.methods.call import Method, MethodCall, MethodError
 from bot.demo.slack.people import TEAM, Group, Object
 
 
-def user(call: Call) -> Object:
-    return {"user": call.person().shown(locale=call.flag("include_locale"))}
+def user(call: MethodCall) -> Object:
+    return {"user": call.person().to_json(locale=call.flag("include_locale"))}
 
 
-def users(call: Call) -> Object:
+def users(call: MethodCall) -> Object:
     part, more = call.page(list(call.workspace.people.values()))
-    return {"members": [one.shown(locale=call.flag("include_locale")) for one in part]} | more
+    return {"members": [one.to_json(locale=call.flag("include_locale")) for one in part]} | more
 
 
-def groups(call: Call) -> Object:
-    _paid(call)
+def groups(call: MethodCall) -> Object:
+    _require_paid_plan(call)
     found = list(call.workspace.groups.values())
-    return {"usergroups": [_shown(one, users=call.flag("include_users")) for one in found]}
+    return {"usergroups": [_group_json(one, users=call.flag("include_users")) for one in found]}
 
 
-def group_users(call: Call) -> Object:
-    _paid(call)
+def group_users(call: MethodCall) -> Object:
+    _require_paid_plan(call)
     group = call.workspace.groups.get(call.text("usergroup"))
     if group is None:
-        raise Failed("no_such_subteam")
+        raise MethodError("no_such_subteam")
     return {"users": list(group.users)}
 
 
-def _paid(call: Call) -> None:
+def _require_paid_plan(call: MethodCall) -> None:
     if not call.workspace.paid:
-        raise Failed("plan_upgrade_required")
+        raise MethodError("plan_upgrade_required")
 
 
-def _shown(group: Group, *, users: bool) -> Object:
+def _group_json(group: Group, *, users: bool) -> Object:
     shown: Object = {
         "id": group.id,
         "team_id": TEAM,

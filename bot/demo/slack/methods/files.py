@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from typing import Any
 
-from bot.demo.slack.methods.call import Call, Failed, Method, invalid_arguments
+from bot.demo.slack.methods.call import Method, MethodCall, MethodError, invalid_arguments
 from bot.demo.slack.people import Channel, Object
 from bot.demo.slack.workspace import Upload
 
 
-def upload_url(call: Call) -> Object:
+def upload_url(call: MethodCall) -> Object:
     if not call.workspace.takes_files:
-        raise Failed("file_uploads_disabled")
+        raise MethodError("file_uploads_disabled")
     length = call.text("length")
     if not length.isdecimal() or int(length) == 0:
         raise invalid_arguments("must be a positive number [json-pointer:/length]")
     if len(call.text("alt_txt")) > 1000:
-        raise Failed("alt_txt_too_large")
+        raise MethodError("alt_txt_too_large")
     file = Upload(call.workspace.new("F"), call.text("filename"), int(length), alt=call.text("alt_txt"))
     call.workspace.files[file.id] = file
     return {"file_id": file.id, "upload_url": f"{call.base_url}/upload/{file.id}"}
 
 
-def complete(call: Call) -> Object:
+def complete(call: MethodCall) -> Object:
     """Share the uploaded files, with one message if a channel is named."""
     files = [_uploaded(call, one) for one in call.json("files", "invalid_arguments") or []]
     if not files:
@@ -32,35 +32,35 @@ def complete(call: Call) -> Object:
         file.title = title
         file.channel = channel.id if channel else None
     if channel:
-        said = call.workspace.by_bot(
+        said = call.workspace.post_as_bot(
             channel.id, {"text": call.text("initial_comment"), "thread_ts": call.text("thread_ts") or None}
         )
-        said.files = [shown(file) for file, _ in files]
-    call.workspace.changes.happened()
-    return {"files": [shown(file) for file, _ in files]}
+        said.files = [file_json(file) for file, _ in files]
+    call.workspace.changes.notify()
+    return {"files": [file_json(file) for file, _ in files]}
 
 
-def shown(file: Upload) -> Object:
+def file_json(file: Upload) -> Object:
     about = {"id": file.id, "name": file.name, "title": file.title or file.name, "size": file.length}
     return about | {"mimetype": file.kind} | ({"alt_txt": file.alt} if file.alt else {})
 
 
-def _uploaded(call: Call, asked: Any) -> tuple[Upload, str]:
+def _uploaded(call: MethodCall, asked: Any) -> tuple[Upload, str]:
     file = call.workspace.files.get(asked.get("id", "")) if isinstance(asked, dict) else None
     if file is None or file.content is None:
-        raise Failed("file_not_found")
+        raise MethodError("file_not_found")
     return file, str(asked.get("title") or file.name)
 
 
-def _channel(call: Call) -> Channel | None:
+def _channel(call: MethodCall) -> Channel | None:
     wanted = call.text("channel_id") or call.text("channels")
     if not wanted:
         return None
     channel = call.workspace.channels.get(wanted)
     if channel is None:
-        raise Failed("channel_not_found")
+        raise MethodError("channel_not_found")
     if call.app_is_not_in(channel):
-        raise Failed("not_in_channel")
+        raise MethodError("not_in_channel")
     return channel
 
 

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from bot.demo.slack.kit.lint import mistakes
-from bot.demo.slack.methods.call import Call, Failed, Method, invalid_arguments
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.demo.slack.methods.call import Method, MethodCall, MethodError, invalid_arguments
 from bot.demo.slack.people import BOT, BOT_USER, TEAM, TEAM_DOMAIN, Object
 
 
-def who_am_i(_call: Call) -> Object:
+def who_am_i(_call: MethodCall) -> Object:
     return {
         "url": f"https://{TEAM_DOMAIN}.slack.com/",
         "team": "Local",
@@ -19,18 +19,18 @@ def who_am_i(_call: Call) -> Object:
     }
 
 
-def open_connection(call: Call) -> Object:
+def open_connection(call: MethodCall) -> Object:
     return {"url": call.new_ticket()}
 
 
-def validate_blocks(call: Call) -> Object:
+def validate_blocks(call: MethodCall) -> Object:
     """blocks.validate, which needs no scope: what is wrong with blocks, without posting them."""
     blocks = call.json("blocks", "invalid_blocks_format")
     if blocks is None:
         raise invalid_arguments("missing required field: blocks")
-    found = mistakes(blocks, "message")
+    found = lint_blocks(blocks, "message")
     if found:
-        raise Failed("invalid_blocks", response_metadata={"messages": [f"[ERROR] {one}" for one in found]})
+        raise MethodError("invalid_blocks", response_metadata={"messages": [f"[ERROR] {one}" for one in found]})
     return {}
 
 

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from bot.demo.slack.kit.lint import mistakes
-from tests.demo.slack.running import BUTTON, SECTION
+from bot.demo.slack.kit.lint import lint_blocks
+from tests.demo.slack.helpers import BUTTON, SECTION
 
 
 def words(text="x", kind="mrkdwn"):
@@ -120,17 +120,17 @@ REFUSED = [
 
 @pytest.mark.parametrize(("surface", "block"), TAKEN)
 def test_a_good_block_is_taken(surface, block):
-    assert mistakes([block], surface) == []
+    assert lint_blocks([block], surface) == []
 
 
 @pytest.mark.parametrize(("surface", "blocks", "why"), REFUSED)
 def test_a_bad_block_is_refused_for_its_one_reason(surface, blocks, why):
-    found = mistakes(blocks, surface)
+    found = lint_blocks(blocks, surface)
     assert found
     assert all(why in one for one in found)
 
 
 def test_the_place_of_a_mistake_is_named():
-    assert mistakes([SECTION, section(text=words(""))], "message") == [
+    assert lint_blocks([SECTION, section(text=words(""))], "message") == [
         "must be at least 1 characters long [json-pointer:/blocks/1/text/text]"
     ]

@@ -3,9 +3,9 @@
 import os
 import sys
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import PVE, read, save
-from .members import need_quorum
+from .members import require_quorum
 
 FOLDER = f"{PVE}/priv/acme"
 PLUGINS = "plugins.cfg"  # lies there too
@@ -17,48 +17,48 @@ def run(verb: str, words: list[str], options: dict[str, str]) -> None:
     name = words[0] if words else "default"
     if verb == "list":
         for each in sorted(accounts()):
-            say(each)
+            echo(each)
     elif verb == "register":
         _register(name, words[1] if len(words) > 1 else "", options.get("directory"))
     elif verb == "info":
-        _need(name)
-        say(read(f"{FOLDER}/{name}"), end="")
+        _require_account(name)
+        echo(read(f"{FOLDER}/{name}"), end="")
     elif verb == "deactivate":
-        need_quorum()
-        _need(name)
+        require_quorum()
+        _require_account(name)
         os.rename(f"{FOLDER}/{name}", f"{FOLDER}/_deactivated_{name}_0")
-        say("Task OK")
+        echo("Task OK")
     else:
-        raise Failure(f"ERROR: unknown command 'pvenode acme account {verb}'")
+        raise CommandError(f"ERROR: unknown command 'pvenode acme account {verb}'")
 
 
 def accounts() -> list[str]:
     return [name for name in os.listdir(FOLDER) if name != PLUGINS]
 
 
-def _need(name: str) -> None:
+def _require_account(name: str) -> None:
     if not os.path.exists(f"{FOLDER}/{name}"):
-        raise Failure(f"ACME account config file '{name}' does not exist.")
+        raise CommandError(f"ACME account config file '{name}' does not exist.")
 
 
 def _register(name: str, contact: str, directory: str | None) -> None:
-    need_quorum()
+    require_quorum()
     if os.path.exists(f"{FOLDER}/{name}"):
         problem = f"name: ACME account config file '{name}' already exists."
-        raise Failure(f"400 Parameter verification failed.\n{problem}")
+        raise CommandError(f"400 Parameter verification failed.\n{problem}")
     if not directory:
-        say(f"Directory endpoints:\n0) Let's Encrypt V2 ({DIRECTORY})")
-        say(f"1) Let's Encrypt V2 Staging ({STAGING})\n2) Custom")
-        _asked("Enter selection: ")
-    say("\nAttempting to fetch Terms of Service from directory..\nTerms of Service: lab")
-    if _asked("Do you agree to the above terms? [y|N]: ").lower() != "y":
-        raise Failure("Cannot continue without agreeing to ToS, aborting.")
+        echo(f"Directory endpoints:\n0) Let's Encrypt V2 ({DIRECTORY})")
+        echo(f"1) Let's Encrypt V2 Staging ({STAGING})\n2) Custom")
+        _prompt("Enter selection: ")
+    echo("\nAttempting to fetch Terms of Service from directory..\nTerms of Service: lab")
+    if _prompt("Do you agree to the above terms? [y|N]: ").lower() != "y":
+        raise CommandError("Cannot continue without agreeing to ToS, aborting.")
     account = {"contact": [f"mailto:{contact}"], "status": "valid"}
     save(f"{FOLDER}/{name}", {"account": account, "directory": directory or DIRECTORY}, 0o600)
-    say("\nGenerating ACME account key..\nRegistering ACME account..")
-    say("Registration successful, account URL: 'https://acme.lab.test/acct/1'\nTask OK")
+    echo("\nGenerating ACME account key..\nRegistering ACME account..")
+    echo("Registration successful, account URL: 'https://acme.lab.test/acct/1'\nTask OK")
 
 
-def _asked(question: str) -> str:
-    say(question, end="")
+def _prompt(question: str) -> str:
+    echo(question, end="")
     return sys.stdin.readline().strip()

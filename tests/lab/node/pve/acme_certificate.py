@@ -5,9 +5,9 @@ import re
 
 from .acme_accounts import accounts
 from .certificates import make, make_ca
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import NODE, PVE, RUN, read
-from .members import need_quorum
+from .members import require_quorum
 from .programs import run as run_program
 
 CA = (f"{RUN}/acme-ca.pem", f"{RUN}/acme-ca.key")
@@ -16,26 +16,26 @@ PEM = f"{PVE}/nodes/{NODE}/pveproxy-ssl.pem"
 
 def run(verb: str, options: dict[str, str]) -> int:
     if verb not in ("order", "renew", "revoke"):
-        raise Failure(f"ERROR: unknown command 'pvenode acme cert {verb}'")
-    need_quorum()
+        raise CommandError(f"ERROR: unknown command 'pvenode acme cert {verb}'")
+    require_quorum()
     if verb == "revoke":
         return _revoke()
     domains = _domains()
     if not domains:
-        raise Failure("ACME domain list in node configuration is missing!")
+        raise CommandError("ACME domain list in node configuration is missing!")
     if all(name.startswith("_") for name in accounts()):
-        raise Failure("ACME account config file 'default' does not exist.")
+        raise CommandError("ACME account config file 'default' does not exist.")
     if verb == "order" and os.path.exists(PEM) and "force" not in options:
         problem = "force: Custom certificate exists but 'force' is not set."
-        raise Failure(f"400 Parameter verification failed.\n{problem}")
+        raise CommandError(f"400 Parameter verification failed.\n{problem}")
     return _order(domains)
 
 
 def _revoke() -> int:
     if not os.path.exists(PEM):
-        raise Failure("No certificate found!")
+        raise CommandError("No certificate found!")
     os.unlink(PEM)
-    say("Revoking old certificate\nDeleting certificate files\nTask OK")
+    echo("Revoking old certificate\nDeleting certificate files\nTask OK")
     return 0
 
 
@@ -46,17 +46,17 @@ def _domains() -> list[str]:
 
 
 def _order(domains: list[str]) -> int:
-    say("Loading ACME account details\nPlacing ACME order\nOrder URL: https://acme.lab.test/order/1")
+    echo("Loading ACME account details\nPlacing ACME order\nOrder URL: https://acme.lab.test/order/1")
     for domain in domains:
-        say(f"\nGetting authorization details from 'https://acme.lab.test/authz/{domain}'")
-        say(f"The validation for {domain} is pending!\nStatus is 'valid', domain '{domain}' OK!")
+        echo(f"\nGetting authorization details from 'https://acme.lab.test/authz/{domain}'")
+        echo(f"The validation for {domain} is pending!\nStatus is 'valid', domain '{domain}' OK!")
     if not os.path.exists(CA[0]):
         make_ca(CA, "/O=Lab ACME/CN=Lab Intermediate", days=400)
     make(PEM, CA, f"/CN={domains[0]}", ",".join(f"DNS:{domain}" for domain in domains), days=90)
-    say("\nAll domains validated!\n\nCreating CSR\nChecking order status\nOrder is ready, finalizing order\nvalid!")
-    say("\nDownloading certificate\nSetting pveproxy certificate and key\nRestarting pveproxy")
+    echo("\nAll domains validated!\n\nCreating CSR\nChecking order status\nOrder is ready, finalizing order\nvalid!")
+    echo("\nDownloading certificate\nSetting pveproxy certificate and key\nRestarting pveproxy")
     if run_program("systemctl", "reload-or-restart", "pveproxy").returncode:
-        say("Task command 'systemctl reload-or-restart pveproxy' failed: exit code 1")
+        echo("Task command 'systemctl reload-or-restart pveproxy' failed: exit code 1")
         return 255
-    say("Task OK")
+    echo("Task OK")
     return 0

@@ -5,9 +5,9 @@ import os
 import re
 
 from .acme_accounts import FOLDER, PLUGINS
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import read, write
-from .members import need_quorum
+from .members import require_quorum
 
 FILE = f"{FOLDER}/{PLUGINS}"
 
@@ -15,9 +15,9 @@ FILE = f"{FOLDER}/{PLUGINS}"
 def run(verb: str, words: list[str], options: dict[str, str]) -> None:
     plugins = dict(re.findall(r"^dns: (\S+)\n((?:\t.*\n)*)", read(FILE), re.MULTILINE))
     if verb == "list":
-        say("\n".join(["standalone", *sorted(plugins)]))
+        echo("\n".join(["standalone", *sorted(plugins)]))
         return
-    need_quorum()
+    require_quorum()
     if verb == "add":
         kind, name = words
         _check(kind, name, options["data"], plugins)
@@ -31,8 +31,8 @@ def run(verb: str, words: list[str], options: dict[str, str]) -> None:
 def _check(kind: str, name: str, data: str, plugins: dict[str, str]) -> None:
     if kind != "dns":
         problem = "type: value does not have a value in the enumeration 'dns, standalone'"
-        raise Failure(f"400 Parameter verification failed.\n{problem}")
+        raise CommandError(f"400 Parameter verification failed.\n{problem}")
     if not os.path.isfile(data):
-        raise Failure(f"unable to open file '{data}' - No such file or directory", 2)
+        raise CommandError(f"unable to open file '{data}' - No such file or directory", 2)
     if name in plugins:
-        raise Failure(f"ACME plugin ID '{name}' already exists")
+        raise CommandError(f"ACME plugin ID '{name}' already exists")

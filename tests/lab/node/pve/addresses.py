@@ -2,7 +2,7 @@
 
 import _socket  # what `socket` wraps: a third of its import time
 
-from .command import Failure
+from .command import CommandError
 from .files import NODE
 
 
@@ -10,11 +10,11 @@ def own_ip() -> str:
     try:
         found = _addresses(NODE)
     except OSError as error:
-        raise Failure(f"hostname lookup '{NODE}' failed - {error.strerror}") from None
+        raise CommandError(f"hostname lookup '{NODE}' failed - {error.strerror}") from None
     for address in found:
         if not address.startswith("127."):
             return address
-    raise Failure(f"address lookup for '{NODE}' did not find any IP address")
+    raise CommandError(f"address lookup for '{NODE}' did not find any IP address")
 
 
 def ip_of(name: str) -> str | None:

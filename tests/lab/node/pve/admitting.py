@@ -2,17 +2,17 @@
 
 import re
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .conf_change import ConfChange, wait_until_loaded
 from .links import links_of
-from .members import need_quorum
+from .members import require_quorum
 
 
 def admit(name: str, options) -> None:
-    need_quorum()
+    require_quorum()
     links = {number: address for number, (address, _) in links_of(options).items()}
     if not links and "new_node_ip" not in options:
-        raise Failure("no links and no fallback ip (new_node_ip) given, cannot join cluster")
+        raise CommandError("no links and no fallback ip (new_node_ip) given, cannot join cluster")
     with ConfChange() as change:
         nodes = change.conf["nodelist"]["node"]
         numbers = sorted(int(found[1]) for key in nodes[0] if (found := re.fullmatch(r"ring(\d)_addr", key)))
@@ -32,7 +32,7 @@ def admit(name: str, options) -> None:
 
 def _only_link(numbers: list[int], address: str) -> dict[int, str]:
     if len(numbers) > 1:
-        raise Failure(
+        raise CommandError(
             "no links given but multiple links found on other nodes, fallback only supported on single-link clusters"
         )
     return {numbers[0]: address}
@@ -42,19 +42,19 @@ def _check_addresses(others, links: dict[int, str]) -> None:
     for node in others:
         for key, value in node.items():
             if key.endswith("_addr") and value in links.values():
-                raise Failure(f"corosync: address '{value}' already used on link {key} by node '{node['name']}'")
+                raise CommandError(f"corosync: address '{value}' already used on link {key} by node '{node['name']}'")
 
 
 def _check_numbers(numbers: list[int], links: dict[int, str]) -> None:
     if len(links) != len(numbers):
-        raise Failure(
+        raise CommandError(
             f"cluster has {len(numbers)} links, but only {len(links)} given "
             "at /usr/share/perl5/PVE/API2/ClusterConfig.pm line 375, <DATA> line 960."
         )
     for number in sorted({*numbers} ^ {*links}):
         if number in numbers:
-            raise Failure(f"corosync: link {number} exists in cluster config but wasn't specified for new node")
-        raise Failure(f"corosync: link {number} specified for new node doesn't exist in cluster config")
+            raise CommandError(f"corosync: link {number} exists in cluster config but wasn't specified for new node")
+        raise CommandError(f"corosync: link {number} specified for new node doesn't exist in cluster config")
 
 
 def _check_again(old, options) -> None:
@@ -63,14 +63,14 @@ def _check_again(old, options) -> None:
         options.get(key, old[entry]) == old[entry] for key, entry in (("nodeid",) * 2, ("votes", "quorum_votes"))
     )
     if not options.get("force") or not is_same:
-        raise Failure(f"can't add existing node '{old['name']}'")
-    say(f"forcing overwrite of configured node '{old['name']}'")
+        raise CommandError(f"can't add existing node '{old['name']}'")
+    echo(f"forcing overwrite of configured node '{old['name']}'")
 
 
 def _free_id(nodes, wanted: str | None) -> str:
     used = {node["nodeid"] for node in nodes}
     if wanted in used:
-        raise Failure(f"nodeid '{wanted}' already used")
+        raise CommandError(f"nodeid '{wanted}' already used")
     return wanted or next(id_ for id_ in map(str, range(1, 10000)) if id_ not in used)
 
 

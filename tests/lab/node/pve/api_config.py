@@ -5,7 +5,7 @@ import os
 
 from .addresses import ip_of
 from .certificates import fingerprint
-from .command import Failure
+from .command import CommandError
 from .corosync_conf import nodes_of, parse
 from .files import CONF, NODE, read
 from .programs import run
@@ -27,7 +27,7 @@ def _totem():
 
 def _join():
     if not os.path.isfile(CONF):
-        raise Failure("node is not in a cluster, no join info available!")
+        raise CommandError("node is not in a cluster, no join info available!")
     text = read(CONF)
     return {
         "config_digest": hashlib.sha1(text.encode()).hexdigest(),

@@ -1,10 +1,10 @@
 """The API's answers about this node and its guests."""
 
 from . import disks
-from .command import Failure
+from .command import CommandError
 from .files import NODE
 from .guests import SHORT, own_guest, own_guests
-from .members import listed, need_quorum
+from .members import listed, require_quorum
 
 
 def answer(path: str):
@@ -29,15 +29,15 @@ def answer(path: str):
             return [{key: guest[key] for key in ("vmid", "name", "status")} for guest in own_guests(kind)]
         case ["qemu" | "lxc" as kind, vmid, "migrate"] if vmid.isdecimal():
             return _migration(kind, vmid)
-    raise Failure(f"No 'get' handler defined for '{path}'", 1)
+    raise CommandError(f"No 'get' handler defined for '{path}'", 1)
 
 
 def _migration(kind: str, vmid: str):
     """Whether a guest could go, and where."""
-    need_quorum()
+    require_quorum()
     guest = own_guest(vmid, kind)
     if "lock" in guest["conf"]:
-        raise Failure(f"{SHORT[kind].upper()} is locked ({guest['conf']['lock']})")
+        raise CommandError(f"{SHORT[kind].upper()} is locked ({guest['conf']['lock']})")
     running = int(guest["status"] == "running")
     targets = [name for name in listed() if name != NODE]  # offline members are listed too
     if kind == "lxc":

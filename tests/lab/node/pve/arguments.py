@@ -1,6 +1,6 @@
 """The arguments of pvecm, as the real one takes and refuses them."""
 
-from .command import Failure, warn
+from .command import CommandError, warn
 from .options import split
 
 LINKS = dict.fromkeys((f"link{number}" for number in range(8)), "link")
@@ -59,11 +59,11 @@ def _check(name: str, values: list[str], options) -> None:
     places, known = SYNTAX[name]
     if len(values) != len(places):
         count = "not enough" if len(values) < len(places) else "too many"
-        raise Failure(f"400 {count} arguments\n{usage(name)}")
+        raise CommandError(f"400 {count} arguments\n{usage(name)}")
     kinds, given = places | known, dict(zip(places, values, strict=True)) | options
     problems = sorted(f"{key}: {problem}" for key in given if (problem := _problem(kinds[key], given[key])))
     if problems:
-        raise Failure("\n".join(["400 Parameter verification failed.", *problems, usage(name)]))
+        raise CommandError("\n".join(["400 Parameter verification failed.", *problems, usage(name)]))
 
 
 def _full_name(name: str, beginning: str) -> str:
@@ -89,9 +89,9 @@ def _value(name: str, key: str, given: str | None, rest: list[str]) -> str | boo
     return rest.pop(0) if given is None else given
 
 
-def _unable(name: str, problem: str) -> Failure:
+def _unable(name: str, problem: str) -> CommandError:
     warn(problem)
-    return Failure(f"400 unable to parse option\n{usage(name)}")
+    return CommandError(f"400 unable to parse option\n{usage(name)}")
 
 
 def _problem(kind: str, value: str) -> str | None:

@@ -2,7 +2,7 @@
 
 import json
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .osds import osds
 
 
@@ -10,10 +10,10 @@ def run(args: list[str]) -> None:
     words = [word for word in args if not word.startswith("-") and not word.isdigit() and word != "json"]
     found = osds()
     if not found:
-        raise Failure(
+        raise CommandError(
             "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')",
             1,
         )
     if words != ["node", "ls"]:
-        raise Failure("no valid command found\nError EINVAL: invalid command", 22)
-    say("\n" + json.dumps({"mon": {}, "osd": found, "mds": {}, "mgr": {}}))
+        raise CommandError("no valid command found\nError EINVAL: invalid command", 22)
+    echo("\n" + json.dumps({"mon": {}, "osd": found, "mds": {}, "mgr": {}}))

@@ -12,10 +12,10 @@ SHOWN = ("-noout", "-subject", "-issuer", "-startdate", "-enddate", "-ext", "sub
 
 
 def own_certificates():
-    return [_told(path) for path in (CA[0], OWN, f"{PVE}/nodes/{NODE}/pveproxy-ssl.pem") if os.path.exists(path)]
+    return [_describe(path) for path in (CA[0], OWN, f"{PVE}/nodes/{NODE}/pveproxy-ssl.pem") if os.path.exists(path)]
 
 
-def _told(path: str):
+def _describe(path: str):
     pem, text = read(path), openssl("x509", "-in", path, *SHOWN)
     said = dict(line.partition("=")[::2] for line in text.splitlines())
     return {

@@ -4,7 +4,7 @@ import os
 import time
 
 from .addresses import own_ip
-from .command import Failure
+from .command import CommandError
 from .files import NODE, PVE, RUN, read, write
 from .programs import run
 from .settings import setting
@@ -31,7 +31,7 @@ def make_ca(ca: tuple[str, str], subject: str, *, days: int) -> None:
 
 def make_own() -> None:
     if run("openssl", "x509", "-in", CA[0], "-noout", "-checkend", str(_TWO_WEEKS_S)).returncode:
-        raise Failure("CA expires in less than 2 weeks, unable to generate certificate.")
+        raise CommandError("CA expires in less than 2 weeks, unable to generate certificate.")
     name = f"{NODE}.{setting('domain')}"
     names = f"IP:127.0.0.1,IP:::1,IP:{own_ip()},DNS:localhost,DNS:{NODE},DNS:{name}"
     make(OWN, CA, f"/OU=PVE Cluster Node/O=Proxmox Virtual Environment/CN={name}", names, days=730)
@@ -56,7 +56,7 @@ def make(pem: str, ca: tuple[str, str], subject: str, names: str, *, days: int) 
 def openssl(*words: str):
     done = run("openssl", *words)
     if done.returncode:
-        raise Failure(f"openssl {words[0]} failed: {done.stdout.strip()}")
+        raise CommandError(f"openssl {words[0]} failed: {done.stdout.strip()}")
     return done.stdout
 
 

@@ -4,7 +4,7 @@ import os
 import sys
 
 
-class Failure(Exception):
+class CommandError(Exception):
     """What the real commands die with: a message and an exit code."""
 
     def __init__(self, message: str, exit_code: int = 255) -> None:
@@ -26,7 +26,7 @@ def main(name: str, run) -> None:
 def _exit_code(name: str, run) -> int:
     try:
         return run(sys.argv[1:]) or 0
-    except Failure as failure:
+    except CommandError as failure:
         warn(str(failure))
         return failure.exit_code
     except BrokenPipeError:
@@ -36,18 +36,18 @@ def _exit_code(name: str, run) -> int:
         return error.errno or 255
 
 
-def say(text: str = "", end: str = "\n") -> None:
+def echo(text: str = "", end: str = "\n") -> None:
     sys.stdout.write(text + end)
     sys.stdout.flush()
 
 
-def say_json(value, form: str | None) -> None:
+def echo_json(value, form: str | None) -> None:
     """*form*: what `--output-format` names; all but `json` is indented."""
     import json
 
     compact = form == "json"
     separators = (",", ":") if compact else (",", " : ")
-    say(json.dumps(value, sort_keys=True, separators=separators, indent=None if compact else 3))
+    echo(json.dumps(value, sort_keys=True, separators=separators, indent=None if compact else 3))
 
 
 def warn(text: str) -> None:

@@ -4,7 +4,7 @@ import os
 import re
 import time
 
-from .command import Failure, warn
+from .command import CommandError, warn
 from .corosync_conf import dump, parse, version_of
 from .files import CONF, PVE, read, write
 from .programs import run
@@ -45,7 +45,7 @@ def _take_lock() -> None:
             time.sleep(1)
         else:
             return
-    raise Failure("cfs-lock 'file-corosync_conf' error: got lock request timeout", 17)
+    raise CommandError("cfs-lock 'file-corosync_conf' error: got lock request timeout", 17)
 
 
 def drop_expired_lock() -> None:

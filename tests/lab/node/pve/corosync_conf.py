@@ -2,7 +2,7 @@
 
 import os
 
-from .command import Failure
+from .command import CommandError
 from .files import CONF, NODE, read
 
 REPEATED = ("node", "interface")
@@ -71,5 +71,5 @@ def version_of(text: str) -> int:
 def cluster_conf():
     """The cluster's. Raise Failure outside a cluster."""
     if not os.path.isfile(CONF):
-        raise Failure(f"Error: Corosync config '{CONF}' does not exist - is this node part of a cluster?", 2)
+        raise CommandError(f"Error: Corosync config '{CONF}' does not exist - is this node part of a cluster?", 2)
     return parse(read(CONF))

@@ -3,13 +3,13 @@
 import os
 
 from .addresses import own_ip
-from .command import Failure, say
+from .command import CommandError, echo
 from .corosync_conf import dump
 from .files import AUTHKEY, CONF, LOCAL_CONF, NODE, write
 from .links import links_of
 from .locks import take
 from .node_files import update
-from .programs import show
+from .programs import run_visible
 from .root_keys import link_known_hosts
 from .settings import setting
 
@@ -18,18 +18,18 @@ LOCK = "/var/lock/pvecm.lock"  # of the node alone
 
 def create(cluster: str, options) -> None:
     if not take(LOCK):
-        raise Failure(f"can't lock file '{LOCK}' - got timeout")
+        raise CommandError(f"can't lock file '{LOCK}' - got timeout")
     update()
     link_known_hosts()
-    if not os.path.exists(AUTHKEY) and show("corosync-keygen", "-l", "-k", AUTHKEY):
-        raise Failure("unable to generate key")
+    if not os.path.exists(AUTHKEY) and run_visible("corosync-keygen", "-l", "-k", AUTHKEY):
+        raise CommandError("unable to generate key")
     conf = dump(_conf(cluster, options))
-    say(f"Writing corosync config to {CONF}")
+    echo(f"Writing corosync config to {CONF}")
     write(CONF, conf)
     write(LOCAL_CONF, conf, 0o644)
-    say("Restart corosync and cluster filesystem")
-    if show("systemctl", "restart", "corosync", "pve-cluster"):
-        raise Failure("starting the cluster services failed")
+    echo("Restart corosync and cluster filesystem")
+    if run_visible("systemctl", "restart", "corosync", "pve-cluster"):
+        raise CommandError("starting the cluster services failed")
 
 
 def _conf(cluster: str, options):

@@ -27,7 +27,7 @@ class Crm:
         if status.get("disarm", {}).get("state") == "disarming":  # a turn later, when every node let go of its watchdog
             status["disarm"]["state"] = "disarmed"
         for command in _commands():
-            _obey(command, status, wanted)
+            _apply_command(command, status, wanted)
         place(status, wanted, known)
         if repr(status) != before or time.time() - status.get("timestamp", 0) >= ROUND_S:
             save(MANAGER, status | {"timestamp": int(time.time())})
@@ -45,7 +45,7 @@ def _commands() -> list[list[str]]:
     return [line.split() for line in lines]
 
 
-def _obey(command: list[str], status, wanted: dict[str, dict[str, str]]) -> None:
+def _apply_command(command: list[str], status, wanted: dict[str, dict[str, str]]) -> None:
     verb, *words = command
     if verb == "disarm-ha":
         status["disarm"] = {"mode": words[0], "state": "disarming"}

@@ -15,13 +15,13 @@ from .cluster_folder import begin, cluster_folder, is_listed_in
 from .conf_change import drop_expired_lock
 from .crm import Crm
 from .files import AUTHKEY, DB, RUN, write
-from .kept import Kept
+from .kept import FileCache
 from .local_conf import LocalConf
 from .lrm import Lrm
 from .members import PID, is_read_only
-from .mounts import Shown
-from .own_copy import OwnCopy
-from .published import FILES, Published
+from .mounts import PveMount
+from .own_copy import LocalCopy
+from .published import FILES, StatusFiles
 from .quorum import Quorum
 
 PR_SET_NAME = 15  # prctl(2)
@@ -30,9 +30,9 @@ PAUSE_S = 0.25
 
 class Daemon:
     def __init__(self, *, is_local: bool) -> None:
-        self.is_local, self.kept = is_local, Kept()
-        self.quorum, self.shown, self.copy = Quorum(), Shown(), OwnCopy()
-        self.local_conf, self.published = LocalConf(self.kept), Published(self.kept, self.quorum, is_local=is_local)
+        self.is_local, self.kept = is_local, FileCache()
+        self.quorum, self.shown, self.copy = Quorum(), PveMount(), LocalCopy()
+        self.local_conf, self.published = LocalConf(self.kept), StatusFiles(self.kept, self.quorum, is_local=is_local)
         self.crm, self.lrm = Crm(), Lrm()
 
     def serve(self, done: int) -> None:

@@ -1,9 +1,9 @@
 """What qm and pct do alike."""
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import NODE, write
 from .guests import own_guest, own_guests, status_file
-from .members import need_quorum
+from .members import require_quorum
 
 
 def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
@@ -19,16 +19,16 @@ def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
     elif verb in VERBS and len(args) > 1:
         VERBS[verb](own_guest(args[1], kind))
     else:
-        raise Failure(f"ERROR: unknown command '{tool} {verb}'" if verb else "ERROR: no command specified")
+        raise CommandError(f"ERROR: unknown command '{tool} {verb}'" if verb else "ERROR: no command specified")
     return 0
 
 
 def _status(guest) -> None:
-    say(f"status: {guest['status']}")
+    echo(f"status: {guest['status']}")
 
 
 def _config(guest) -> None:
-    say("\n".join(f"{key}: {value}" for key, value in sorted(guest["conf"].items())))
+    echo("\n".join(f"{key}: {value}" for key, value in sorted(guest["conf"].items())))
 
 
 def _start(guest) -> None:
@@ -40,7 +40,7 @@ def _stop(guest) -> None:
 
 
 def _become(guest, status: str) -> None:
-    need_quorum()
+    require_quorum()
     write(status_file(guest["vmid"], NODE), status)
 
 

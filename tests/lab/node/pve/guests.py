@@ -2,9 +2,9 @@
 
 import os
 
-from .command import Failure
+from .command import CommandError
 from .files import LAB, NODE, PVE, read, write
-from .members import need_quorum
+from .members import require_quorum
 
 FOLDER = {"qemu": "qemu-server", "lxc": "lxc"}
 SHORT = {"qemu": "vm", "lxc": "ct"}
@@ -57,7 +57,7 @@ def own_guests(kind: str):
 
 def own_guest(vmid: str, kind: str):
     if all_guests().get(int(vmid)) != (NODE, kind):
-        raise Failure(f"Configuration file 'nodes/{NODE}/{FOLDER[kind]}/{vmid}.conf' does not exist", 2)
+        raise CommandError(f"Configuration file 'nodes/{NODE}/{FOLDER[kind]}/{vmid}.conf' does not exist", 2)
     return guest(int(vmid), NODE, kind)
 
 
@@ -70,7 +70,7 @@ def move(vmid: int, kind: str, source: str, target: str) -> None:
 
 def set_guests(wanted: list[str]) -> None:
     """This node has these and no others: `vm:100`, with `:stopped` and a name behind if wanted."""
-    need_quorum()
+    require_quorum()
     for vmid, (node, kind) in all_guests().items():
         if node == NODE:
             os.unlink(file_of(vmid, node, kind))

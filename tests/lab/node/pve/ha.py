@@ -3,7 +3,7 @@
 import re
 
 from .files import PVE, load, read, write
-from .members import need_quorum
+from .members import require_quorum
 
 RESOURCES, RULES = f"{PVE}/ha/resources.cfg", f"{PVE}/ha/rules.cfg"
 COMMANDS, MANAGER = f"{PVE}/ha/crm_commands", f"{PVE}/ha/manager_status"
@@ -60,6 +60,6 @@ def lrm_file(node: str) -> str:
 
 def queue(*command: str) -> None:
     """For the manager's next turn."""
-    need_quorum()
+    require_quorum()
     with open(COMMANDS, "a") as file:
         file.write(" ".join(command) + "\n")

@@ -1,10 +1,10 @@
 """ha-manager: HA's own command."""
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import PVE
 from .guests import SHORT, all_guests
 from .ha import listing, manager_status, queue, resources, save_resources
-from .members import listed, need_quorum, nodes
+from .members import listed, nodes, require_quorum
 from .options import split
 from .sections import change
 
@@ -20,7 +20,7 @@ def run(args: list[str]) -> None:
     words, options = split(args)
     match words:
         case []:
-            raise Failure("ERROR: no command specified")
+            raise CommandError("ERROR: no command specified")
         case ["status", *_]:
             _show_status()
         case ["config", *_]:
@@ -43,19 +43,19 @@ def _show_status() -> None:
     from .ha_status import rows
 
     for row in rows():
-        say(f"{row['type']} {row['status']}")
+        echo(f"{row['type']} {row['status']}")
 
 
 def _show_config() -> None:
     for sid, keys in sorted(resources().items()):
-        say(f"{sid}\n{listing(keys)}")
+        echo(f"{sid}\n{listing(keys)}")
 
 
 def _maintain(order: list[str]) -> None:
     if len(order) != 2 or order[0] not in ("enable", "disable"):
-        raise Failure("400 not enough arguments\nha-manager crm-command node-maintenance enable|disable <node>")
+        raise CommandError("400 not enough arguments\nha-manager crm-command node-maintenance enable|disable <node>")
     if order[1] not in nodes():
-        raise Failure(f"400 Parameter verification failed.\nnode: no such cluster node '{order[1]}'")
+        raise CommandError(f"400 Parameter verification failed.\nnode: no such cluster node '{order[1]}'")
     queue("node-maintenance", *order)
 
 
@@ -63,18 +63,18 @@ def _change(words: list[str], options: dict[str, str]) -> None:
     """Of one service."""
     verb = words[0] if words else ""
     if verb not in {*UNKNOWN, "add"}:
-        raise Failure(f"ERROR: unknown command 'ha-manager {verb}'")
+        raise CommandError(f"ERROR: unknown command 'ha-manager {verb}'")
     if len(words) == 1:
-        raise Failure(f"400 not enough arguments\nha-manager {verb} <sid>")
+        raise CommandError(f"400 not enough arguments\nha-manager {verb} <sid>")
     sid, known = _sid(words[1]), resources()
     if verb == "add":
-        need_quorum()
+        require_quorum()
         _check_new(sid, known)
         save_resources(known | {sid: {"state": "started", **options}})
         return
     if sid not in known:
-        raise Failure(UNKNOWN[verb].format(sid))
-    need_quorum()
+        raise CommandError(UNKNOWN[verb].format(sid))
+    require_quorum()
     if verb == "set":
         _check_not_in_error(sid, options.get("state"))
         save_resources(known | {sid: known[sid] | options})
@@ -96,20 +96,20 @@ def _sid(word: str) -> str:
 def _check_not_in_error(sid: str, requested: str | None) -> None:
     """As check_service_state in API2/HA/Resources.pm of pve-ha-manager 5.2.0."""
     if manager_status()["service_status"].get(sid, {}).get("state") == "error" and requested != "disabled":
-        raise Failure(f"service '{sid}' is in error state: disable it first")
+        raise CommandError(f"service '{sid}' is in error state: disable it first")
 
 
 def _check_new(sid: str, known: dict[str, dict[str, str]]) -> None:
     if sid in known:
-        raise Failure(f"resource ID '{sid}' already defined")
+        raise CommandError(f"resource ID '{sid}' already defined")
     if int(sid.partition(":")[2]) not in all_guests():
-        raise Failure(f"guest '{sid}' does not exist")
+        raise CommandError(f"guest '{sid}' does not exist")
 
 
 def _check_target(verb: str, words: list[str]) -> None:
     if verb == "stop":
         return
     if not words:
-        raise Failure(f"400 not enough arguments\nha-manager {verb} <sid> <node>")
+        raise CommandError(f"400 not enough arguments\nha-manager {verb} <sid> <node>")
     if words[0] not in listed():
-        raise Failure(f"no such cluster node '{words[0]}'")
+        raise CommandError(f"no such cluster node '{words[0]}'")

@@ -8,13 +8,13 @@ import time
 from collections.abc import Iterator
 
 from .addresses import ip_of, own_ip
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import AUTHKEY, CONF, DB, LOCAL_CONF, NODE, STATE, read, write
 from .guests import all_guests
 from .links import links_of
 from .members import is_quorate, listed
 from .node_files import update
-from .programs import run, show
+from .programs import run, run_visible
 from .root_keys import link_known_hosts
 
 
@@ -45,17 +45,17 @@ def _password(host: str) -> str:
         return getpass.getpass(f"Please enter superuser (root) password for '{host}': ")
     if line := sys.stdin.readline():
         return line.rstrip("\n")
-    raise Failure("EOF while reading password")
+    raise CommandError("EOF while reading password")
 
 
 def _check(links: dict[int, tuple[str, str]], *, is_forced: bool) -> None:
     problems = [*_memberships(), *_wrong_addresses(links)]
     if not problems:
         return
-    say("\n".join(["detected the following error(s):", *(f"* {problem}" for problem in problems)]))
+    echo("\n".join(["detected the following error(s):", *(f"* {problem}" for problem in problems)]))
     if not is_forced:
-        raise Failure("Check if node may join a cluster failed!")
-    say("\nWARNING : detected error but forced to continue!\n")
+        raise CommandError("Check if node may join a cluster failed!")
+    echo("\nWARNING : detected error but forced to continue!\n")
 
 
 def _memberships() -> Iterator[str]:
@@ -82,22 +82,22 @@ def _wrong_addresses(links: dict[int, tuple[str, str]]) -> Iterator[str]:
 
 def _enter() -> None:
     """What this node had gives way to what the cluster has."""
-    say("stopping pve-cluster service")
+    echo("stopping pve-cluster service")
     run("systemctl", "stop", "pve-cluster")
     backup = f"{STATE}/backup/config-{int(time.time())}.sql.gz"
-    say(f"backup old database to '{backup}'")
+    echo(f"backup old database to '{backup}'")
     write(backup, b"\x1f\x8b")
     shutil.rmtree(DB, ignore_errors=True)
     write(f"{DB}/corosync.conf", read(LOCAL_CONF))
-    if show("systemctl", "start", "corosync", "pve-cluster"):
-        raise Failure("starting pve-cluster failed")
-    say("waiting for quorum...", end="")
+    if run_visible("systemctl", "start", "corosync", "pve-cluster"):
+        raise CommandError("starting pve-cluster failed")
+    echo("waiting for quorum...", end="")
     while not (listed() and is_quorate()):
         time.sleep(0.2)  # for ever, as the real one
-    say("OK")
+    echo("OK")
     update(is_forced=True)
     link_known_hosts()
-    say("merge authorized SSH keys")
-    say("generated new node certificate, restart pveproxy and pvedaemon services")
+    echo("merge authorized SSH keys")
+    echo("generated new node certificate, restart pveproxy and pvedaemon services")
     run("systemctl", "try-restart", "pvedaemon", "pveproxy")
-    say(f"successfully added node '{NODE}' to cluster.")
+    echo(f"successfully added node '{NODE}' to cluster.")

@@ -7,9 +7,9 @@ import sys
 import urllib.parse
 
 from .certificates import fingerprint_of
-from .command import Failure, say, warn
+from .command import CommandError, echo, warn
 from .files import NODE
-from .links import words_for
+from .links import addnode_args
 
 
 class Peer:
@@ -18,18 +18,18 @@ class Peer:
 
     def admitted(self, links: dict[int, tuple[str, str]], wanted: list[str]) -> tuple[bytes, bytes]:
         """The cluster's authkey and corosync.conf."""
-        say(f"Establishing API connection with host '{self.host}'")
+        echo(f"Establishing API connection with host '{self.host}'")
         answer, _ = self._post("access/ticket", {"username": "root@pam"})
         if answer.status != 200:
-            raise Failure(f"{answer.status} {answer.reason}")
-        say("Login succeeded.\ncheck cluster join API version")
-        args = [NODE, "--apiversion", "1", *wanted, *words_for(links)]
-        say("Request addition of this node")
+            raise CommandError(f"{answer.status} {answer.reason}")
+        echo("Login succeeded.\ncheck cluster join API version")
+        args = [NODE, "--apiversion", "1", *wanted, *addnode_args(links)]
+        echo("Request addition of this node")
         answer, body = self._post("cluster/config/nodes", {"args": json.dumps(args)})
         if answer.status != 200:
             warn(f"An error occurred on the cluster node: {body.strip()}")
-            raise Failure("Cluster join aborted!")
-        say("Join request OK, finishing setup locally")
+            raise CommandError("Cluster join aborted!")
+        echo("Join request OK, finishing setup locally")
         data = json.loads(body)["data"]
         return bytes.fromhex(data["corosync_authkey"]), data["corosync_conf"].encode()
 
@@ -47,18 +47,18 @@ class Peer:
         try:
             connection.connect()
         except OSError as error:
-            raise Failure(f"500 Can't connect to {self.host}:8006 ({error.strerror or error})") from None
+            raise CommandError(f"500 Can't connect to {self.host}:8006 ({error.strerror or error})") from None
         self._check(fingerprint_of(connection.sock.getpeercert(True) or b""))
         return connection
 
     def _check(self, shown: str) -> None:
         """Who gave no fingerprint is asked, once."""
         if not self.fingerprint:
-            say(f"The authenticity of host '{self.host}' can't be established.")
-            say(f"X509 SHA256 key fingerprint is {shown}.")
-            say("Are you sure you want to continue connecting (yes/no)? ", end="")
+            echo(f"The authenticity of host '{self.host}' can't be established.")
+            echo(f"X509 SHA256 key fingerprint is {shown}.")
+            echo("Are you sure you want to continue connecting (yes/no)? ", end="")
             if sys.stdin.readline().strip().lower() != "yes":
-                raise Failure("Fingerprint not verified, abort!")
+                raise CommandError("Fingerprint not verified, abort!")
             self.fingerprint = shown
         if self.fingerprint.upper() != shown:
-            raise Failure(f"fingerprint '{shown}' not verified, abort!")
+            raise CommandError(f"fingerprint '{shown}' not verified, abort!")

@@ -2,9 +2,9 @@
 
 import subprocess
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import AUTHKEY, LOCAL_CONF, NODE
-from .links import words_for
+from .links import addnode_args
 from .programs import run
 
 
@@ -13,20 +13,20 @@ def admitted(host: str, links: dict[int, tuple[str, str]], wanted: list[str]) ->
     copied = run("ssh-copy-id", "-i", "/root/.ssh/id_rsa", f"root@{host}")
     if copied.returncode:
         last = (copied.stdout.splitlines() or [""])[-1].strip()
-        raise Failure(f"unable to copy ssh ID: {last or f'exit code {copied.returncode}'}")
+        raise CommandError(f"unable to copy ssh ID: {last or f'exit code {copied.returncode}'}")
     ssh = ["ssh", host, "-o", "BatchMode=yes"]
     run(*ssh, "pvecm", "apiver")
-    addnode = [*ssh, "pvecm", "addnode", NODE, "--force", "1", *wanted, *words_for(links)]
+    addnode = [*ssh, "pvecm", "addnode", NODE, "--force", "1", *wanted, *addnode_args(links)]
     done = run(*addnode)
-    say(done.stdout, end="")
+    echo(done.stdout, end="")
     if done.returncode:
-        raise Failure(f"unable to add node: command failed ({' '.join(addnode)})")
-    say("copy corosync auth key")
+        raise CommandError(f"unable to add node: command failed ({' '.join(addnode)})")
+    echo("copy corosync auth key")
     return _copy(host, [*ssh, "cat", AUTHKEY]), _copy(host, [*ssh, "cat", LOCAL_CONF])
 
 
 def _copy(host: str, argv: list[str]) -> bytes:
     copied = subprocess.run(argv, capture_output=True, check=False)
     if copied.returncode:
-        raise Failure(f"can't rsync data from host '{host}'")
+        raise CommandError(f"can't rsync data from host '{host}'")
     return copied.stdout

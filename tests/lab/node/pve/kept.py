@@ -6,7 +6,7 @@ import time
 SETTLED_NS = 10**8  # a file that changed just now may change again within the same tick of the kernel's clock
 
 
-class Kept:
+class FileCache:
     def __init__(self) -> None:
         self.results: dict[object, tuple[object, object]] = {}
 

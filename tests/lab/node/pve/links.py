@@ -2,7 +2,7 @@
 
 from .addresses import own_ip
 from .arguments import LINKS
-from .command import say
+from .command import echo
 
 
 def links_of(options) -> dict[int, tuple[str, str]]:
@@ -15,9 +15,9 @@ def links_of(options) -> dict[int, tuple[str, str]]:
     return found
 
 
-def words_for(links: dict[int, tuple[str, str]]) -> list[str]:
+def addnode_args(links: dict[int, tuple[str, str]]) -> list[str]:
     """What `pvecm addnode` is told of them."""
     if links:
         return [word for number, (address, _) in links.items() for word in (f"--link{number}", address)]
-    say(f"No cluster network links passed explicitly, fallback to local node IP '{own_ip()}'")
+    echo(f"No cluster network links passed explicitly, fallback to local node IP '{own_ip()}'")
     return ["--new_node_ip", own_ip()]

@@ -5,7 +5,7 @@ import time
 from .command import warn
 from .corosync_conf import nodes_of, parse, version_of
 from .files import CONF, LAB, LOCAL_CONF, NODE, read, write
-from .kept import Kept
+from .kept import FileCache
 from .programs import run
 from .settings import setting
 
@@ -13,7 +13,7 @@ SEEN = f"{LAB}/seen"  # by each node: the version that it has
 
 
 class LocalConf:
-    def __init__(self, kept: Kept) -> None:
+    def __init__(self, kept: FileCache) -> None:
         self.kept, self.handled = kept, ""
 
     def follow(self, online: set[int]) -> None:

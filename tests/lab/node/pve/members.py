@@ -2,7 +2,7 @@
 
 import os
 
-from .command import Failure
+from .command import CommandError
 from .files import NODE, PVE, load, read
 
 PID = "/run/pve-cluster.pid"
@@ -37,13 +37,13 @@ def is_read_only() -> bool:
     return bool(os.statvfs(PVE).f_flag & os.ST_RDONLY)
 
 
-def need_quorum() -> None:
+def require_quorum() -> None:
     if not is_quorate():
-        raise Failure("cluster not ready - no quorum?")
+        raise CommandError("cluster not ready - no quorum?")
 
 
-def need_daemon() -> None:
+def require_daemon() -> None:
     pid = read(PID).strip()
     if not pid or not os.path.exists(f"/proc/{pid}"):
         refused = "".join(f"ipcc_send_rec[{number}] failed: Connection refused\n" for number in (1, 2, 3))
-        raise Failure(f"{refused}Unable to load access control list: Connection refused", 111)
+        raise CommandError(f"{refused}Unable to load access control list: Connection refused", 111)

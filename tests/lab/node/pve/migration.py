@@ -4,39 +4,39 @@ import time
 
 from . import disks
 from .addresses import ip_of
-from .command import Failure, say, warn
+from .command import CommandError, echo, warn
 from .files import LAB, NODE, read
 from .guests import SHORT, move, own_guest
 from .ha import queue, resources
-from .members import listed, need_quorum
+from .members import listed, require_quorum
 from .options import split
-from .programs import on, run
+from .programs import remote_argv, run
 from .settings import setting
 
 
 def migrate(tool: str, kind: str, args: list[str]) -> int:
     words, options = split(args)
     if len(words) != 2:
-        raise Failure(f"400 not enough arguments\n{tool} migrate <vmid> <target> [OPTIONS]")
+        raise CommandError(f"400 not enough arguments\n{tool} migrate <vmid> <target> [OPTIONS]")
     vmid, target = words
-    need_quorum()
+    require_quorum()
     guest, sid = own_guest(vmid, kind), f"{SHORT[kind]}:{vmid}"
     _check(guest, target, options)
     word = SHORT[kind].upper()
     if sid in resources():
-        say(f"Requesting HA migration for {word} {vmid} to node {target}")
+        echo(f"Requesting HA migration for {word} {vmid} to node {target}")
         queue("migrate", sid, target)
         return 0
-    say(f"{_now()} starting migration of {word} {vmid} to node '{target}' ({ip_of(target)})")
+    echo(f"{_now()} starting migration of {word} {vmid} to node '{target}' ({ip_of(target)})")
     if "lock" in guest["conf"]:
-        raise Failure(f"{word} is locked ({guest['conf']['lock']})")
+        raise CommandError(f"{word} is locked ({guest['conf']['lock']})")
     if problem := _problem(guest, target, options):
-        say(f"{_now()} ERROR: migration aborted (duration 00:00:01): {problem}")
+        echo(f"{_now()} ERROR: migration aborted (duration 00:00:01): {problem}")
         warn("migration aborted")
         return 255
     _take_time()
     move(int(vmid), kind, NODE, target)
-    say(f"{_now()} migration finished successfully (duration 00:00:01)")
+    echo(f"{_now()} migration finished successfully (duration 00:00:01)")
     return 0
 
 
@@ -44,15 +44,15 @@ def _check(guest, target: str, options) -> None:
     """What the API refuses before it begins."""
     is_running, kind = guest["status"] == "running", guest["type"]
     if target == NODE:
-        raise Failure("400 Parameter verification failed.\ntarget: target is local node.")
+        raise CommandError("400 Parameter verification failed.\ntarget: target is local node.")
     if target not in listed():
-        raise Failure(f"no such cluster node '{target}'")
+        raise CommandError(f"no such cluster node '{target}'")
     if kind == "qemu" and is_running and "online" not in options:
-        raise Failure("can't migrate running VM without --online")
+        raise CommandError("can't migrate running VM without --online")
     if kind == "lxc" and "online" in options:
-        raise Failure("lxc live migration is currently not implemented")
+        raise CommandError("lxc live migration is currently not implemented")
     if kind == "lxc" and is_running and "restart" not in options:
-        raise Failure("can't migrate running container without --online or --restart")
+        raise CommandError("can't migrate running container without --online or --restart")
 
 
 def _problem(guest, target: str, options) -> str | None:
@@ -60,7 +60,7 @@ def _problem(guest, target: str, options) -> str | None:
     is_running, kind = guest["status"] == "running", guest["type"]
     local = disks.local_disks(guest)
     snapshots = disks.in_snapshots(guest)
-    if run(*on(target, "/bin/true")).returncode:
+    if run(*remote_argv(target, "/bin/true")).returncode:
         return "Can't connect to destination address using public key"
     if devices := disks.local_resources(guest):
         return f"can't migrate VM which uses local devices: {', '.join(devices)}"
@@ -80,7 +80,7 @@ def _problem(guest, target: str, options) -> str | None:
 def _take_time() -> None:
     end = time.monotonic() + float(read(f"{LAB}/migration_time") or setting("migration_time", 0.2))
     while (left := end - time.monotonic()) > 0:
-        say(f"{_now()} migration active, transferred 128.0 MiB of 512.0 MiB")
+        echo(f"{_now()} migration active, transferred 128.0 MiB of 512.0 MiB")
         time.sleep(min(0.5, left))
 
 

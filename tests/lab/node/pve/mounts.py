@@ -9,7 +9,7 @@ MS_RDONLY, MS_REMOUNT, MS_BIND, MS_PRIVATE = 1, 32, 4096, 1 << 18  # mount(2)
 MNT_DETACH = 2
 
 
-class Shown:
+class PveMount:
     source = ""
     is_writable = False
 

@@ -4,7 +4,7 @@ import os
 import time
 
 from .certificates import OWN, make_own, make_root_ca
-from .command import Failure, say
+from .command import CommandError, echo
 from .locks import lab_lock
 from .members import is_quorate
 from .root_keys import merge_keys
@@ -16,7 +16,7 @@ def update_when_quorate(*, is_forced: bool, is_silent: bool) -> None:
     if is_quorate() or _becomes_quorate():
         update(is_forced=is_forced, is_silent=is_silent)
     elif not is_silent:
-        raise Failure(
+        raise CommandError(
             "got timeout when trying to ensure cluster certificates and base file hierarchy is set up "
             "- no quorum (yet) or hung pmxcfs?",
             4,
@@ -38,10 +38,10 @@ def update(*, is_forced: bool = False, is_silent: bool = False) -> None:
     lock = lab_lock("certs")
     shows = is_forced and not is_silent
     if shows:
-        say("(re)generate node files")
+        echo("(re)generate node files")
     is_new = make_root_ca()
     if shows:
-        say("generate new node certificate")
+        echo("generate new node certificate")
     if is_forced or is_new or not os.path.exists(OWN):
         make_own()
     merge_keys()

@@ -1,6 +1,6 @@
 """The Ceph OSDs that the lab's nodes have; with none at all Ceph is not installed."""
 
-from .command import Failure
+from .command import CommandError
 from .files import LAB, NODE, load, save
 from .members import listed
 
@@ -22,7 +22,7 @@ def tree():
     """As the API has it."""
     hosts = [_host(-2 - place, node, numbers) for place, (node, numbers) in enumerate(osds().items())]
     if not hosts:
-        raise Failure("binary not installed: /usr/bin/ceph-mon")
+        raise CommandError("binary not installed: /usr/bin/ceph-mon")
     root = {"type": "root", "id": "-1", "name": "default", "leaf": 0, "children": hosts}
     return {"root": {"leaf": 0, "children": [root]}}
 

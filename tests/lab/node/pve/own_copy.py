@@ -10,7 +10,7 @@ from .files import DB
 PAUSE_S = 1
 
 
-class OwnCopy:
+class LocalCopy:
     def __init__(self) -> None:
         self.state: list[tuple[str, int]] | None = None  # of the folder when it was copied
         self.looked_at = 0.0

@@ -1,7 +1,7 @@
 """pct: the containers of this node."""
 
 from . import guest_commands
-from .command import say
+from .command import echo
 
 
 def run(args: list[str]) -> int | None:
@@ -9,7 +9,7 @@ def run(args: list[str]) -> int | None:
 
 
 def _show(guests) -> None:
-    say(f"{'VMID':<10} {'Status':<10} {'Lock':<12} {'Name':<20}")
+    echo(f"{'VMID':<10} {'Status':<10} {'Lock':<12} {'Name':<20}")
     for guest in guests:
         lock = guest["conf"].get("lock", "")
-        say(f"{guest['vmid']:<10} {guest['status']:<10} {lock:<12} {guest['name']:<20}")
+        echo(f"{guest['vmid']:<10} {guest['status']:<10} {lock:<12} {guest['name']:<20}")

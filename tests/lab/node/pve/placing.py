@@ -28,16 +28,16 @@ def place(status, resources: dict[str, dict[str, str]], known) -> None:
         node, kind = guests[vmid]
         service = services.setdefault(sid, {"state": "request_start"})
         service["node"], wanted = node, STATES.get(keys["state"], keys["state"])
-        target = _target(service, keys, status["node_status"], _possible(sid, status["node_status"], known))
+        target = _target(service, keys, status["node_status"], _eligible_nodes(sid, status["node_status"], known))
         if target in (None, node) or not known.get(target, {}).get("online"):
             _keep(service, wanted, vmid)
         elif may_move and service["state"] == MOVING[kind]:
             move(vmid, kind, node, target)
-            _turn(service, wanted)
+            _set_state(service, wanted)
             service["node"] = target
             may_move = False
         else:
-            _turn(service, MOVING[kind])
+            _set_state(service, MOVING[kind])
             service["target"] = target
 
 
@@ -57,7 +57,7 @@ def _recover(status, known) -> None:
     for vmid, (node, kind) in all_guests().items():
         sid = f"{SHORT[kind]}:{vmid}"
         is_fenced = sid in status["service_status"] and now - OFFLINE_SINCE.get(node, now) > delay
-        if is_fenced and (targets := _possible(sid, status["node_status"], known)):
+        if is_fenced and (targets := _eligible_nodes(sid, status["node_status"], known)):
             move(vmid, kind, node, min(targets))
             write(status_file(vmid, node), "stopped")
 
@@ -76,7 +76,7 @@ def _target(service, keys: dict[str, str], states: dict[str, str], possible: set
     return service.pop("maintenance_node") if service.get("maintenance_node") in possible else None
 
 
-def _possible(sid: str, states: dict[str, str], known) -> set[str]:
+def _eligible_nodes(sid: str, states: dict[str, str], known) -> set[str]:
     """The nodes that are online and where its strict rules let it run."""
     found = {node for node in known if states.get(node) == "online"}
     for rule in rules():
@@ -87,7 +87,7 @@ def _possible(sid: str, states: dict[str, str], known) -> set[str]:
     return found
 
 
-def _turn(service, state: str) -> None:
+def _set_state(service, state: str) -> None:
     """It is in that state from now on; whether it runs is to be seen again (Manager.pm, change_service_state)."""
     service["state"], service["uid"] = state, os.urandom(11).hex()
     service.pop("running", None)
@@ -96,7 +96,7 @@ def _turn(service, state: str) -> None:
 def _keep(service, wanted: str, vmid: int) -> None:
     """A turn after it shall be `started` its node has said that it runs."""
     if service["state"] != wanted:
-        _turn(service, wanted)
+        _set_state(service, wanted)
     elif wanted == "started":
         service["running"] = 1
     file = status_file(vmid, service["node"])

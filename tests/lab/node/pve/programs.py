@@ -4,7 +4,7 @@ import os
 import sys
 
 from .addresses import ip_of
-from .command import Failure
+from .command import CommandError
 from .files import NODE, PVE
 
 
@@ -17,7 +17,7 @@ def run(*argv: str):
     )
 
 
-def show(*argv: str) -> int:
+def run_visible(*argv: str) -> int:
     """Its output shows; return its exit code."""
     import subprocess
 
@@ -25,13 +25,13 @@ def show(*argv: str) -> int:
     return subprocess.run(argv, stdin=subprocess.DEVNULL, check=False).returncode
 
 
-def do(*argv: str, node: str = NODE) -> None:
+def run_checked(*argv: str, node: str = NODE) -> None:
     """Its output shows. Raise Failure unless it succeeds."""
-    if code := show(*on(node, *argv)):
-        raise Failure(f"command '{' '.join(argv)}' failed: exit code {code}", code)
+    if code := run_visible(*remote_argv(node, *argv)):
+        raise CommandError(f"command '{' '.join(argv)}' failed: exit code {code}", code)
 
 
-def on(node: str, *argv: str) -> tuple[str, ...]:
+def remote_argv(node: str, *argv: str) -> tuple[str, ...]:
     """The command that runs *argv* there: by root's SSH, with the host key that each member keeps in /etc/pve."""
     if node == NODE:
         return argv

@@ -7,17 +7,17 @@ from .addresses import ip_of
 from .corosync_conf import nodes_of, parse
 from .files import CONF, LOCAL_CONF, NODE, PVE, RUN, read, write
 from .guests import FOLDER, all_guests, file_of, guest, names_in, status_file
-from .kept import Kept
+from .kept import FileCache
 from .quorum import Quorum
 
 FILES = (f"{RUN}/members", f"{RUN}/vmlist", f"{RUN}/rrd")
 NODES, HOSTS = f"{PVE}/nodes", "/etc/hosts"
 
 
-class Published:
+class StatusFiles:
     """Each file is written when there is something new to tell."""
 
-    def __init__(self, kept: Kept, quorum: Quorum, *, is_local: bool) -> None:
+    def __init__(self, kept: FileCache, quorum: Quorum, *, is_local: bool) -> None:
         self.kept, self.quorum, self.is_local = kept, quorum, is_local
         self.is_first = False  # of the nodes that are online
         self.told: dict[str, object] = {}
@@ -29,10 +29,10 @@ class Published:
         nodes = self.kept([NODES], names_in, NODES)
         folders = [f"{NODES}/{node}/{folder}" for node in nodes for folder in FOLDER.values()]
         guests, addresses = self.kept([HOSTS, *folders], _guests_and_addresses, *ids)
-        self._tell_members(totem, ids, addresses)
-        self._tell_guests(guests)
+        self._write_members(totem, ids, addresses)
+        self._write_vmlist(guests)
         online = {name for name, id_ in ids.items() if id_ in self.quorum.online} if ids else nodes
-        self._tell_figures({vmid: where for vmid, where in guests.items() if where[0] in online}, {NODE, *online})
+        self._write_rrd({vmid: where for vmid, where in guests.items() if where[0] in online}, {NODE, *online})
 
     def _is_new(self, name: str, value) -> bool:
         if self.told.get(name) == value:
@@ -40,7 +40,7 @@ class Published:
         self.told[name] = value
         return True
 
-    def _tell_members(self, totem, ids: dict[str, int], addresses: dict[str, str | None]) -> None:
+    def _write_members(self, totem, ids: dict[str, int], addresses: dict[str, str | None]) -> None:
         text = ""
         if ids and self.quorum.was_seen:
             cluster = f'"name": "{totem["cluster_name"]}", "version": {totem["config_version"]}, "nodes": {len(ids)}'
@@ -55,7 +55,7 @@ class Published:
         told = f', "ip": "{address}"' if address else ""
         return f'  "{name}": {{ "id": {id_}, "online": {int(id_ in self.quorum.online)}{told}}}'
 
-    def _tell_guests(self, guests: dict[int, tuple[str, str]]) -> None:
+    def _write_vmlist(self, guests: dict[int, tuple[str, str]]) -> None:
         if self._is_new("vmlist", guests):
             self.guests_version = version = self.guests_version + 1
             rows = [
@@ -65,10 +65,10 @@ class Published:
             ids = ',\n"ids": {\n' + ",\n".join(rows) + "}" if rows else ""
             _write("vmlist", f'{{\n"version": {version}{ids}\n\n}}\n')
 
-    def _tell_figures(self, guests: dict[int, tuple[str, str]], nodes: set[str]) -> None:
+    def _write_rrd(self, guests: dict[int, tuple[str, str]], nodes: set[str]) -> None:
         """Of a node that is gone the real one keeps them for 5 minutes."""
         now = int(time.time())
-        text = "".join(self._figures(vmid, *where, now) for vmid, where in sorted(guests.items()))
+        text = "".join(self._guest_metrics(vmid, *where, now) for vmid, where in sorted(guests.items()))
         text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
         text += "".join(
             f"pve-storage-9.0/{node}/local:{now - now % 10}:{1 << 34}:{1 << 30}\n" for node in sorted(nodes)
@@ -76,7 +76,7 @@ class Published:
         if self._is_new("rrd", text):
             _write("rrd", f"{text}\0")
 
-    def _figures(self, vmid: int, node: str, kind: str, now: int) -> str:
+    def _guest_metrics(self, vmid: int, node: str, kind: str, now: int) -> str:
         found = self.kept([file_of(vmid, node, kind), status_file(vmid, node)], guest, vmid, node, kind)
         is_running, template = found["status"] == "running", found["conf"].get("template", 0)
         cpu, memory = ("0.01", 1 << 27) if is_running else ("U", "U")

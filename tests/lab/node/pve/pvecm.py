@@ -4,10 +4,10 @@ import os
 
 from .addresses import own_ip
 from .arguments import SYNTAX, parse, usage
-from .command import Failure, say
+from .command import CommandError, echo
 from .corosync_conf import cluster_conf
 from .files import CONF, PVE
-from .members import is_quorate, need_daemon
+from .members import is_quorate, require_daemon
 
 USAGE = "\n".join(
     [
@@ -34,84 +34,84 @@ TOTEM = (  # what it is called, its key, what is said without one
 
 def run(args: list[str]):
     if not args:
-        raise Failure(f"ERROR: no command specified\n{USAGE}")
+        raise CommandError(f"ERROR: no command specified\n{USAGE}")
     if args[0] == "help":
-        say(USAGE)
+        echo(USAGE)
     elif args[0] == "mtunnel":
-        say("tunnel online" if is_quorate() else "no quorum")
+        echo("tunnel online" if is_quorate() else "no quorum")
     else:
-        name, rest = _named(args)
-        need_daemon()
+        name, rest = _resolve_command(args)
+        require_daemon()
         own_ip()
         return COMMANDS[name](*parse(name, rest))
     return 0
 
 
-def _named(args: list[str]) -> tuple[str, list[str]]:
+def _resolve_command(args: list[str]) -> tuple[str, list[str]]:
     """The command, of which a unique beginning is enough, and what stands behind it."""
     first, *rest = args
     names = {name.split()[0] for name in SYNTAX}
     found = [first] if first in names else [name for name in names if name.startswith(first)]
     if len(found) != 1:
-        raise Failure(f"ERROR: unknown command 'pvecm {first}'\n{USAGE}")
+        raise CommandError(f"ERROR: unknown command 'pvecm {first}'\n{USAGE}")
     if found != ["qdevice"]:
         return found[0], rest
     if not rest or f"qdevice {rest[0]}" not in SYNTAX:
         problem = "unknown command" if rest else "no command specified"
-        raise Failure(f"ERROR: {problem} 'pvecm qdevice {' '.join(rest[:1])}'\n{USAGE}")
+        raise CommandError(f"ERROR: {problem} 'pvecm qdevice {' '.join(rest[:1])}'\n{USAGE}")
     return f"qdevice {rest[0]}", rest[1:]
 
 
 def _status(values, options):
     totem = cluster_conf().get("totem", {})
     lines = [f"{label + ':':<17} {totem.get(key, default)}" for label, key, default in TOTEM]
-    say("\n".join(["Cluster information", "-------------------", *lines, ""]))
-    _ask_corosync("-siH")
+    echo("\n".join(["Cluster information", "-------------------", *lines, ""]))
+    _exec_quorumtool("-siH")
 
 
 def _nodes(values, options):
     cluster_conf()
-    _ask_corosync("-l")
+    _exec_quorumtool("-l")
 
 
 def _expected(values, options):
     cluster_conf()
-    _ask_corosync("-e", values[0])
+    _exec_quorumtool("-e", values[0])
 
 
-def _ask_corosync(*options: str) -> None:
+def _exec_quorumtool(*options: str) -> None:
     """Its own tool answers in place of this process."""
     os.execv("/usr/sbin/corosync-quorumtool", ("corosync-quorumtool", *options))
 
 
 def _apiver(values, options):
-    say("1")
+    echo("1")
 
 
 def _keygen(values, options):
     if os.path.exists(values[0]):
-        raise Failure(f"key file '{values[0]}' already exists")
-    from .programs import show
+        raise CommandError(f"key file '{values[0]}' already exists")
+    from .programs import run_visible
 
-    return show("corosync-keygen", "-l", "-k", values[0])
+    return run_visible("corosync-keygen", "-l", "-k", values[0])
 
 
 def _create(values, options):
     if os.path.exists(CONF):
-        raise Failure(f"cluster config '{CONF}' already exists")
+        raise CommandError(f"cluster config '{CONF}' already exists")
     from .creating import create
-    from .worker import work
+    from .worker import run_task
 
-    work("clustercreate", values[0], create, values[0], options)
+    run_task("clustercreate", values[0], create, values[0], options)
 
 
 def _add(values, options):
     if os.getcwd().startswith(PVE):
-        raise Failure("Navigate out of /etc/pve before running 'pvecm add', for example by running 'cd'.")
+        raise CommandError("Navigate out of /etc/pve before running 'pvecm add', for example by running 'cd'.")
     from .joining import join
-    from .worker import work
+    from .worker import run_task
 
-    work("clusterjoin", "", join, values[0], options)
+    run_task("clusterjoin", "", join, values[0], options)
 
 
 def _addnode(values, options):
@@ -139,9 +139,9 @@ def _qdevice_setup(values, options):
 
 
 def _qdevice_remove(values, options):
-    from .qdevice import remove
+    from .qdevice import remove as qdevice_remove
 
-    remove()
+    qdevice_remove()
 
 
 COMMANDS = {

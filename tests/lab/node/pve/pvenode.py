@@ -1,8 +1,8 @@
 """pvenode: this node's configuration, certificates and ACME accounts."""
 
-from .command import Failure, say, say_json
+from .command import CommandError, echo, echo_json
 from .files import NODE, PVE, read, write
-from .members import need_quorum
+from .members import require_quorum
 from .options import split
 
 CONF = f"{PVE}/nodes/{NODE}/config"
@@ -14,9 +14,9 @@ def run(args: list[str]) -> int | None:
         case ["cert", "info", *_]:
             from .certificate_list import own_certificates
 
-            say_json(own_certificates(), options.get("output-format"))
+            echo_json(own_certificates(), options.get("output-format"))
         case ["config", "get", *_]:
-            say(read(CONF), end="")
+            echo(read(CONF), end="")
         case ["config", "set", *_]:
             _configure(options)
         case ["acme", "account", verb, *rest]:
@@ -32,12 +32,12 @@ def run(args: list[str]) -> int | None:
 
             return acme_certificate.run(verb, options)
         case _:
-            raise Failure(f"ERROR: unknown command 'pvenode {' '.join(words[:3])}'")
+            raise CommandError(f"ERROR: unknown command 'pvenode {' '.join(words[:3])}'")
     return 0
 
 
 def _configure(options: dict[str, str]) -> None:
-    need_quorum()
+    require_quorum()
     conf = dict(line.split(": ", 1) for line in read(CONF).splitlines() if ": " in line)
     for key in options.pop("delete", "").split(","):
         conf.pop(key, None)

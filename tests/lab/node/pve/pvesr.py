@@ -2,7 +2,7 @@
 
 import time
 
-from .command import Failure, say
+from .command import CommandError, echo
 from .files import NODE
 from .options import split
 from .replication import FILE, jobs
@@ -21,20 +21,20 @@ def run(args: list[str]) -> None:
         by_itself = {"remove_job": "local" if "keep" in options else "full"}
         change(FILE, name, None if "force" in options else by_itself, f"no such replication job '{name}'")
     else:
-        raise Failure(f"ERROR: unknown command 'pvesr {verb}'")
+        raise CommandError(f"ERROR: unknown command 'pvesr {verb}'")
 
 
 def _list() -> None:
-    say(f"{'JobID':<15} {'Target':<20} {'Schedule':>10} {'Rate':>5} {'Enabled':>8}")
+    echo(f"{'JobID':<15} {'Target':<20} {'Schedule':>10} {'Rate':>5} {'Enabled':>8}")
     for job in jobs():
         schedule, rate, enabled = job.get("schedule", "*/15"), job.get("rate", "-"), "no" if "disable" in job else "yes"
-        say(f"{job['id']:<15} {'local/' + job['target']:<20} {schedule:>10} {rate:>5} {enabled:>8}")
+        echo(f"{job['id']:<15} {'local/' + job['target']:<20} {schedule:>10} {rate:>5} {enabled:>8}")
 
 
 def _status() -> None:
     row = "{:<10} {:<10} {:<20} {:>20} {:>20} {:>10} {:>10} {}"
-    say(row.format("JobID", "Enabled", "Target", "LastSync", "NextSync", "Duration", "FailCount", "State"))
+    echo(row.format("JobID", "Enabled", "Target", "LastSync", "NextSync", "Duration", "FailCount", "State"))
     last, following = (time.strftime("%Y-%m-%d_%H:%M:%S", time.localtime(time.time() + later)) for later in (0, 900))
     for job in jobs():
         if job["source"] == NODE:
-            say(row.format(job["id"], "Yes", f"local/{job['target']}", last, following, "3.141592", 0, "OK"))
+            echo(row.format(job["id"], "Yes", f"local/{job['target']}", last, following, "3.141592", 0, "OK"))

@@ -1,6 +1,6 @@
 """pveversion: the version of Proxmox VE, and with `-v` of what it consists of."""
 
-from .command import say
+from .command import echo
 from .settings import setting
 
 BUILD, KERNEL = "42db4a6cf33dac83", "6.17.2-1-pve"
@@ -12,7 +12,7 @@ def version() -> str:
 
 def run(args: list[str]) -> None:
     if not args:
-        say(f"pve-manager/{version()}/{BUILD} (running kernel: {KERNEL})")
+        echo(f"pve-manager/{version()}/{BUILD} (running kernel: {KERNEL})")
         return
     packages = {
         "proxmox-ve": f"{version()[:3]}.0 (running kernel: {KERNEL})",
@@ -24,10 +24,10 @@ def run(args: list[str]) -> None:
         "pve-ha-manager": "5.2.0",
         "qemu-server": "9.2.6",
     }
-    say("\n".join(f"{name}: {version}" for name, version in packages.items()))
+    echo("\n".join(f"{name}: {version}" for name, version in packages.items()))
 
 
 def _corosync():
-    from .programs import run
+    from .programs import run as programs_run
 
-    return run("corosync", "-v").stdout.partition("version '")[2].partition("'")[0]
+    return programs_run("corosync", "-v").stdout.partition("version '")[2].partition("'")[0]

@@ -3,27 +3,27 @@
 import os
 from contextlib import suppress
 
-from .command import Failure
+from .command import CommandError
 from .conf_change import LOCK, ConfChange, wait_until_loaded
 from .files import CONF, NODE
-from .members import need_quorum
-from .programs import run, show
+from .members import require_quorum
+from .programs import run, run_visible
 
 
 def remove(name: str) -> None:
     """*name*: or one of its addresses."""
     is_clustered, unknown = os.path.isfile(CONF), f"Node/IP: {name} is not a known host of the cluster."
     if name == NODE and is_clustered:
-        raise Failure("Cannot delete myself from cluster!")
-    need_quorum()
+        raise CommandError("Cannot delete myself from cluster!")
+    require_quorum()
     if not is_clustered:
-        raise Failure(unknown, 2)
+        raise CommandError(unknown, 2)
     with ConfChange() as change:
         nodes = change.conf["nodelist"]["node"]
         found = [node for node in nodes if name in (node["name"], node.get("ring0_addr"), node.get("ring1_addr"))]
         if not found:
-            raise Failure(unknown)
-        show("corosync-cfgtool", "-k", found[0]["nodeid"])
+            raise CommandError(unknown)
+        run_visible("corosync-cfgtool", "-k", found[0]["nodeid"])
         nodes.remove(found[0])
         change.leaves_lock = True
     # pmxcfs reloads corosync before the write returns (pve-cluster 9.1.6, dcdb.c). If that costs the quorum, the unlock

@@ -13,7 +13,7 @@ def merge_keys() -> None:
     """The keys lie in the cluster filesystem: a list of the node's own is added there, and gives way to a link."""
     own = "" if os.path.islink(AUTHORIZED) else read(AUTHORIZED)
     lines = [line for text in (read(SHARED), own, read("/root/.ssh/id_rsa.pub")) for line in text.splitlines()]
-    write(SHARED, "".join(f"{line}\n" for line in _once(lines)), 0o600)
+    write(SHARED, "".join(f"{line}\n" for line in _deduplicate(lines)), 0o600)
     if not os.path.islink(AUTHORIZED):
         if os.path.exists(AUTHORIZED):
             os.unlink(AUTHORIZED)
@@ -21,7 +21,7 @@ def merge_keys() -> None:
     write(f"{PVE}/nodes/{NODE}/ssh_known_hosts", f"{NODE} {_host_key()}\n")
 
 
-def _once(lines: list[str]) -> list[str]:
+def _deduplicate(lines: list[str]) -> list[str]:
     """RSA and DSA keys with one word of comment are seen to be there already. Nothing else leaves."""
     seen, kept = set(), []
     for line in lines:

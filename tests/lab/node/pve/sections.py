@@ -2,18 +2,18 @@
 
 import re
 
-from .command import Failure
+from .command import CommandError
 from .files import read, write
-from .members import need_quorum
+from .members import require_quorum
 
 
 def change(path: str, name: str, keys: dict[str, str] | None, missing: str) -> None:
     """Set keys of one section; None removes it. Raise Failure, which says *missing*, if there is none."""
-    need_quorum()
+    require_quorum()
     sections = [section for section in re.split(r"\n\s*\n", read(path).strip()) if section]
     place = next((place for place, section in enumerate(sections) if _is_named(section, name)), None)
     if place is None:
-        raise Failure(missing, 2)
+        raise CommandError(missing, 2)
     sections[place : place + 1] = [] if keys is None else [_with(sections[place], keys)]
     write(path, "".join(f"{section}\n\n" for section in sections))
 

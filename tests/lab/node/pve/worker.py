@@ -4,11 +4,11 @@ import os
 import sys
 import time
 
-from .command import Failure, warn
+from .command import CommandError, warn
 from .files import NODE
 
 
-def work(kind: str, subject: str, task, *values) -> None:
+def run_task(kind: str, subject: str, task, *values) -> None:
     """All it says arrives on standard output, only its last error on standard error; it exits with 0 all the same."""
     start = f"{os.getpid():08X}:{int(time.monotonic() * 100):08X}:{int(time.time()):08X}"
     result = _result(task, *values)
@@ -23,7 +23,7 @@ def _result(task, *values) -> str:
     os.dup2(1, 2)
     try:
         task(*values)
-    except Failure as failure:
+    except CommandError as failure:
         error = str(failure)
         result = error.strip().splitlines()[-1]
     except BrokenPipeError:  # whoever ran it went away: it ends half done

@@ -1,0 +1,164 @@
+"""MERGED
+
+What forbids `build NAME` beside all that forbids `create` and `join`.
+
+The quorum of the cluster that `build NAME` makes: what it survives, and what a QDevice would add where the count is even.
+
+What forbids `build NAME`: all of every host at once; and what its approvers must know.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from bot.actions.build.facts import Args, Facts
+from bot.actions.build.state import BuildState
+from bot.cluster.changes.create import checks
+from bot.cluster.changes.join import checks as joining
+from bot.cluster.changes.join.checks import check_new_node, check_new_node_answers
+from bot.cluster.changes.join.impact import EVEN as IMPACT_EVEN
+from bot.cluster.changes.join.impact import ODD as IMPACT_ODD
+from bot.cluster.changes.join.state import JoinState, votes_after_join
+from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
+from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.i18n import Text, pluralize
+
+DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is named twice", fr="{node} est nommé deux fois")
+LINKS_MISMATCH = Text(
+    code="build.links-mismatch",
+    en="{node} is given {links}, {first} {wanted}: every node needs an address on every link",
+    fr="{node} reçoit {links}, {first} {wanted} : chaque nœud a besoin d'une adresse sur chaque lien",
+)
+ADDRESS_MISMATCH = Text(
+    code="build.address-mismatch",
+    en="{node} is in the cluster {name} already, with {own} and not with {typed}",
+    fr="{node} est déjà dans le cluster {name}, avec {own} et non avec {typed}",
+)
+ALREADY_COMPLETE = Text(
+    code="build.already-complete",
+    en="All of these are in the cluster {name} already: {nodes}",
+    fr="Tous ceux-ci sont déjà dans le cluster {name} : {nodes}",
+)
+
+
+_SINGLE_NODE = Votes(1, 1, 1, quorate=True, survives=0)
+
+
+def current_votes(building: BuildState) -> Votes:
+    """Where there is no cluster nobody votes."""
+    view = building.views.best
+    return as_votes(view) if view else Votes(0, 0, 0, quorate=False, survives=0)
+
+
+def final_votes(building: BuildState) -> Votes:
+    joined = votes_after_join(building.joins[-1]) if building.joins else None
+    return joined or (current_votes(building) if building.existing else _SINGLE_NODE)
+
+
+def parity_findings(building: BuildState) -> Iterator[Finding]:
+    votes = final_votes(building)
+    values = {"votes": votes.expected, "needed": votes.needed, "survives": votes.survives}
+    if votes.expected % 2:
+        yield Finding(Severity.NOTE, ODD.format(**values))
+    else:
+        yield even_votes_warning(votes)
+
+
+def even_votes_warning(votes: Votes) -> Finding:
+    """A QDevice has one vote where the count of nodes is even."""
+    with_device = count_tolerated_failures([1] * (votes.expected + 1), votes_needed(votes.expected + 1))
+    values = {"votes": votes.expected, "needed": votes.needed, "survives": votes.survives}
+    return Finding(Severity.WARNING, EVEN.format(**values, more=with_device), QDEVICE)
+
+
+ODD = Text(
+    code="build.odd-votes",
+    en="{votes} votes afterwards: {needed} needed, {survives} may fail",
+    fr="{votes} voix ensuite : il en faut {needed}, {survives} {survives:peut|peuvent} tomber",
+)
+EVEN = Text(
+    code="build.even-votes",
+    en="{votes} votes are an even number: {needed} needed, {survives} may fail. With a QDevice it is {more}: one is recommended",
+    fr="{votes} voix, c'est un nombre pair : il en faut {needed}, {survives} {survives:peut|peuvent} tomber. Avec un QDevice, {more} : il est "
+    "recommandé",
+)
+QDEVICE = Text(
+    en="Once it stands, /pve-cluster wizard asks where; typed: /pve-cluster qdevice setup IP, a host outside of the cluster",
+    fr="Une fois debout, /pve-cluster wizard demande où ; tapé : /pve-cluster qdevice setup IP, un hôte hors du cluster",
+)
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    building = BuildState(args, facts)
+    return [*_check_args(args)] or _deduplicate(_check_hosts(building))
+
+
+def _check_args(args: Args) -> Iterator[Finding]:
+    first, *others = args.nodes
+    names = [each.node for each in args.nodes]
+    for node in sorted({name for name in names if names.count(name) > 1}):
+        yield blocker(DUPLICATE_NODE.format(node=node), NAME_ONCE)
+    for other in others:
+        if len(other.links) != len(first.links):
+            values = {
+                "node": other.node,
+                "links": _address_count(other),
+                "first": first.node,
+                "wanted": _address_count(first),
+            }
+            yield blocker(LINKS_MISMATCH.format(**values), SAME_NUMBER)
+
+
+def _address_count(of: NodeLinks) -> Text:
+    return pluralize(len(of.links), en=("address", "addresses"), fr=("adresse", "adresses"))
+
+
+def _check_hosts(building: BuildState) -> Iterator[Finding]:
+    yield from _check_existing(building)
+    if not building.existing:
+        yield from checks.check(*building.create_inputs)
+    for each in building.joins:
+        yield from _check_join(building, each)
+    yield from parity_findings(building)
+
+
+def _check_existing(building: BuildState) -> Iterator[Finding]:
+    name = building.args.name
+    if building.existing and not building.pending:
+        nodes = ", ".join(each.node for each in building.existing)
+        yield blocker(ALREADY_COMPLETE.format(name=name, nodes=nodes), SEE_STATUS)
+    for each in building.existing:
+        conf = building.facts.conf.by_node.get(each.node)
+        own = conf.nodes[each.node].addresses if conf and each.node in conf.nodes else each.links
+        if dict(own) != dict(each.links):
+            values = {"node": each.node, "name": name, "own": ",".join(own.values())}
+            fix = USE_CURRENT_ADDRESSES.format(node=each.node, own=values["own"])
+            yield blocker(ADDRESS_MISMATCH.format(**values, typed=",".join(each.links.values())), fix)
+
+
+def _check_join(building: BuildState, joining_: JoinState) -> Iterator[Finding]:
+    """Of who joins a host that does not answer, only what it says itself."""
+    if building.first.node not in building.facts.identity.by_node:
+        yield from check_new_node_answers(joining_) or check_new_node(joining_)
+        return
+    for found in joining.check(joining_.args, joining_.facts):
+        if found.text.code not in {IMPACT_EVEN.code, IMPACT_ODD.code}:  # of a cluster that is not whole yet
+            yield found
+
+
+def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
+    """Each sentence once, whichever host it was found on; what forbids before what does not."""
+    kept: dict[str, Finding] = {}
+    for each in sorted(found, key=lambda finding: not finding.blocks):
+        kept.setdefault(each.text.render("en"), each)
+    return [*kept.values()]
+
+
+NAME_ONCE = Text(en="Name each host once", fr="Nommez chaque hôte une seule fois")
+SAME_NUMBER = Text(
+    en="Give all of them as many addresses, in the order of the links",
+    fr="Donnez à tous autant d'adresses, dans l'ordre des liens",
+)
+SEE_STATUS = Text(en="See how they are: /pve-cluster status", fr="Voyez leur état : /pve-cluster status")
+USE_CURRENT_ADDRESSES = Text(en="Type it as it is: {node}={own}", fr="Tapez-le tel qu'il est : {node}={own}")

@@ -1,0 +1,154 @@
+"""MERGED
+
+The steps of `build NAME`: those of `create`, then for each other host those of `join`, as soon as the cluster stands.
+
+build NAME: what its approval rests on, and what becomes of the quorum.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.actions.build import checks
+from bot.actions.build.facts import Args, Facts
+from bot.actions.build.state import BuildState
+from bot.cluster.changes import guards
+from bot.cluster.changes.create.plan import create_step
+from bot.cluster.changes.guards import STATUS_FUNCTIONS
+from bot.cluster.changes.join.plan import add_node_steps, require_member
+from bot.cluster.changes.join.state import JoinState, routable_addresses
+from bot.cluster.host.shell_retry import RETRY_FOR
+from bot.cluster.links.node_args import NodeLinks
+from bot.core.action import Json, Step, Votes
+from bot.core.i18n import Text
+
+WAIT_S = 60  # /etc/pve takes writes some 5 s after corosync has quorum (seen)
+WAIT_TIMEOUT_S = WAIT_S + 30
+_WAIT_SCRIPT = f"""set -eu
+votes=$1
+{STATUS_FUNCTIONS}{RETRY_FOR}stands() {{
+  found="corosync has no quorum here"
+  said=$(corosync-quorumtool -siH 2>&1) || return 1
+  found="the ring has $(field 'Total votes') of $votes votes"
+  [ "$(field 'Total votes')" = "$votes" ] || return 1
+  found="/etc/pve is read-only"
+  writes || return 1
+}}
+retry_for {WAIT_S} stands || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
+say "$votes votes, /etc/pve takes writes"
+"""
+
+
+def build_steps(building: BuildState) -> tuple[Step, ...]:
+    return tuple(each for _, each in _steps_with_nodes(building))
+
+
+def step_nodes(building: BuildState) -> tuple[NodeLinks, ...]:
+    """By the number of a step: who comes into the cluster by it."""
+    return tuple(whom for whom, _ in _steps_with_nodes(building))
+
+
+def _steps_with_nodes(building: BuildState) -> Iterator[tuple[NodeLinks, Step]]:
+    if not building.existing:
+        yield building.first, create_step(*building.create_inputs)
+    for whom, joining in zip(building.pending, building.joins, strict=True):
+        yield from ((whom, each) for each in _join_steps(joining))
+
+
+def _join_steps(joining: JoinState) -> tuple[Step, ...]:
+    return (
+        _wait_step(joining),
+        *add_node_steps(joining, guards.build_guard(*_membership_guards(joining), *_vote_guards(joining))),
+    )
+
+
+def _wait_step(joining: JoinState) -> Step:
+    """What only the steps before have made is not known when people approve: it is looked at here, before anybody joins."""
+    member = require_member(joining)
+    title = WAIT_TITLE.format(
+        cluster=joining.views.name, nodes=", ".join(sorted(joining.views.ids)), node=joining.new_node
+    )
+    return Step(member, title, wait_argv(joining), guards.build_guard(*_membership_guards(joining)), WAIT_TIMEOUT_S)
+
+
+def wait_argv(joining: JoinState) -> tuple[str, ...]:
+    """Ends well when the member sees the votes of all that are there, and its /etc/pve takes writes."""
+    return ("sh", "-c", _WAIT_SCRIPT, "stand", str(joining.view.total if joining.view else 0))
+
+
+def _membership_guards(joining: JoinState) -> tuple[str, ...]:
+    """On the member: the cluster of that name, with those in it that came before, so without the new one."""
+    return (
+        guards.require_hostname(require_member(joining)),
+        guards.require_cluster_name(joining.views.name),
+        guards.require_nodes(joining.views.ids),
+    )
+
+
+def _vote_guards(joining: JoinState) -> tuple[str, ...]:
+    return guards.require_votes(joining.view) if joining.view else ()
+
+
+WAIT_TITLE = Text(
+    en="Wait until {cluster} stands with {nodes}, and takes {node} in",
+    fr="Attendre que {cluster} soit debout avec {nodes}, et accueille {node}",
+)
+
+
+SETTLE_S = 40
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    building = BuildState(args, facts)
+    coming = ", ".join(each.node for each in building.pending)
+    text = RESUME if building.existing else BUILD if coming else CREATE
+    return text.format(name=args.name, first=building.first.node, nodes=coming)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    return build_steps(BuildState(args, facts))
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    """Who is in it already, and of each host that it is that one, alone or not, with the same addresses."""
+    building = BuildState(args, facts)
+    conf = building.views.file
+    hosts = {each.node: facts.identity.by_node[each.node] for each in args.nodes}
+    addresses = facts.addresses.by_node
+    return {
+        "cluster": args.name if building.existing else "",
+        "config_version": conf.version if conf else 0,
+        "members": [*sorted(building.views.ids)],
+        "hosts": {node: found.host for node, found in hosts.items()},
+        "clusters": {node: found.cluster for node, found in hosts.items()},
+        "addresses": {node: [*routable_addresses(addresses[node])] for node in hosts if node in addresses},
+        "fingerprint": next((each.fingerprint for each in building.joins), ""),
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    building = BuildState(args, facts)
+    return checks.current_votes(building), checks.final_votes(building)
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(last=args.nodes[-1].node)
+
+
+BUILD = Text(
+    en="Create the cluster {name} on {first}, and join {nodes} to it, one after the other",
+    fr="Créer le cluster {name} sur {first}, et y joindre {nodes}, l'un après l'autre",
+)
+RESUME = Text(
+    en="Join {nodes} to the cluster {name}, which {first} is in already, one after the other",
+    fr="Joindre {nodes} au cluster {name}, dont {first} fait déjà partie, l'un après l'autre",
+)
+CREATE = Text(en="Create the cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
+UNDO = Text(
+    en="One node after the other, the last first: power {last} off, /pve-cluster remove {last}, then /pve-cluster reset {last} once "
+    "it is on again; the only one left: /pve-cluster reset. What the /etc/pve of those that joined held before comes back only "
+    "from the copy in /var/lib/pve-cluster/backup",
+    fr="Un nœud après l'autre, en commençant par le dernier : éteindre {last}, /pve-cluster remove {last}, puis /pve-cluster reset "
+    "{last} une fois rallumé ; le seul qui reste : /pve-cluster reset. Ce que contenait le /etc/pve de ceux qui ont rejoint ne "
+    "revient que de la copie dans /var/lib/pve-cluster/backup",
+)

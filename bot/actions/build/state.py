@@ -1,0 +1,171 @@
+"""MERGED
+
+A cluster as the steps before must have left it when the next node joins: what the guards on its nodes then prove.
+
+Who is in the cluster already, who makes it, and who joins it in which order, as far as that can be told. Pure.
+
+What `build NAME` asks once it is known who comes in which order: what `create` and `join` ask, in one question each.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+from functools import cached_property
+from typing import Any, TypeVar
+
+from bot.actions.build.facts import Args, Facts
+from bot.cluster.changes.create import facts as creating
+from bot.cluster.changes.create.facts import planned_links
+from bot.cluster.changes.join import checks
+from bot.cluster.changes.join import facts as joining
+from bot.cluster.changes.join.facts import Peer
+from bot.cluster.changes.join.state import JoinState
+from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf, Node
+from bot.cluster.conf.parser import Section, parse
+from bot.cluster.links.args import LinkAddress
+from bot.cluster.links.node_args import NodeLinks
+from bot.cluster.links.planned import combined_probe_commands
+from bot.cluster.parsing.results import select_nodes
+from bot.cluster.pve.members import MemberEntry, Members
+from bot.cluster.quorum.quorumtool import Member, Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import votes_needed
+from bot.core.action import FollowupReads, PerNode
+from bot.core.names import ClusterName, NodeName
+
+T = TypeVar("T")
+_EMPTY_VIEW = QuorumView(
+    quorate=True, ring="", node_id=0, expected=0, highest=0, total=0, needed=0, flags=(), members=()
+)
+
+
+def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
+    """*facts* once *new* is in the cluster *name*, its first node too; all else is as it was seen."""
+    views = cluster_views(facts, name)
+    conf = _add_to_conf(views.file or _empty_conf(name), new)
+    view = _add_to_view(views.best or _EMPTY_VIEW, conf, conf.nodes[new.node])
+    inside = [node for node in conf.nodes if node == new.node or node in views.ring]
+    listed = {
+        node: MemberEntry(own.id, online=True, address=_hostname_address(facts, node))
+        for node, own in conf.nodes.items()
+    }
+    members = Members(mounted=True, cluster=name, version=conf.version, quorate=view.quorate, nodes=listed)
+    return replace(
+        facts,
+        conf=_override_answers(facts.conf, dict.fromkeys(inside, conf)),
+        quorum=_override_answers(
+            facts.quorum, {node: Quorum(replace(view, node_id=conf.nodes[node].id)) for node in inside}
+        ),
+        members=_override_answers(facts.members, {node: replace(members, me=str(node)) for node in inside}),
+    )
+
+
+def cluster_views(facts: Facts, name: ClusterName) -> ClusterViews:
+    """Of its members alone; another host may be in another cluster."""
+    inside = {node for node, own in facts.members.by_node.items() if own.cluster == name}
+    return ClusterViews(
+        select_nodes(facts.quorum, inside), select_nodes(facts.members, inside), select_nodes(facts.conf, inside)
+    )
+
+
+def _empty_conf(name: ClusterName) -> CorosyncConf:
+    return CorosyncConf.from_tree(parse(f"totem {{\n  cluster_name: {name}\n  config_version: 0\n}}\n"))
+
+
+def _add_to_conf(conf: CorosyncConf, new: NodeLinks) -> CorosyncConf:
+    id_ = max((node.id for node in conf.nodes.values()), default=0) + 1
+    nodes = {**conf.nodes, new.node: Node(new.node, id_, 1, new.links)}
+    priorities = {**dict.fromkeys(new.links, DEFAULT_PRIORITY), **conf.priorities}
+    # Each entry of the list makes the token longer.
+    root = replace(conf.root, entries=(*conf.root.entries, Section("nodelist", (Section("node"),))))
+    return replace(conf, root=root, version=conf.version + 1, nodes=nodes, priorities=priorities)
+
+
+def _add_to_view(view: QuorumView, conf: CorosyncConf, node: Node) -> QuorumView:
+    """There is quorum as before: a join that would end it is refused, and nobody comes after it."""
+    total, expected = view.total + node.votes, conf.votes
+    members = (*view.members, Member(node.id, node.votes, node.addresses.get(0, "")))
+    return replace(
+        view, total=total, expected=expected, highest=expected, needed=votes_needed(expected), members=members
+    )
+
+
+def _hostname_address(facts: Facts, node: NodeName) -> str:
+    """The address of its host name, which is what Proxmox VE lists."""
+    own = facts.own_name.by_node.get(node)
+    return (own.address if own else None) or ""
+
+
+def _override_answers(each: PerNode[T], said: Mapping[NodeName, T]) -> PerNode[T]:
+    return PerNode({**each.by_node, **said}, {node: why for node, why in each.silent.items() if node not in said})
+
+
+@dataclass(frozen=True)
+class BuildState:
+    args: Args
+    facts: Facts
+
+    @cached_property
+    def views(self) -> ClusterViews:
+        """The cluster of that name as its members see it now."""
+        return cluster_views(self.facts, self.args.name)
+
+    @cached_property
+    def existing(self) -> tuple[NodeLinks, ...]:
+        """Those whose /etc/pve goes by the cluster of that name."""
+        members = self.facts.members.by_node
+        return tuple(
+            each for each in self.args.nodes if each.node in members and members[each.node].cluster == self.args.name
+        )
+
+    @property
+    def first(self) -> NodeLinks:
+        """Who takes the others in: a member if there is one, else the one on which the cluster is created."""
+        return (self.existing or self.args.nodes)[0]
+
+    @property
+    def pending(self) -> tuple[NodeLinks, ...]:
+        """Those that are to join."""
+        return tuple(each for each in self.args.nodes if each not in {*self.existing, self.first})
+
+    @property
+    def create_inputs(self) -> tuple[create_inputs.Args, create_inputs.Facts]:
+        """As of `create` on the first host; the others of this plan are no part of that."""
+        others = [each.node for each in self.args.nodes if each.node != self.first.node]
+        args = creating.Args(self.args.name, node=self.first.node, **_link_options(self.first))
+        return args, self.facts.without(*others).create_facts
+
+    @cached_property
+    def joins(self) -> tuple[JoinState, ...]:
+        """Each on the cluster that those before it must have left."""
+        found, facts = [], self.facts if self.existing else with_member(self.facts, self.args.name, self.first)
+        for number, new in enumerate(self.pending, 1):
+            later = [each.node for each in self.pending[number:]]
+            found.append(self.join_state(new, facts.without(*later)))
+            facts = with_member(facts, self.args.name, new)
+        return tuple(found)
+
+    def join_state(self, new: NodeLinks, facts: Facts) -> JoinState:
+        member = Peer(str(self.first.node))
+        return JoinState(joining.Args(member, node=new.node, use_ssh=self.args.use_ssh, **_link_options(new)), facts)
+
+
+def _link_options(of: NodeLinks) -> dict[str, Any]:
+    return {f"link{number}": LinkAddress(ip) for number, ip in of.links.items()}
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    building = BuildState(args, facts)
+    own = () if building.existing else (planned_links(*building.create_inputs),)
+    each = [checks.followup_facts(one.args, one.facts) for one in building.joins]
+    return {
+        "paths": combined_probe_commands((*own, *(one.planned_links for one in building.joins)), facts.addresses),
+        "served": _merge_commands(one.get("served", {}) for one in each),
+        # Only who is a member now has the certificates of the others.
+        "copies": each[0].get("copies", {}) if building.existing and each else {},
+    }
+
+
+def _merge_commands(each: Iterable[Mapping[NodeName, tuple[str, ...]]]) -> Mapping[NodeName, tuple[str, ...]]:
+    return {node: argv for asked in each for node, argv in asked.items()}

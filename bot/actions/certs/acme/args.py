@@ -1,0 +1,82 @@
+"""The words that people type about ACME, each checked as Proxmox VE checks it before it is one of a command's."""
+
+from __future__ import annotations
+
+import re
+from typing import Self
+
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+_LABEL = r"[a-z0-9][a-z0-9_-]{0,62}"
+_DOMAIN = re.compile(rf"{_LABEL}(\.{_LABEL})+")
+_ID = re.compile(r"[A-Za-z][A-Za-z0-9_-]{1,62}")
+_API = re.compile(r"[a-z0-9][a-z0-9_]{0,63}")
+_MAIL = re.compile(rf"[A-Za-z0-9][A-Za-z0-9._+-]{{0,63}}@{_LABEL}(\.{_LABEL})+", re.IGNORECASE)
+_DIRECTORY = re.compile(r"https://[A-Za-z0-9][A-Za-z0-9.-]{0,252}(:[0-9]{1,5})?(/[A-Za-z0-9._/-]{0,200})?")
+
+
+class Domain(str):
+    """A domain name with a dot, in lower case as it is ordered. Raise `Refused` if *word* is none."""
+
+    SHOWN = "DOMAIN"
+
+    def __new__(cls, word: str) -> Self:
+        if len(word) > 253 or not _DOMAIN.fullmatch(word.lower()):
+            raise UserError(INVALID_DOMAIN.format(word=truncate(word)))
+        return super().__new__(cls, word.lower())
+
+
+class AcmeId(str):
+    """The name of an account or a plugin (`pve-configid`). Raise `Refused` if *word* is none."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _ID.fullmatch(word):
+            raise UserError(INVALID_ID.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+class DnsProvider(str):
+    """A DNS provider as acme.sh calls it, as in cf. Raise `Refused` if *word* cannot be one."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _API.fullmatch(word):
+            raise UserError(INVALID_PROVIDER.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+class EmailAddress(str):
+    """An e-mail address. Raise `Refused` if *word* is none."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _MAIL.fullmatch(word):
+            raise UserError(INVALID_EMAIL.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+class DirectoryUrl(str):
+    """The address of an ACME authority. Raise `Refused` if *word* is no https:// one."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _DIRECTORY.fullmatch(word):
+            raise UserError(INVALID_DIRECTORY.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+INVALID_DOMAIN = Text(
+    en="“{word}” is not a domain name, as in pve01.example.com",
+    fr="« {word} » n'est pas un nom de domaine, comme pve01.example.com",
+)
+INVALID_ID = Text(
+    en="“{word}” is not a name here: a letter, then letters, digits, - and _; two characters at least",
+    fr="« {word} » n'est pas un nom ici : une lettre, puis lettres, chiffres, - et _ ; deux caractères au moins",
+)
+INVALID_PROVIDER = Text(
+    en="“{word}” is not a DNS provider as acme.sh calls them; Cloudflare's is cf",
+    fr="« {word} » n'est pas un fournisseur DNS au sens d'acme.sh ; celui de Cloudflare est cf",
+)
+INVALID_EMAIL = Text(en="“{word}” is not an e-mail address", fr="« {word} » n'est pas une adresse e-mail")
+INVALID_DIRECTORY = Text(
+    en="“{word}” is not the https:// address of an ACME authority",
+    fr="« {word} » n'est pas l'adresse https:// d'une autorité ACME",
+)

@@ -1,0 +1,104 @@
+"""The verbs of `certs acme`."""
+
+from __future__ import annotations
+
+from bot.actions.certs.acme import account, domain, listing, order, plugin
+from bot.actions.certs.acme.facts import Facts
+from bot.actions.certs.facts import followup_facts
+from bot.core.action import Change, NoArgs, Subcommand
+from bot.core.i18n import Text
+
+LIST = Subcommand(
+    name="acme list",
+    summary=Text(
+        en="ACME accounts, plugins, and each node's domains",
+        fr="Comptes et plugins ACME, et les domaines de chaque nœud",
+    ),
+    args=NoArgs,
+    facts=listing.Facts,
+    report=listing.report,
+)
+ACCOUNT = Subcommand(
+    name="acme account register",
+    summary=Text(
+        en="Register an account with an ACME authority, agreeing to its terms",
+        fr="Enregistrer un compte auprès d'une autorité ACME, en acceptant ses conditions",
+    ),
+    args=account.Args,
+    facts=Facts,
+    further=followup_facts,
+    report=account.report,
+    change=Change(
+        words=account.summarize,
+        check=account.check,
+        plan=account.plan,
+        rests_on=account.preconditions,
+        undo=account.describe_undo,
+        votes=account.predict_votes,
+        left=account.failure_report,
+    ),
+)
+PLUGIN = Subcommand(
+    name="acme plugin add",
+    summary=Text(
+        en="Add a DNS plugin, with the secrets that the configuration points to",
+        fr="Ajouter un plugin DNS, avec les secrets que désigne la configuration",
+    ),
+    args=plugin.Args,
+    facts=Facts,
+    further=followup_facts,
+    report=plugin.report,
+    change=Change(
+        words=plugin.summarize,
+        check=plugin.check,
+        plan=plugin.plan,
+        rests_on=plugin.preconditions,
+        undo=plugin.describe_undo,
+        votes=plugin.predict_votes,
+        left=plugin.failure_report,
+    ),
+)
+DOMAIN = Subcommand(
+    name="acme domain",
+    summary=Text(
+        en="For which domains the certificate of a node is ordered",
+        fr="Pour quels domaines le certificat d'un nœud est commandé",
+    ),
+    args=domain.Args,
+    facts=Facts,
+    on=domain.nodes_to_query,
+    further=followup_facts,
+    report=domain.report,
+    change=Change(
+        words=domain.summarize,
+        check=domain.check,
+        plan=domain.plan,
+        rests_on=domain.preconditions,
+        undo=domain.describe_undo,
+        votes=domain.predict_votes,
+        left=domain.failure_report,
+    ),
+)
+ORDER = Subcommand(
+    name="acme order",
+    summary=Text(
+        en="Order a certificate for a node, and have its pveproxy show it",
+        fr="Commander un certificat pour un nœud, et le faire montrer par son pveproxy",
+    ),
+    args=order.Args,
+    facts=Facts,
+    on=order.nodes_to_query,
+    further=followup_facts,
+    report=order.report,
+    change=Change(
+        words=order.summarize,
+        check=order.check,
+        plan=order.plan,
+        rests_on=order.preconditions,
+        undo=order.describe_undo,
+        votes=order.predict_votes,
+        settle_s=order.SETTLE_S,
+        left=order.failure_report,
+    ),
+)
+SUBCOMMANDS = (LIST, ACCOUNT, PLUGIN, DOMAIN, ORDER)

@@ -1,0 +1,57 @@
+"""corosync edit: the file as it is now, to be edited; the form is Slack's, and what it sends is `corosync replace`."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.cluster.changes.conf_refusals import HAS_KEY, NO_CLUSTER
+from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies, config_version
+from bot.cluster.conf.model import digest
+from bot.cluster.conf.packed import PackedConf
+from bot.cluster.conf.parser import mask_secret_key
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import CodeBlock, NoArgs, PerNode, Report, Severity
+from bot.core.i18n import Text, UserError, verbatim
+
+TEXT, SINCE = "text", "since"
+
+
+@dataclass(frozen=True)
+class Facts:
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+
+
+def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    """*data* has the text and its digest where there is a file that a form can hold."""
+    copies = ConfCopies(facts.shared, facts.local)
+    found = tuple(check_copies(copies))
+    if not copies.texts:
+        unsaid = tuple(no_answer_finding(node, why) for node, why in facts.shared.silent.items())
+        return Report(Severity.UNKNOWN, NO_CLUSTER, findings=unsaid)
+    text = next(iter(copies.texts.values()))
+    if objection := _form_error(text):
+        return Report(Severity.BAD, objection, findings=found, next=(SET,))
+    code = (CodeBlock(FILE, text),)
+    data = {TEXT: text, SINCE: digest(text)}
+    version = config_version(text)
+    return Report(Severity.NOTE, OPEN.format(version=version), findings=found, code=code, next=(SET,), data=data)
+
+
+def _form_error(text: str) -> Text | None:
+    """Why no form can be opened with it."""
+    if mask_secret_key(text) != text:
+        return HAS_KEY
+    try:
+        PackedConf.pack(text)
+    except UserError as refused:
+        return refused.text
+    return None
+
+
+FILE = verbatim("/etc/pve/corosync.conf")
+SET = verbatim("/pve-cluster corosync set KEY=VALUE…")
+OPEN = Text(
+    en="corosync.conf, version {version}: Slack opens it in a form. Elsewhere, change it with `corosync set`",
+    fr="corosync.conf, version {version} : Slack l'ouvre dans un formulaire. Ailleurs, changez-le avec `corosync set`",
+)

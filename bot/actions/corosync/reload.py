@@ -1,0 +1,272 @@
+"""MERGED
+
+What forbids `corosync reload`, beside what forbids any change of corosync.conf.
+
+corosync reload: every node's corosync loads the file that lies there; what that is, and what it rests on.
+
+What forbids `corosync reload`, all of it at once, and what its approvers must know.
+
+What is told after `corosync reload`: which version every node runs now, and links whose timers are still of an older token.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from bot.actions.corosync.conf_change import SHOW, node_table, warn_stale_timers
+from bot.actions.corosync.service import checks
+from bot.actions.corosync.service.checks import APART, difference_values
+from bot.actions.corosync.service.messages import LINT, RESTORE_SETTING, RETRY
+from bot.cluster.changes import conf_update, guards
+from bot.cluster.changes.conf_lock import HELD_MIN, LOCK
+from bot.cluster.changes.conf_outcome import STATE_UNKNOWN, UpdateOutcome
+from bot.cluster.changes.conf_refusals import (
+    COPIES_DIFFER,
+    LOCKED,
+    MIXED_COROSYNC,
+    NO_CLUSTER,
+    NO_QUORUM,
+    NODE_OFFLINE,
+    NODE_UNREACHABLE,
+    NOT_CONFIGURED,
+)
+from bot.cluster.changes.conf_reload import TIMEOUT_S, ReloadScript
+from bot.cluster.changes.conf_swap import IN_FORCE
+from bot.cluster.changes.conf_update import UNREADABLE, ConfUpdate
+from bot.cluster.conf.files import config_version
+from bot.cluster.conf.lint.engine import lint
+from bot.cluster.conf.parser import parse, render, with_version_bumped
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.corosync.loaded_conf import incompatible_settings
+from bot.cluster.host.identity import CONF
+from bot.cluster.quorum.votes import as_votes, predict_reload
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, verbatim
+
+__all__ = [
+    "APART",
+    "BROKEN",
+    "COPIES_DIFFER",
+    "FLAWED",
+    "LOCKED",
+    "MIXED_COROSYNC",
+    "NODE_OFFLINE",
+    "NODE_UNREACHABLE",
+    "NOT_CONFIGURED",
+    "NOT_KNOWN",
+    "NO_CLUSTER",
+    "NO_QUORUM",
+    "OLDER",
+]
+FLAWED = Text(
+    code="corosync.reload-conf-invalid",
+    en="The file is broken, and every node would load it: {rule}, {what}",
+    fr="Le fichier est cassé, et chaque nœud le chargerait : {rule}, {what}",
+)
+BROKEN = Text(
+    code="corosync.reload-conf-rejected",
+    en="corosync on {node} refuses the file that lies there: {why}",
+    fr="corosync sur {node} refuse le fichier qui y est : {why}",
+)
+OLDER = Text(
+    code="corosync.reload-conf-outdated",
+    en="{node} runs version {loaded}, and its file is older: version {version}",
+    fr="{node} utilise la version {loaded}, et son fichier est plus ancien : version {version}",
+)
+NOT_KNOWN = Text(
+    code="corosync.reload-conf-untested",
+    en="{node} does not say whether its file would do: {why}",
+    fr="{node} ne dit pas si son fichier conviendrait : {why}",
+)
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts(conf_update.ConfUpdateFacts):
+    tried: PerNode[ConfTest]
+
+
+def build_update(facts: Facts) -> ConfUpdate:
+    """Of the file by itself: nothing of it changes."""
+    return ConfUpdate(facts, facts.text)
+
+
+def summarize(_args: NoArgs, facts: Facts) -> Text:
+    conf = build_update(facts).conf
+    return SUMMARY.format(version=conf.version, cluster=conf.name)
+
+
+def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
+    made = build_update(facts)
+    node, view = made.executor, made.ring[made.executor]
+    argv = ReloadScript(made.conf.version, len(view.members), made.ha.will_disarm).argv
+    files = [
+        line for path in (CONF, SHARED_CONF) for line in guards.require_conf(made.conf.name, made.conf.version, path)
+    ]
+    lines = guards.build_guard(guards.require_hostname(node), *files, *guards.require_ring(view), _NOT_LOCKED)
+    return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE),)
+
+
+def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
+    return {
+        **build_update(facts).preconditions(),
+        "loaded": {node: one.version for node, one in facts.loaded.by_node.items()},
+    }
+
+
+def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
+    """All votes of the file are counted anew, also where `expected` had lowered them (votequorum.c)."""
+    made = build_update(facts)
+    return made.votes[0], as_votes(predict_reload(made.ring[made.executor], made.conf))
+
+
+def attestation(_args: NoArgs, facts: Facts) -> Text | None:
+    return build_update(facts).ha.attestation
+
+
+def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
+    return UNDO
+
+
+SHARED_CONF = "/etc/pve/corosync.conf"
+# What a dead one left lies there until somebody takes it over, and forbids nothing.
+_NOT_LOCKED = f"""[ -z "$(find {LOCK} -maxdepth 0 -mmin -{HELD_MIN} 2>/dev/null)" ] || {{ echo "somebody holds {LOCK}" >&2; exit 1; }}"""
+SUMMARY = Text(
+    en="Have every node of {cluster} load version {version} of corosync.conf",
+    fr="Faire charger la version {version} de corosync.conf par chaque nœud de {cluster}",
+)
+LOAD = Text(
+    en="Have the corosync of every node load the file that lies there, and wait until it is in force here",
+    fr="Faire charger par le corosync de chaque nœud le fichier qui y est, et attendre qu'il soit en vigueur ici",
+)
+UNDO = Text(
+    en="Nothing is written, so nothing is undone: to go back, change the file: /pve-cluster corosync set",
+    fr="Rien n'est écrit, donc rien ne s'annule : pour revenir, changez le fichier : /pve-cluster corosync set",
+)
+
+
+def check(_args: NoArgs, facts: Facts) -> list[Finding]:
+    made = build_update(facts)
+    if not made.old or not made.ring:
+        return [blocker(NO_CLUSTER)]
+    flaws = [*checks.lint_findings(lint(facts.text), FLAWED, is_new=_is_new_version(made, facts))]
+    if made.parse_error:
+        unreadable = blocker(FLAWED.format(rule=UNREADABLE, what=made.parse_error), LINT)
+        return flaws if any(found.blocks for found in flaws) else [*flaws, unreadable]
+    return [
+        *made.check_cluster(),
+        *flaws,
+        *_check_conf_test(facts),
+        *_check_loaded_conf(made, facts),
+        *made.ha.findings(),
+        *_notes(made, facts),
+    ]
+
+
+def _is_new_version(made: ConfUpdate, facts: Facts) -> bool:
+    """Whether no node has loaded that version yet."""
+    return not made.parse_error and all(one.version != made.conf.version for one in facts.loaded.by_node.values())
+
+
+def _check_conf_test(facts: Facts) -> Iterator[Finding]:
+    yield from (
+        blocker(BROKEN.format(node=node, why=one.why), LINT) for node, one in facts.tried.by_node.items() if one.why
+    )
+    for node, why in facts.tried.silent.items():
+        if node in facts.quorum.by_node:
+            yield blocker(NOT_KNOWN.format(node=node, why=why), RETRY)
+
+
+def _check_loaded_conf(made: ConfUpdate, facts: Facts) -> Iterator[Finding]:
+    """What a reload does not take, or takes back."""
+    for node, loaded in facts.loaded.by_node.items():
+        if loaded.version is None:
+            continue
+        if loaded.version > made.conf.version:
+            yield blocker(OLDER.format(node=node, loaded=loaded.version, version=made.conf.version), BUMP)
+        for one in incompatible_settings(loaded, made.conf.root):
+            yield blocker(APART.format(node=node, **difference_values(one)), RESTORE_SETTING)
+
+
+def _notes(made: ConfUpdate, facts: Facts) -> Iterator[Finding]:
+    version = made.conf.version
+    late = [node for node, one in facts.loaded.by_node.items() if one.version is not None and one.version < version]
+    if late:
+        yield Finding(Severity.NOTE, NODES_BEHIND.format(nodes=", ".join(sorted(late)), version=version))
+    else:
+        yield Finding(Severity.NOTE, NOTHING_NEW.format(version=version))
+    yield Finding(Severity.NOTE, NOT_A_LINK_CHECK, LINKS)
+
+
+BUMP = Text(
+    en="Bring the file that is in force back, with a greater config_version: /pve-cluster corosync edit",
+    fr="Remettez le fichier en vigueur, avec un config_version plus grand : /pve-cluster corosync edit",
+)
+NODES_BEHIND = Text(
+    code="corosync.reload-pending",
+    en="Version {version} is new to {nodes}",
+    fr="La version {version} est nouvelle pour {nodes}",
+)
+NOTHING_NEW = Text(
+    code="corosync.reload-no-change",
+    en="Version {version} is in force everywhere already: loaded again, only timers and votes are reckoned anew",
+    fr="La version {version} est déjà en vigueur partout : rechargée, seuls les minuteries et les votes sont recalculés",
+)
+NOT_A_LINK_CHECK = Text(
+    code="corosync.reload-cluster-wide",
+    en="This is `corosync-cfgtool -R`, on the whole cluster at once; it shows no rings",
+    fr="C'est `corosync-cfgtool -R`, sur tout le cluster d'un coup ; cela ne montre pas les anneaux",
+)
+LINKS = Text(en="To look at the links: /pve-cluster links status", fr="Pour voir les liens : /pve-cluster links status")
+
+
+@dataclass(frozen=True)
+class _UnchangedConf:
+    """Nothing of the file was to change."""
+
+    what: str = "corosync-cfgtool -R"
+
+    def candidate(self, old: str) -> str:
+        return render(with_version_bumped(parse(old)))
+
+
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+    outcome = UpdateOutcome(_UnchangedConf(), before, after)
+    level, headline = outcome.headline
+    if before is after and level is Severity.GOOD:  # whoever began it died, and what was seen then with it
+        level, headline = Severity.WARNING, LOADED_EVERYWHERE.format(version=config_version(after.text))
+    return _build_report(outcome, level, headline)
+
+
+def failure_report(_args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
+    """Nothing was written: what there is to say is which version each node runs."""
+    outcome = UpdateOutcome(_UnchangedConf(), before, after)
+    if not after.text or after.views.best is None:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN, data=outcome.data)
+    text = STILL_BEHIND if outcome.lagging else DONE_DESPITE_ERROR
+    told = _build_report(outcome, Severity.WARNING, text.format(version=config_version(after.text)))
+    return replace(told, next=(LOG, *told.next))
+
+
+def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Report:
+    if outcome.after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    timers: tuple[Finding, ...] = tuple(warn_stale_timers(outcome.after))
+    worst = Severity.WARNING if timers and level is Severity.GOOD else level
+    found = (*outcome.findings, *timers)
+    return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
+
+
+LOG = verbatim("/pve-cluster corosync log")
+LOADED_EVERYWHERE = Text(
+    en="Version {version} of corosync.conf is in force on all nodes; that it was loaded anew only the output of the step says",
+    fr="La version {version} de corosync.conf est en vigueur sur tous les nœuds ; qu'elle a été rechargée, seule la sortie de l'étape le dit",
+)
+STILL_BEHIND = Text(
+    en="The step did not end as it should, and not every node runs version {version} of its file; no file was changed",
+    fr="L'étape ne s'est pas terminée comme prévu, et tous les nœuds n'utilisent pas la version {version} de leur fichier ; aucun fichier n'a été changé",
+)
+DONE_DESPITE_ERROR = Text(
+    en="The step did not end as it should, but every node runs version {version}, that of its file",
+    fr="L'étape ne s'est pas terminée comme prévu, mais chaque nœud utilise la version {version}, celle de son fichier",
+)

@@ -1,0 +1,80 @@
+"""create NAME: what it does and rests on, and what is seen of the cluster afterwards."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bot.cluster.changes.create.facts import Args, Facts, link_addresses
+from bot.cluster.changes.create.plan import create_step
+from bot.cluster.changes.create.report import failure_report, verify_creation
+from bot.cluster.links.args import LinkAddress
+from bot.cluster.quorum.votes import votes_needed
+from bot.core.action import Json, Report, Severity, Step, Votes
+from bot.core.i18n import Text, verbatim
+
+SETTLE_S = 30  # /etc/pve stays read-only for about 5 s after corosync has quorum (seen)
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(name=args.name, node=args.node, links=_format_links(link_addresses(args, facts).values()))
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    return (create_step(args, facts),)
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    """That it stands alone, under that name and with these addresses, and that nobody else has a cluster."""
+    others = {other: facts.cluster_of(other) for other in facts.others(args.node)}
+    return {
+        "cluster": facts.cluster_of(args.node),
+        "config_version": 0,
+        "node": facts.identity.by_node[args.node].host,
+        "addresses": {str(number): link.address for number, link in link_addresses(args, facts).items()},
+        "address_of_its_name": facts.hostname_address(args.node),
+        "clusters_of_others": {other: cluster for other, cluster in others.items() if cluster},
+    }
+
+
+def predict_votes(args: Args, _facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Before, nobody votes."""
+    own = int(args.votes or 1)
+    return Votes(0, 0, 0, quorate=False, survives=0), Votes(own, own, votes_needed(own), quorate=True, survives=0)
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    node = args.node
+    if node not in after.members.by_node or verify_creation(args, after) is not None:
+        return failure_report(args, before, after, 0)
+    return Report(
+        Severity.GOOD,
+        CREATED.format(name=args.name, node=node, links=_format_links(link_addresses(args, after).values())),
+        next=(
+            NEXT.format(address=after.hostname_address(node) or link_addresses(args, after)[0].address),
+            verbatim("/pve-cluster status"),
+        ),
+        data={"created": True, "cluster": args.name},
+    )
+
+
+def _format_links(links: Iterable[LinkAddress]) -> str:
+    return ", ".join(map(str, links))
+
+
+SUMMARY = Text(
+    en="Create the cluster {name} on {node}, its first node, with the links {links}",
+    fr="Créer le cluster {name} sur {node}, son premier nœud, avec les liens {links}",
+)
+UNDO = Text(
+    en="As long as it is the only node and has no guests: /pve-cluster reset {node}",
+    fr="Tant qu'il est seul et n'a pas de machines : /pve-cluster reset {node}",
+)
+CREATED = Text(
+    en="The cluster {name} is there: {node} has quorum, writes to /etc/pve, and has the links {links}",
+    fr="Le cluster {name} est là : {node} a le quorum, écrit dans /etc/pve, et a les liens {links}",
+)
+NEXT = Text(en="/pve-cluster join {address} --node …", fr="/pve-cluster join {address} --node …")

@@ -1,0 +1,202 @@
+"""What people meet most, beside the four chapters: names that resolve to a loopback, clocks apart, HA in trouble, ghosts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import ip_address
+
+from bot.actions.diagnose.facts import Facts
+from bot.actions.diagnose.pmxcfs import hosts_fix
+from bot.cluster.changes.join import messages
+from bot.cluster.ha import checks, watchdog
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.evidence import with_evidence
+from bot.cluster.health.pinned_host_keys import stale_keys
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.resolver import OwnName
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc: all clocks alike; Proxmox VE's notes say within 1 s
+
+
+def check(facts: Facts) -> Iterator[Finding]:
+    for node in facts.nodes:
+        yield from _check_hostname(facts, node)
+        yield from _check_clock(facts, node)
+    yield from facts.health.findings(facts.resources)
+    yield from stale_keys(facts.views, facts.pinned_keys, facts.host_keys)
+    yield from _check_single_link(facts)
+    yield from _check_ha(facts)
+    yield from _check_stale_node_dirs(facts)
+    yield from _check_orphaned_jobs(facts)
+    yield from _check_corosync_version(facts)
+
+
+def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    """Where pmxcfs runs it goes on until its next start."""
+    own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
+    if own is None:
+        return
+    fix = hosts_fix(facts, node)
+    for text, address in _resolution_errors(own, here):
+        level = Severity.BAD if own.address is None else Severity.WARNING
+        yield with_evidence(Finding(level, text.format(node=node, address=address), fix), HOSTNAME_EVIDENCE)
+
+
+def _resolution_errors(own: OwnName, here: Addresses | None) -> Iterator[tuple[Text, str]]:
+    if not own.addresses:
+        yield messages.NAME_UNKNOWN, ""
+    for address in own.addresses:
+        if ip_address(address).is_loopback:
+            yield messages.NAME_LOOPBACK, address
+        elif here is not None and not here.has(address):
+            yield messages.NAME_NOT_LOCAL, address
+
+
+def _check_clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
+    clock = facts.clocks.by_node.get(node)
+    if clock and clock.is_off_by_more_than(MAX_CLOCK_SKEW_US):
+        text = (AHEAD if clock.offset_us > 0 else BEHIND).format(node=node, seconds=abs(clock.offset_us) / SECOND_US)
+        yield Finding(Severity.WARNING, text, CLOCK_FIX.format(node=node))
+
+
+def _check_single_link(facts: Facts) -> Iterator[Finding]:
+    """The usual story behind a whole cluster that restarts at once."""
+    conf = facts.views.file
+    armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
+    if conf and armed and len(conf.nodes) > 1 and len(conf.links) == 1:
+        values = {"nodes": ", ".join(armed), "seconds": Ha.WATCHDOG_S}
+        yield Finding(Severity.WARNING, ONE_LINK.format(**values), ONE_LINK_FIX)
+
+
+def _check_ha(facts: Facts) -> Iterator[Finding]:
+    """What it gave up, and what somebody asked of it and may have forgotten; by a node of the ring, another has an old state."""
+    views, mounted = facts.views, facts.health.from_mounted
+    states, resources = mounted(facts.ha), mounted(facts.resources)
+    ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
+    if ha is None:
+        return
+    for found in checks.check_ha(
+        views, states, facts.lrm, facts.clocks, resources=resources, rules=mounted(facts.rules)
+    ):
+        lrms = facts.lrm.any if found.code == checks.LRM_STALE.code else None
+        yield _with_lrm_age(found, ha, lrms.with_clocks(facts.clocks)) if lrms else found
+    no_master = checks.master_problem(views, states, facts.lrm, facts.clocks, resources=resources)
+    takes_commands = views.best is not None and views.best.quorate and no_master is None
+    if ha.disarm:
+        yield Finding(Severity.WARNING, DISARMED.format(state=ha.disarm), ask="ha arm" if takes_commands else "")
+    for node in sorted(ha.asked & views.ids.keys()):
+        can_leave = takes_commands and not ha.disarm and views.online(NodeName(node))
+        yield Finding(
+            Severity.NOTE, IN_MAINTENANCE.format(node=node), ask=f"maintenance leave {node}" if can_leave else ""
+        )
+
+
+def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
+    node = str(found.text.values["node"])
+    written = WRITTEN.format(ago=lrms.age_s(node)) if node in lrms.by_node else NO_LRM_STATUS
+    return with_evidence(found, LRM_EVIDENCE.format(node=node, written=written, sids=", ".join(ha.active_on(node))))
+
+
+def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
+    """Folders of nodes that the cluster no longer has: the web interface goes on showing them."""
+    conf, ring = facts.views.file, facts.views.ring
+    seen = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
+    for name in sorted(seen.by_node.keys() - conf.nodes.keys()) if seen and conf else ():
+        yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), ask=_cleanup_command(facts, name))
+
+
+def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
+    """Of replication to removed nodes: whoever deleted such a node's folder by hand still has them."""
+    conf, ring = facts.views.file, facts.views.ring
+    seen = next((found for node, found in facts.replication.by_node.items() if node in ring), None)
+    jobs = [job for job in seen.jobs if job.target not in conf.nodes] if seen and conf else []
+    for name in sorted({job.target for job in jobs}):
+        ids = ", ".join(job.id for job in jobs if job.target == name)
+        yield Finding(Severity.WARNING, ORPHANED_JOBS.format(name=name, jobs=ids), ask=_cleanup_command(facts, name))
+
+
+def _cleanup_command(facts: Facts, name: str) -> str:
+    best = facts.views.best
+    return f"remove {name} --cleanup" if best and best.quorate and _is_node_name(name) else ""
+
+
+def _is_node_name(name: str) -> bool:
+    try:
+        NodeName(name)
+    except UserError:
+        return False
+    return True
+
+
+def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
+    """Where one node can pull all the others down, and HA resets them."""
+    armed = watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks)
+    old = {node: one.version for node, one in facts.packages.by_node.items() if one.has_stale_rejoin_bug}
+    if armed and old:
+        shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE)
+
+
+HOSTNAME_EVIDENCE = Text(
+    en="pmxcfs takes the node's address from its name when it starts, and so does a join",
+    fr="pmxcfs prend l'adresse du nœud de son nom quand il démarre, une jonction aussi",
+)
+AHEAD = Text(
+    code="node.clock-ahead",
+    en="The clock of {node} is {seconds} s ahead of the bot's: certificates, tickets and joins go by it",
+    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
+)
+BEHIND = Text(
+    code="node.clock-behind",
+    en="The clock of {node} is {seconds} s behind the bot's: certificates, tickets and joins go by it",
+    fr="L'horloge de {node} retarde de {seconds} s sur celle du bot : certificats, tickets et jonctions en dépendent",
+)
+CLOCK_FIX = Text(
+    en="On {node}: chronyc tracking; systemctl restart chrony",
+    fr="Sur {node} : chronyc tracking ; systemctl restart chrony",
+)
+ONE_LINK = Text(
+    code="ha.single-link",
+    en="HA is armed on {nodes} and corosync has one link only: {seconds} s without that network and they all reset themselves",
+    fr="La HA est armée sur {nodes} et corosync n'a qu'un lien : {seconds} s sans ce réseau et tous se réinitialisent",
+)
+ONE_LINK_FIX = Text(
+    en="Give corosync a second link on another network: /pve-cluster help links",
+    fr="Donnez à corosync un second lien sur un autre réseau : /pve-cluster help links",
+)
+DISARMED = Text(
+    code="diagnose.ha-disarmed",
+    en="HA is {state}: it neither recovers nor moves anything, and no node resets itself, until it is armed again",
+    fr="La HA est {state} : elle ne récupère ni ne déplace rien, et aucun nœud ne se réinitialise, tant qu'elle n'est pas réarmée",
+)
+IN_MAINTENANCE = Text(
+    code="ha.left-in-maintenance",
+    en="{node} is in maintenance: HA places nothing there until somebody ends it",
+    fr="{node} est en maintenance : la HA n'y place rien avant que quelqu'un y mette fin",
+)
+LRM_EVIDENCE = Text(en="{node}: {written}; HA runs {sids} there", fr="{node} : {written} ; la HA y fait tourner {sids}")
+WRITTEN = Text(en="lrm_status written {ago} s ago", fr="lrm_status écrit il y a {ago} s")
+NO_LRM_STATUS = Text(en="no lrm_status at all", fr="aucun lrm_status")
+STALE_NODE_DIR = Text(
+    code="node.leftover-directory",
+    en="/etc/pve/nodes/{name} is of no node of this cluster: a removed node's folder stays, and the web interface shows it",
+    fr="/etc/pve/nodes/{name} n'est d'aucun nœud de ce cluster : le dossier d'un nœud retiré reste, et l'interface web le montre",
+)
+ORPHANED_JOBS = Text(
+    code="node.leftover-replication",
+    en="Replication goes to {name}, which is no node of this cluster: {jobs}. The web interface cannot remove that",
+    fr="La réplication va vers {name}, qui n'est pas un nœud de ce cluster : {jobs}. L'interface web ne peut pas l'ôter",
+)
+OLD_COROSYNC = Text(
+    code="corosync.outdated-with-ha",
+    en="With this corosync a node that comes back with an old corosync.conf can hang /etc/pve on all, and HA is armed: {shown}",
+    fr="Avec ce corosync, un nœud qui revient avec un vieux corosync.conf peut bloquer /etc/pve partout, et la HA est armée : {shown}",
+)
+UPGRADE = Text(
+    en="3.1.10-pve3 mends it. On each of them, one after the other: apt update && apt full-upgrade",
+    fr="3.1.10-pve3 le corrige. Sur chacun d'eux, l'un après l'autre : apt update && apt full-upgrade",
+)

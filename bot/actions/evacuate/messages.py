@@ -1,0 +1,25 @@
+"""Words for what is moved: sizes, and guests by their numbers."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from bot.actions.evacuate.facts import Guest
+from bot.core.i18n import Text, pluralize
+
+_GIB = 1024**3
+
+
+def format_gib(size: float) -> Text:
+    return GIB.format(size=size / _GIB)
+
+
+def format_guests(guests: Iterable[Guest]) -> str:
+    return ", ".join(guest.label for guest in guests)
+
+
+def guest_count(count: int) -> Text:
+    return pluralize(count, en=("guest", "guests"), fr=("machine", "machines"))
+
+
+GIB = Text(en="{size} GiB", fr="{size} Gio")

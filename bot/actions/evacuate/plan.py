@@ -1,0 +1,175 @@
+"""MERGED
+
+One step for one guest, or for all that HA keeps together: what moves them, and what must still hold on the node right before.
+
+evacuate NODE: one step for each guest, or for all that HA keeps together, in the order of their numbers; and what it all rests on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from itertools import groupby
+
+from bot.actions.evacuate import scripts, transfer
+from bot.actions.evacuate.facts import Args, Evacuation, Facts, Guest
+from bot.actions.evacuate.messages import format_guests, guest_count
+from bot.actions.evacuate.obstacles import local_disks
+from bot.actions.evacuate.placement import GuestGroup, place_guests
+from bot.cluster.changes import guards
+from bot.cluster.pve.resources import LXC, QEMU
+from bot.cluster.quorum.votes import failure_tolerance
+from bot.core.action import Json, Step, Votes
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+CONFIG_DIRS = {QEMU: "qemu-server", LXC: "lxc"}
+DONE_MARKER = "migration finished successfully"  # the last line of both commands (AbstractMigrate.pm)
+_MIN_TIMEOUT_S = 900
+
+
+def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Step:
+    first, *along = group
+    limit_s = timeout_s(evac, group)
+    by_itself = (*_command(first), str(target), *_migrate_options(evac, first))
+    by_ha = scripts.ha_migrate(first.sid, target, limit_s - 60, *(guest.sid for guest in along))
+    return Step(
+        evac.node,
+        step_title(group, target),
+        by_ha if first.is_ha else by_itself,
+        guards.build_guard(*_guard_lines(evac, group, target)),
+        timeout_s=limit_s,
+        marker="" if first.is_ha else DONE_MARKER,
+    )
+
+
+def _command(guest: Guest) -> tuple[str, ...]:
+    return ("qm" if guest.kind == QEMU else "pct", "migrate", str(guest.id))
+
+
+def _migrate_options(evac: Evacuation, guest: Guest) -> tuple[str, ...]:
+    """`pct migrate --online` exists and does nothing but refuse; a guest that is stopped is copied as it is."""
+    if not guest.runs:
+        return ()
+    if guest.kind == LXC:
+        return ("--restart",)
+    return ("--online", *(["--with-local-disks"] if local_disks(evac, guest) else []))
+
+
+def timeout_s(evac: Evacuation, group: GuestGroup) -> int:
+    return _MIN_TIMEOUT_S + sum(transfer.duration_s(evac, guest) for guest in group)
+
+
+def step_title(group: GuestGroup, target: NodeName) -> Text:
+    one = group[0]
+    text = BY_HA if one.is_ha else OFFLINE if not one.runs else RESTART if one.kind == LXC else ONLINE
+    return text.format(guest=verbatim(format_guests(group)), target=target)
+
+
+def undo_commands(evac: Evacuation, moves: Iterable[tuple[Guest, NodeName]]) -> Iterator[str]:
+    """One line for each node and way to move: what is typed there brings its guests back."""
+    ways = sorted((target, *_undo_command_parts(evac, guest), guest.id) for guest, target in moves)
+    for (target, tool, options), same_way in groupby(ways, key=lambda one: one[:3]):
+        ids = " ".join(str(one[3]) for one in same_way)
+        yield f"{target}: for id in {ids}; do {tool}$id {evac.node}{options}; done"
+
+
+def _undo_command_parts(evac: Evacuation, guest: Guest) -> tuple[str, str]:
+    options = "".join(f" {one}" for one in _migrate_options(evac, guest))
+    if guest.is_ha:
+        return f"ha-manager migrate {guest.sid.partition(':')[0]}:", ""
+    return " ".join((*_command(guest)[:2], "")), options
+
+
+def _guard_lines(evac: Evacuation, group: GuestGroup, target: NodeName) -> tuple[str, ...]:
+    return (
+        guards.require_hostname(evac.node),
+        *(line for guest in group for line in _unlocked_guard(evac, guest)),
+        "members=$(cat /etc/pve/.members)",
+        _members_guard("quorum", '"quorate": 1'),
+        _members_guard(f"{target} online", f'"{target}":.*"online": 1'),
+        _no_maintenance_guard(target),
+        *map(_ha_unchanged_guard, group),
+    )
+
+
+def _unlocked_guard(evac: Evacuation, guest: Guest) -> tuple[str, str]:
+    return (
+        f"conf=$(cat /etc/pve/nodes/{evac.node}/{CONFIG_DIRS[guest.kind]}/{guest.id}.conf)",
+        """if printf '%s\\n' "$conf" | sed '/^\\[/,$d' | grep '^lock:' >&2; then exit 1; fi""",
+    )
+
+
+def _members_guard(what: str, pattern: str) -> str:
+    return f"""printf '%s\\n' "$members" | grep -q '{pattern}' || {{ echo 'not so: {what}' >&2; exit 1; }}"""
+
+
+def _no_maintenance_guard(target: NodeName) -> str:
+    """HA would send its services away again; where it was never used, it has no such file."""
+    found = f"""cat /etc/pve/ha/manager_status 2>/dev/null | grep -q '"{target}" *: *"maintenance"'"""
+    return f"if {found}; then echo 'not so: {target} out of maintenance' >&2; exit 1; fi"
+
+
+def _ha_unchanged_guard(guest: Guest) -> str:
+    """`qm migrate` of what HA looks after returns before anything has moved; where there is no such file, it has none."""
+    kind, id_ = guest.sid.split(":")
+    count = f"cat /etc/pve/ha/resources.cfg 2>/dev/null | grep -c '^{kind}: *{id_}$' || true"
+    return guards.require_output(f"HA's entries for {guest.sid}", count, int(guest.is_in_ha))
+
+
+ONLINE = Text(en="Move {guest} to {target} while it runs", fr="Déplacer {guest} vers {target} sans l'arrêter")
+RESTART = Text(
+    en="Move {guest} to {target}: it stops here and starts there",
+    fr="Déplacer {guest} vers {target} : arrêt ici, démarrage là-bas",
+)
+OFFLINE = Text(en="Move {guest}, which is stopped, to {target}", fr="Déplacer {guest}, arrêtée, vers {target}")
+BY_HA = Text(
+    en="Have HA move {guest} to {target}, and wait until that is done",
+    fr="Faire déplacer {guest} vers {target} par la HA, et attendre que ce soit fait",
+)
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    plan = place_guests(facts.of(args))
+    targets = ", ".join(sorted({target for _, target in plan.moves}))
+    return SUMMARY.format(guests=guest_count(len(plan.moves)), node=args.node, targets=targets)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    evac = facts.of(args)
+    return tuple(migration_step(evac, group, target) for group, target in place_guests(evac).steps)
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    """Each guest by its number, so that a change names it."""
+    evac = facts.of(args)
+    of_all: dict[str, Json] = {
+        "cluster": evac.views.name,
+        "config_version": evac.conf.version if evac.conf else None,
+        "node": args.node,
+        "targets": [*evac.targets],
+    }
+    return of_all | {f"guest {guest.id}": _guest_state(guest) for guest in evac.guests}
+
+
+def _guest_state(guest: Guest) -> Json:
+    return {"kind": guest.kind, "runs": guest.runs, "by_ha": guest.is_ha, "memory": guest.memory}
+
+
+def describe_undo(args: Args, facts: Facts) -> Text:
+    evac = facts.of(args)
+    lines = " · ".join(undo_commands(evac, place_guests(evac).moves))
+    return UNDO.format(node=args.node, lines=verbatim(lines))
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Nobody's vote moves with a guest."""
+    view = facts.of(args).view
+    now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+    return now, now
+
+
+SUMMARY = Text(en="Move {guests} from {node} to {targets}", fr="Déplacer {guests} de {node} vers {targets}")
+UNDO = Text(
+    en="Bring them back when {node} is ready, on each node what stands after its name: {lines}",
+    fr="Ramenez-les quand {node} est prêt, sur chaque nœud ce qui suit son nom : {lines}",
+)

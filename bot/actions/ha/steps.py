@@ -1,0 +1,142 @@
+"""MERGED
+
+ha add, remove and set: what HA is told of one guest, on a node of the ring.
+
+ha disarm and ha arm: HA is told, on a node of the ring, if it still is as it was approved.
+"""
+
+from __future__ import annotations
+
+from shlex import join, quote
+
+from bot.actions.ha.facts import AddArgs, Facts, RemoveArgs, SetArgs
+from bot.cluster.changes import guards
+from bot.cluster.ha.config import HaResources
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.resources import QEMU
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Json, Step, Votes
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+ResourceArgs = RemoveArgs | AddArgs | SetArgs
+COMMAND_TIMEOUT_S = 60
+DEFAULT_STATE = "started"  # what HA takes it for where nobody said (HA/Resources.pm)
+
+
+def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) -> Step:
+    argv = ("ha-manager", *words)
+    return Step(
+        require_executor(facts),
+        title.format(sid=facts.full_sid(args.sid)),
+        argv,
+        _resource_guard(args, facts),
+        timeout_s=COMMAND_TIMEOUT_S,
+    )
+
+
+def require_executor(facts: Facts) -> NodeName:
+    """Raise `ValueError` where nobody can be told; `check` refuses then."""
+    if facts.executor is None:
+        raise ValueError("nobody can be told")
+    return facts.executor
+
+
+def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
+    """Right before: the same cluster and ring, the guest where it was, and HA told the same of it."""
+    node, told, name = require_executor(facts), facts.resource_config(args.sid), facts.full_sid(args.sid)
+    return guards.build_guard(
+        guards.require_hostname(node),
+        *guards.require_conf(facts.views.name, facts.version),
+        *guards.require_ring(facts.view(node)),
+        guards.require_output(
+            "what HA is told of it", _configured_state_command(name), told.state if told else "nothing"
+        ),
+        *_guest_location_guard(args, facts),
+    )
+
+
+def _configured_state_command(name: str) -> str:
+    """The state that stands in the resource's section; `started` where none does, `nothing` without a section."""
+    head = quote(f"/^{name.replace(':', ': ')}$/,/^$/p")
+    found = f"cat {HaResources.ARGV[-1]} 2>/dev/null | sed -n {head}"
+    return f"""{found} | awk '{{ s = "{DEFAULT_STATE}" }} $1 == "state" {{ w = $2 }} END {{ print w ? w : s ? s : "nothing" }}'"""
+
+
+def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:
+    """Its file is where its node keeps it."""
+    guest = facts.guest(args.sid)
+    if guest is None:
+        return ()
+    path = f"{NODES_DIR}/{guest.node}/{'qemu-server' if guest.kind == QEMU else 'lxc'}/{guest.id}.conf"
+    return (f"cat {path} >/dev/null 2>&1 || {{ echo 'guest {guest.id} is not on {guest.node}' >&2; exit 1; }}",)
+
+
+def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
+    view, told, seen, guest = (
+        facts.view(require_executor(facts)),
+        facts.resource_config(args.sid),
+        facts.service_status(args.sid),
+        facts.guest(args.sid),
+    )
+    return {
+        "cluster": facts.views.name,
+        "config_version": facts.version,
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "service": facts.full_sid(args.sid),
+        "told": told.state if told else None,
+        "seen": [*seen] if seen else None,
+        "guest": [guest.node, guest.kind] if guest else None,
+        "armed": [*sorted(facts.armed)],
+        "rules": [*facts.rules_of(args.sid)],
+    }
+
+
+def predict_votes(_args: object, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """The same: HA has no vote."""
+    best = facts.views.best
+    now = as_votes(best) if best else None
+    return now, now
+
+
+def undo_command(line: str) -> Text:
+    return UNDO.format(line=f"/pve-cluster {line}")
+
+
+def manual_undo(*words: str) -> Text:
+    """What the bot itself does not take."""
+    return MANUAL_FIX.format(command=join(("ha-manager", *words)))
+
+
+UNDO = Text(en="Take it back with {line}", fr="Revenir en arrière avec {line}")
+MANUAL_FIX = Text(en="On any node: {command}", fr="Sur un nœud : {command}")
+
+
+def crm_step(facts: Facts, title: Text, *words: str) -> Step:
+    node, disarms = require_executor(facts), int(bool(facts.state and facts.state.disarm))
+    lines = guards.build_guard(
+        guards.require_hostname(node),
+        *guards.require_conf(facts.views.name, facts.version),
+        *guards.require_ring(facts.view(node)),
+        "ha=$(ha-manager status)",
+        guards.require_output(
+            "stale HA masters", """printf '%s\\n' "$ha" | grep -c '^master .*old timestamp' || :""", 0
+        ),
+        guards.require_output(
+            "signs that HA is disarmed", """printf '%s\\n' "$ha" | grep -c '^fencing disarm' || :""", disarms
+        ),
+    )
+    return Step(node, title, ("ha-manager", "crm-command", *words), lines, timeout_s=COMMAND_TIMEOUT_S)
+
+
+def crm_preconditions(_args: object, facts: Facts) -> dict[str, Json]:
+    view = facts.view(require_executor(facts))
+    return {
+        "cluster": facts.views.name,
+        "config_version": facts.version,
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "disarm": facts.state.disarm if facts.state else None,
+        "armed": [*sorted(facts.armed)],
+    }

@@ -1,0 +1,65 @@
+"""What a `join` runs, what its approval rests on, and what becomes of the quorum."""
+
+from __future__ import annotations
+
+from bot.cluster.changes.join import plan as join_plan
+from bot.cluster.changes.join.facts import Args, Facts
+from bot.cluster.changes.join.state import JoinState, routable_addresses, votes_after_join
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Json, Step, Votes
+from bot.core.i18n import Text
+
+SETTLE_S = 40
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    joining = JoinState(args, facts)
+    text = SUMMARY_SSH if args.use_ssh else SUMMARY_API
+    return text.format(node=args.node, cluster=joining.views.name, member=joining.member)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    return join_plan.join_steps(JoinState(args, facts))
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    joining = JoinState(args, facts)
+    view, here = joining.view, facts.addresses.by_node.get(args.node)
+    identity = facts.identity.by_node.get(args.node)
+    return {
+        "cluster": joining.views.name,
+        "config_version": joining.conf.version if joining.conf else None,
+        "members": [*sorted(joining.views.ids)],
+        "ring": [*sorted(view.member_ids)] if view else None,
+        "quorate": view.quorate if view else None,
+        "member": joining.member,
+        "node": identity.host if identity else None,
+        "node_is_listed": args.node in joining.views.ids,
+        "addresses": [*routable_addresses(here)] if here else None,
+        "fingerprint": joining.fingerprint,
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    joining = JoinState(args, facts)
+    return (as_votes(joining.view) if joining.view else None), votes_after_join(joining)
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node)
+
+
+SUMMARY_API = Text(
+    en="Join {node} to the cluster {cluster} through {member}, over its API",
+    fr="Joindre {node} au cluster {cluster} par {member}, via son API",
+)
+SUMMARY_SSH = Text(
+    en="Join {node} to the cluster {cluster} through {member}, over SSH",
+    fr="Joindre {node} au cluster {cluster} par {member}, via SSH",
+)
+UNDO = Text(
+    en="Power {node} off, /pve-cluster remove {node}, then /pve-cluster reset {node} once it is on again. What its /etc/pve held "
+    "before comes back only from the copy of its database in /var/lib/pve-cluster/backup",
+    fr="Éteindre {node}, /pve-cluster remove {node}, puis /pve-cluster reset {node} une fois rallumé. Ce que contenait son "
+    "/etc/pve ne revient que de la copie de sa base dans /var/lib/pve-cluster/backup",
+)

@@ -1,0 +1,257 @@
+"""MERGED
+
+What forbids `links add` alone.
+
+links add N NODE=ADDRESS…: one more link between all nodes.
+
+What forbids `links add`, all of it at once, and what its approvers must know of the new network.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass
+from ipaddress import ip_address
+from itertools import combinations
+
+from bot.actions.links import common
+from bot.actions.links.common import active_link, check_conf_update, redundancy_finding
+from bot.actions.links.facts import AddFacts, count_redundant_links
+from bot.cluster.changes.conf_update import general_blockers
+from bot.cluster.conf.edit import with_link
+from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf, is_ip
+from bot.cluster.host.addresses import Network
+from bot.cluster.host.reachability import Paths
+from bot.cluster.links import preflight
+from bot.cluster.links.args import LinkNumber
+from bot.cluster.links.node_args import NodeAddress
+from bot.cluster.links.planned import LinkRoute, PlannedLinks, pings_for_routes
+from bot.cluster.links.preflight import LOOPBACK, NOT_LOCAL
+from bot.core.action import Finding, FollowupReads, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+__all__ = [
+    "ADDRESSES_UNKNOWN",
+    "GIVEN_TWICE",
+    "LOOPBACK",
+    "NOT_KNET",
+    "NOT_LOCAL",
+    "NO_ADDRESS",
+    "NO_SUCH_NODE",
+    "OTHER_FAMILY",
+    "TAKEN",
+    "TWO_NETWORKS",
+]
+TAKEN = Text(
+    code="links.link-exists",
+    en="There is a link {link} already: the cluster has {links}",
+    fr="Il y a déjà un lien {link} : le cluster a {links}",
+)
+NO_ADDRESS = Text(
+    code="links.address-missing",
+    en="{nodes}: no address on link {link} is given, and a link has one on every node",
+    fr="{nodes} : aucune adresse sur le lien {link} n'est donnée, et un lien en a une sur chaque nœud",
+)
+NO_SUCH_NODE = Text(
+    code="links.add-unknown-node",
+    en="{nodes}: not in the cluster {cluster}, which has {known}",
+    fr="{nodes} : pas dans le cluster {cluster}, qui a {known}",
+)
+GIVEN_TWICE = Text(
+    code="links.duplicate-node",
+    en="{nodes}: more than one address is given, and a node has one on each link",
+    fr="{nodes} : plus d'une adresse est donnée, et un nœud en a une par lien",
+)
+ADDRESSES_UNKNOWN = Text(
+    code="links.addresses-unknown",
+    en="{node} does not say which addresses it has ({why}), and corosync takes any without a word",
+    fr="{node} ne dit pas quelles adresses il a ({why}), et corosync les prend toutes sans un mot",
+)
+TWO_NETWORKS = Text(
+    code="links.several-networks",
+    en="Link {link} would lie in several networks: {networks}",
+    fr="Le lien {link} serait dans plusieurs réseaux : {networks}",
+)
+OTHER_FAMILY = Text(
+    code="links.wrong-address-family",
+    en="ip_version of this cluster is {version}, and {addresses} is not of it",
+    fr="ip_version de ce cluster est {version}, et {addresses} n'en est pas",
+)
+NOT_KNET = Text(
+    code="links.knet-required",
+    en="The transport of this cluster is {transport}: only knet has more than one link that heals by itself",
+    fr="Le transport de ce cluster est {transport} : seul knet a plus d'un lien qui se répare de lui-même",
+)
+
+
+@dataclass(frozen=True)
+class Args:
+    link: LinkNumber
+    addresses: tuple[NodeAddress, ...]
+
+    @property
+    def what(self) -> str:
+        return f"links add {self.link}"
+
+    @property
+    def words(self) -> Text:
+        return SUMMARY.format(link=self.link, addresses=", ".join(self.addresses))
+
+    @property
+    def ips(self) -> dict[NodeName, str]:
+        return {one.node: one.ip for one in self.addresses}
+
+    @property
+    def duplicates(self) -> list[NodeName]:
+        return [node for node, count in Counter(one.node for one in self.addresses).items() if count > 1]
+
+    def candidate(self, old: str) -> str:
+        return common.edit_conf(old, lambda root: with_link(root, self.link, self.ips))
+
+    def back(self, _conf: CorosyncConf) -> str:
+        return f"links remove {self.link}"
+
+    def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]:
+        return (*(link for link in steady if link != self.link), self.link)
+
+    @property
+    def routes(self) -> Iterator[LinkRoute]:
+        """Each two nodes, both ways."""
+        for (node, ip), (peer, their) in combinations(sorted(self.ips.items()), 2):
+            yield from PlannedLinks(node, {self.link: ip}, {peer: {self.link: their}}).routes
+
+
+def followup_facts(args: Args, facts: AddFacts) -> FollowupReads:
+    pings = pings_for_routes(args.routes, facts.addresses)
+    return {**common.followup_facts(args, facts), "paths": {node: Paths.argv(own) for node, own in pings.items()}}
+
+
+SUMMARY = Text(en="Add link {link}: {addresses}", fr="Ajouter le lien {link} : {addresses}")
+
+
+FAMILIES = {"ipv4": 4, "ipv6": 6}  # ipv4-6 and ipv6-4 take both (corosync.conf(5))
+
+
+def check(args: Args, facts: AddFacts) -> list[Finding]:
+    conf = facts.newest_conf
+    if conf is None:
+        return check_conf_update(args, facts, [])
+    incomplete = [*_check_link(args, conf), *_check_nodes(args, conf)]
+    own = [
+        *incomplete,
+        *_check_addresses(args, facts),
+        *_check_ip_version(args, conf),
+        *_check_same_subnet(args, facts),
+    ]
+    if incomplete:  # of half a link there is no file that could be tried
+        return [*own, *general_blockers(facts)]
+    return [
+        *check_conf_update(args, facts, own),
+        *_check_connectivity(args, conf, facts),
+        *_redundancy_notes(args, conf, facts),
+    ]
+
+
+def _check_link(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
+    if args.link in conf.links:
+        yield blocker(TAKEN.format(link=args.link, links=", ".join(map(str, conf.links))), USE_FREE_NUMBER)
+    transport = conf.root.last("totem", "transport")
+    if transport is not None and transport.value != "knet":
+        yield blocker(NOT_KNET.format(transport=transport.value))
+
+
+def _check_nodes(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
+    missing = [node for node in conf.nodes if node not in args.ips]
+    if missing:
+        example = " ".join(f"{node}=ADDRESS" for node in missing)
+        yield blocker(NO_ADDRESS.format(nodes=", ".join(missing), link=args.link), ADD_ADDRESSES.format(words=example))
+    unknown = [node for node in args.ips if node not in conf.nodes]
+    if unknown:
+        known = ", ".join(conf.nodes)
+        yield blocker(NO_SUCH_NODE.format(nodes=", ".join(unknown), cluster=conf.name, known=known))
+    if args.duplicates:
+        yield blocker(GIVEN_TWICE.format(nodes=", ".join(args.duplicates)))
+
+
+def _check_addresses(args: Args, facts: AddFacts) -> Iterator[Finding]:
+    for node, ip in args.ips.items():
+        if node in facts.addresses.silent:
+            yield blocker(ADDRESSES_UNKNOWN.format(node=node, why=facts.addresses.silent[node]))
+        yield from preflight.check_link_addresses(PlannedLinks(node, {args.link: ip}), facts.addresses)
+
+
+def _check_ip_version(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
+    setting = conf.root.last("totem", "ip_version")
+    family = FAMILIES.get(setting.value) if setting else None
+    others = [ip for ip in args.ips.values() if family and ip_address(ip).version != family]
+    if setting and others:
+        yield blocker(OTHER_FAMILY.format(version=setting.value, addresses=", ".join(others)))
+
+
+def _check_same_subnet(args: Args, facts: AddFacts) -> Iterator[Finding]:
+    """The nodes of one link reach each other without a router, or its failure is that of another network. Where each address is
+    alone in its network, they are meant to be routed: in a full mesh, or a fabric of Proxmox VE's SDN.
+    """
+    found = {node: _network(node, ip, facts) for node, ip in args.ips.items()}
+    networks = {node: network for node, network in found.items() if network}
+    is_routed = all(network.num_addresses == 1 for network in networks.values())
+    if len({*networks.values()}) > 1 and not is_routed:
+        listed = " · ".join(f"{node}: {network}" for node, network in networks.items())
+        yield blocker(TWO_NETWORKS.format(link=args.link, networks=listed), ONE_NETWORK)
+
+
+def _network(node: NodeName, ip: str, facts: AddFacts) -> Network | None:
+    own = facts.addresses.by_node.get(node)
+    return own.network_of(ip) if own else None
+
+
+def _check_connectivity(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
+    """As `create` and `join` look at theirs; a link carries UDP alone, so no TCP port is tried."""
+    for node, ip in args.ips.items():
+        yield from preflight.check_interfaces(PlannedLinks(node, {args.link: ip}), facts.addresses)
+    (node, ip), *others = args.ips.items()
+    peers = {peer: {int(args.link): their} for peer, their in others}
+    yield from _check_shared_networks(args, conf, facts)
+    yield from preflight.check_mtus(PlannedLinks(node, {args.link: ip}, peers), facts.addresses)
+    yield from preflight.check_routes(tuple(args.routes), facts.addresses, facts.paths)
+    yield from preflight.note_udp_untested(PlannedLinks(node, {args.link: ip}))
+
+
+def _check_shared_networks(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
+    """What every node would say is told once."""
+    told: dict[str, Finding] = {}
+    for node, ip in args.ips.items():
+        others = {link: its for link, its in conf.nodes[node].addresses.items() if is_ip(its)}
+        wanted = PlannedLinks(node, {**others, args.link: ip})
+        told |= {found.text.render("en"): found for found in preflight.check_subnets(wanted, facts.addresses)}
+    yield from told.values()
+
+
+def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
+    if len(conf.nodes) > 1:
+        links, now = len(conf.links), count_redundant_links(facts.pairs)
+        yield redundancy_finding((links, links + 1), (now, now + 1))
+    if active_link({**conf.priorities, args.link: DEFAULT_PRIORITY}) != args.link:
+        yield Finding(Severity.NOTE, STANDBY_LINK.format(link=args.link), RAISE_PRIORITY.format(link=args.link))
+
+
+USE_FREE_NUMBER = Text(
+    en="Take another number, from 0 to 7; another address of a link that is there: remove it, then add it",
+    fr="Prenez un autre numéro, de 0 à 7 ; une autre adresse d'un lien existant : retirez-le, puis ajoutez-le",
+)
+ADD_ADDRESSES = Text(en="Give these too: {words}", fr="Donnez aussi : {words}")
+ONE_NETWORK = Text(
+    en="Give the addresses that the nodes have in one network",
+    fr="Donnez les adresses que les nœuds ont dans un même réseau",
+)
+STANDBY_LINK = Text(
+    code="links.added-as-fallback",
+    en="Link {link} is a spare: of equal priority the lowest number carries the traffic",
+    fr="Le lien {link} sert de secours : à priorité égale, le plus petit numéro porte le trafic",
+)
+RAISE_PRIORITY = Text(
+    en="If it is corosync's own network, afterwards: /pve-cluster links priority {link}=10",
+    fr="Si c'est le réseau propre à corosync, ensuite : /pve-cluster links priority {link}=10",
+)

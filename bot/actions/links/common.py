@@ -1,0 +1,281 @@
+"""MERGED
+
+What forbids `links add`, `remove` and `priority` as it does any change of corosync.conf.
+
+What a change of the links is, whichever it is: its plan, and what it rests on.
+
+What is told after a change of the links: which connect all nodes now; and, where it broke off, which file is in force.
+
+A change of the links as the bot takes it: all of it is alike, but for what forbids it.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Protocol, TypeVar
+
+from bot.actions.links.facts import Facts
+from bot.cluster.changes import guards
+from bot.cluster.changes.conf_outcome import LIST_BACKUPS, SETTLE_S, UpdateOutcome
+from bot.cluster.changes.conf_refusals import (
+    COPIES_DIFFER,
+    HAS_KEY,
+    INVALID,
+    LOADED_VERSION_MISMATCH,
+    LOCKED,
+    MIXED_COROSYNC,
+    NO_CLUSTER,
+    NO_QUORUM,
+    NODE_OFFLINE,
+    NODE_UNREACHABLE,
+    NOT_CONFIGURED,
+    NOTHING_CHANGES,
+    REJECTED,
+    UNTESTED,
+)
+from bot.cluster.changes.conf_update import ConfUpdate, failed_edit_blockers
+from bot.cluster.conf.edit import NO_VERSION, with_next_version
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.conf.parser import ConfSyntaxError, Section, parse, render
+from bot.cluster.links.planned import FIRST_UDP_PORT
+from bot.cluster.links.state import LinkPair
+from bot.cluster.parsing.results import worst_severity
+from bot.core.action import Cell, Change, Finding, FollowupReads, Json, Report, Severity, Step, Table, Votes, blocker
+from bot.core.i18n import Text, UserError, verbatim
+
+__all__ = [
+    "COPIES_DIFFER",
+    "HAS_KEY",
+    "INVALID",
+    "LOADED_VERSION_MISMATCH",
+    "LOCKED",
+    "MIXED_COROSYNC",
+    "NODE_OFFLINE",
+    "NODE_UNREACHABLE",
+    "NOTHING_CHANGES",
+    "NOT_CONFIGURED",
+    "NO_CLUSTER",
+    "NO_QUORUM",
+    "NO_VERSION",
+    "REJECTED",
+    "UNTESTED",
+]
+
+
+class LinkChangeArgs(Protocol):
+    """*words*: what will be done. *back*: what undoes it, given the file of before. *wanted*: the links that must connect
+    every two nodes afterwards, given those that do now.
+    """
+
+    @property
+    def what(self) -> str: ...
+    @property
+    def words(self) -> Text: ...
+    def candidate(self, old: str) -> str: ...
+    def back(self, conf: CorosyncConf) -> str: ...
+    def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]: ...
+
+
+def edit_conf(old: str, change: Callable[[Section], Section]) -> str:
+    """*old* with *change*, under the next version. Raise `Refused` or `BadCorosyncConf`."""
+    return with_next_version(old, render(change(parse(old))))
+
+
+def build_update(args: LinkChangeArgs, facts: Facts) -> ConfUpdate:
+    """Raise `Refused` or `BadCorosyncConf` where there is no file that it could give; `check` asks first."""
+    return ConfUpdate(facts, args.candidate(facts.text), args.wanted(facts.healthy_links))
+
+
+def followup_facts(args: LinkChangeArgs, facts: Facts) -> FollowupReads:
+    try:
+        return build_update(args, facts).followup_facts()
+    except (UserError, ConfSyntaxError):
+        return {}
+
+
+def summarize(args: LinkChangeArgs, facts: Facts) -> Text:
+    return SUMMARY.format(what=args.words, cluster=build_update(args, facts).conf.name)
+
+
+def plan(args: LinkChangeArgs, facts: Facts) -> tuple[Step, ...]:
+    """The links that are to stay must connect the node of the step to as many others as were seen: without quorum in the
+    middle of it nothing could be put back.
+    """
+    made = build_update(args, facts)
+    stay = {link: count for link, count in facts.peer_counts(made.executor).items() if link in made.candidate.links}
+    return (made.step(SWAP, *(guards.require_link_peers(link, count) for link, count in stay.items())),)
+
+
+def preconditions(args: LinkChangeArgs, facts: Facts) -> dict[str, Json]:
+    """On which links connect all nodes, too: these must do so afterwards."""
+    return {**build_update(args, facts).preconditions(), "connecting": list(facts.healthy_links)}
+
+
+def attestation(args: LinkChangeArgs, facts: Facts) -> Text | None:
+    return build_update(args, facts).ha.attestation
+
+
+def predict_votes(args: LinkChangeArgs, facts: Facts) -> tuple[Votes, Votes]:
+    return build_update(args, facts).votes
+
+
+def describe_undo(args: LinkChangeArgs, facts: Facts) -> Text:
+    return UNDO.format(back=args.back(build_update(args, facts).conf))
+
+
+def check_conf_update(args: LinkChangeArgs, facts: Facts, own: list[Finding]) -> list[Finding]:
+    """*own*, and what forbids any change of the file, or is told of this one."""
+    if not facts.text:
+        return [*own, blocker(NO_CLUSTER)]
+    try:
+        made = build_update(args, facts)
+        found = made.findings()
+    except (UserError, ConfSyntaxError) as why:
+        return [*own, *failed_edit_blockers(facts, why)]
+    return [*own, *found, *([made.diff_finding, *_traffic_note(made)] if made.ring else [])]
+
+
+def redundancy_finding(links: tuple[int, int], networks: tuple[int, int]) -> Finding:
+    """How many links there are, and how many networks may fail, before and after."""
+    (before, after), (now, then) = links, (max(number, 0) for number in networks)
+    text = REDUNDANCY.format(before=before, after=after, now=now, then=then)
+    return Finding(Severity.NOTE if then else Severity.WARNING, text)
+
+
+def _traffic_note(made: ConfUpdate) -> Iterator[Finding]:
+    before, after = active_link(made.conf.priorities), active_link(made.candidate.priorities)
+    if before != after and before is not None:
+        yield Finding(Severity.NOTE, TRAFFIC_MOVES.format(before=before, after=after))
+
+
+def active_link(priorities: Mapping[int, int]) -> int | None:
+    """The link that carries the traffic while all are up: the highest priority, of equal ones the lowest number."""
+    return max(priorities, key=lambda link: (priorities[link], -link), default=None)
+
+
+SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
+SWAP = Text(
+    en="Put the file with these links in the place of the old one on all nodes, and go back by itself if it does not hold",
+    fr="Mettre le fichier avec ces liens à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
+)
+REDUNDANCY = Text(
+    code="links.redundancy",
+    en="Links: {before} → {after}. Before two nodes lose each other, this many networks may fail: {now} → {then}",
+    fr="Liens : {before} → {after}. Avant que deux nœuds se perdent, tant de réseaux peuvent tomber : {now} → {then}",
+)
+UNDO = Text(en="/pve-cluster {back}; it goes the same way", fr="/pve-cluster {back} ; par le même chemin")
+TRAFFIC_MOVES = Text(
+    code="links.active-link-changes",
+    en="The traffic goes over link {before} now and will go over link {after}",
+    fr="Le trafic passe par le lien {before} et passera par le lien {after}",
+)
+
+
+def report(args: LinkChangeArgs, before: Facts, after: Facts) -> Report:
+    outcome = UpdateOutcome(args, before, after)
+    level, headline = outcome.headline
+    if after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    found = (*outcome.findings, *_check_connected(args, before, after))
+    worst = worst_severity((level, *(each.level for each in found)))
+    return Report(
+        worst, headline, findings=found, tables=_tables(outcome, after), next=(STATUS,), data=_data(outcome, after)
+    )
+
+
+def failure_report(args: LinkChangeArgs, before: Facts, after: Facts, _number: int) -> Report:
+    outcome = UpdateOutcome(args, before, after)
+    level, headline = outcome.failure_headline
+    if not after.text or after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    found, code = (*outcome.findings, *_check_connected(args, before, after)), (LIST_BACKUPS,)
+    tables, data = _tables(outcome, after), _data(outcome, after)
+    return Report(level, headline, findings=found, tables=tables, code=code, next=(STATUS,), data=data)
+
+
+def _check_connected(args: LinkChangeArgs, before: Facts, after: Facts) -> Iterator[Finding]:
+    """The step looked from one node: here is what every other one sees."""
+    wanted, back = args.wanted(before.healthy_links), args.back(before.newest_conf) if before.newest_conf else ""
+    for link in after.newest_conf.links if after.newest_conf else ():
+        missing = [pair for pair in after.pairs if pair.link == link and not pair.connected]
+        if link in wanted and missing:
+            pairs = ", ".join(f"{pair.a} ↔ {pair.b}" for pair in missing)
+            yield Finding(
+                Severity.BAD,
+                NOT_CONNECTED.format(link=link, pairs=pairs),
+                CHECK_NETWORK.format(port=FIRST_UDP_PORT + link, back=back),
+            )
+
+
+def _tables(outcome: UpdateOutcome, after: Facts) -> tuple[Table, ...]:
+    nodes = tuple((node, outcome.version_cell(node), *outcome.view_cells(node)) for node in after.views.ids)
+    return Table((LINK, PRIORITY, CONNECTED, TRAFFIC), tuple(_link_rows(after))), Table(
+        (NODE, LOADED_VERSION, QUORATE, MEMBERS), nodes
+    )
+
+
+def _link_rows(after: Facts) -> Iterator[tuple[Cell, ...]]:
+    for link, priority in _priorities(after).items():
+        found = [pair for pair in after.pairs if pair.link == link]
+        carries = YES if link == active_link(_priorities(after)) else ""
+        yield str(link), str(priority), f"{_count_connected(found)} / {len(found)}", carries
+
+
+def _count_connected(found: list[LinkPair]) -> int:
+    return sum(pair.connected is True for pair in found)
+
+
+def _priorities(after: Facts) -> Mapping[int, int]:
+    return after.newest_conf.priorities if after.newest_conf else {}
+
+
+def _data(outcome: UpdateOutcome, after: Facts) -> dict[str, Json]:
+    links: list[Json] = [
+        {
+            "link": link,
+            "priority": priority,
+            "connected": _count_connected([pair for pair in after.pairs if pair.link == link]),
+            "pairs": sum(pair.link == link for pair in after.pairs),
+        }
+        for link, priority in _priorities(after).items()
+    ]
+    return {**outcome.data, "links": links}
+
+
+STATUS = verbatim("/pve-cluster links status")
+LINK = Text(en="Link", fr="Lien")
+PRIORITY = Text(en="Priority", fr="Priorité")
+CONNECTED = Text(en="Connected pairs", fr="Paires reliées")
+TRAFFIC = Text(en="Carries the traffic", fr="Porte le trafic")
+NODE = Text(en="Node", fr="Nœud")
+LOADED_VERSION = Text(en="Runs version", fr="Version utilisée")
+QUORATE = Text(en="Quorum", fr="Quorum")
+MEMBERS = Text(en="Members", fr="Membres")
+YES = Text(en="yes", fr="oui")
+NOT_CONNECTED = Text(
+    code="links.not-connected",
+    en="Link {link} is in force and does not connect {pairs}",
+    fr="Le lien {link} est en vigueur et ne relie pas {pairs}",
+)
+CHECK_NETWORK = Text(
+    en="See cable, VLAN and firewall of that network: UDP {port} must pass both ways; or go back: /pve-cluster {back}",
+    fr="Voyez câble, VLAN et pare-feu de ce réseau : UDP {port} doit passer dans les deux sens ; ou revenez : /pve-cluster {back}",
+)
+
+
+A = TypeVar("A", bound=LinkChangeArgs)
+F = TypeVar("F", bound=Facts)
+
+
+def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
+    return Change(
+        words=summarize,
+        check=check,
+        plan=plan,
+        rests_on=preconditions,
+        undo=describe_undo,
+        votes=predict_votes,
+        statement=attestation,
+        settle_s=SETTLE_S,
+        left=failure_report,
+    )

@@ -1,0 +1,118 @@
+"""MERGED
+
+What forbids `links priority` alone.
+
+links priority N=P…: which link carries the traffic.
+
+What forbids `links priority`, all of it at once, and which link the traffic will take.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+
+from bot.actions.links import common
+from bot.actions.links.common import active_link, check_conf_update
+from bot.actions.links.facts import Facts
+from bot.cluster.changes.conf_update import general_blockers
+from bot.cluster.conf.edit import with_priorities
+from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf
+from bot.cluster.links.node_args import LinkPriority
+from bot.core.action import Finding, Severity, blocker
+from bot.core.i18n import Text
+
+NO_SUCH_LINK = Text(
+    code="links.priority-unknown-link",
+    en="No link {unknown} to rank: the cluster has {links}",
+    fr="Pas de lien {unknown} à classer : le cluster a {links}",
+)
+RANKED_TWICE = Text(
+    code="links.duplicate-priority",
+    en="Link {ranked} is given more than one priority",
+    fr="Plus d'une priorité est donnée au lien {ranked}",
+)
+
+
+@dataclass(frozen=True)
+class Args:
+    priorities: tuple[LinkPriority, ...]
+
+    @property
+    def what(self) -> str:
+        return f"links priority {' '.join(self.priorities)}"
+
+    @property
+    def words(self) -> Text:
+        return SUMMARY.format(priorities=", ".join(self.priorities))
+
+    @property
+    def by_link(self) -> Mapping[int, int]:
+        return {one.link: one.priority for one in self.priorities}
+
+    @property
+    def duplicates(self) -> list[int]:
+        return [link for link, count in Counter(one.link for one in self.priorities).items() if count > 1]
+
+    def candidate(self, old: str) -> str:
+        return common.edit_conf(old, lambda root: with_priorities(root, self.by_link))
+
+    def back(self, conf: CorosyncConf) -> str:
+        before = (f"{link}={conf.priorities.get(link, DEFAULT_PRIORITY)}" for link in self.by_link)
+        return " ".join(["links priority", *before])
+
+    def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]:
+        return steady
+
+
+SUMMARY = Text(en="Set the priority of links: {priorities}", fr="Régler la priorité des liens : {priorities}")
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    conf = facts.newest_conf
+    if conf is None:
+        return check_conf_update(args, facts, [])
+    own = [*_check_links(args, conf)]
+    if own:
+        return [*own, *general_blockers(facts)]
+    return [*check_conf_update(args, facts, []), *_traffic_notes(args, conf, facts)]
+
+
+def _check_links(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
+    unknown = [link for link in args.by_link if link not in conf.links]
+    if unknown:
+        values = {"unknown": ", ".join(map(str, unknown)), "links": ", ".join(map(str, conf.links))}
+        yield blocker(NO_SUCH_LINK.format(**values))
+    if args.duplicates:
+        yield blocker(RANKED_TWICE.format(ranked=", ".join(map(str, args.duplicates))))
+
+
+def _traffic_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Finding]:
+    mode = conf.root.last("totem", "link_mode")
+    if mode is not None and mode.value != "passive":
+        yield Finding(Severity.WARNING, OTHER_MODE.format(mode=mode.value), SET_PASSIVE)
+    after = {**conf.priorities, **args.by_link}
+    listed = ", ".join(f"{link}: {conf.priorities[link]} → {priority}" for link, priority in after.items())
+    yield Finding(Severity.NOTE, PRIORITIES.format(listed=listed))
+    carries = active_link(after)
+    if carries is not None and carries not in facts.healthy_links:
+        yield Finding(Severity.WARNING, ACTIVE_LINK_DEGRADED.format(link=carries), SEE_STATUS)
+
+
+PRIORITIES = Text(code="links.priorities", en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
+OTHER_MODE = Text(
+    code="links.priority-ignored",
+    en="link_mode of this cluster is {mode}: priorities count only with passive",
+    fr="link_mode de ce cluster est {mode} : les priorités ne comptent qu'avec passive",
+)
+SET_PASSIVE = Text(
+    en="It holds from the next start of corosync on: /pve-cluster corosync set totem.link_mode=passive --at-restart",
+    fr="Cela vaut au prochain démarrage de corosync : /pve-cluster corosync set totem.link_mode=passive --at-restart",
+)
+ACTIVE_LINK_DEGRADED = Text(
+    code="links.preferred-link-down",
+    en="Link {link}, which would carry the traffic, does not connect all nodes now: between those it takes another one",
+    fr="Le lien {link}, qui porterait le trafic, ne relie pas tous les nœuds maintenant : entre ceux-là il en prend un autre",
+)
+SEE_STATUS = Text(en="Which are down: /pve-cluster links status", fr="Lesquels sont coupés : /pve-cluster links status")

@@ -1,0 +1,381 @@
+"""MERGED
+
+Where the services of a node can go, what keeps one of them there, and whether the others have the memory. Pure.
+
+What follows from putting a node into maintenance: what moves, what does not, what that costs, what is left of the quorum.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from functools import cached_property
+
+from bot.actions.maintenance.facts import Facts
+from bot.cluster.ha.config import HaRules
+from bot.cluster.ha.facts import service_id
+from bot.cluster.pve.migration import GuestConditions
+from bot.cluster.pve.resources import Resource
+from bot.cluster.quorum.votes import as_votes, votes_without
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, pluralize
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class MigrationForecast:
+    """Of the services that HA would move away from *node*. All memory is in bytes."""
+
+    node: NodeName
+    facts: Facts
+
+    @property
+    def moving(self) -> tuple[str, ...]:
+        return self.facts.movable_services(self.node)
+
+    @property
+    def others(self) -> tuple[NodeName, ...]:
+        return self._others
+
+    def allowed_targets(self, sid: str) -> tuple[NodeName, ...]:
+        """The nodes to which HA's rules let it go. Those that it is kept apart from count where they are now."""
+        return tuple(node for node, rules in self._excluding_rules(sid).items() if not rules)
+
+    def pinned_by(self, sid: str) -> tuple[str, ...]:
+        """The rules and groups that keep it off other nodes."""
+        return tuple(sorted({name for rules in self._excluding_rules(sid).values() for name in rules}))
+
+    def _excluding_rules(self, sid: str) -> dict[NodeName, tuple[str, ...]]:
+        bound, wanted = self.facts.rule_config or HaRules(), self.facts.resource_config
+        group = wanted.group(sid) if wanted else ""
+        return {node: bound.excluding(sid, node, self.facts.service_nodes, group) for node in self._others}
+
+    @cached_property
+    def _others(self) -> tuple[NodeName, ...]:
+        return tuple(one for one in self.facts.targets if one != self.node)
+
+    @cached_property
+    def leaving(self) -> tuple[str, ...]:
+        """Those that have a node to go to."""
+        return tuple(sid for sid in self.moving if self.allowed_targets(sid))
+
+    def pinned_services(self) -> tuple[str, ...]:
+        """Those that HA's rules let go nowhere."""
+        return tuple(sid for sid in self.moving if not self.allowed_targets(sid))
+
+    def local_resources(self) -> Mapping[str, tuple[str, ...]]:
+        """Those that use something of their node itself, and what."""
+        found = {sid: (*one.devices, *one.mounts, *one.wants) for sid, one in self._conditions.items()}
+        return {sid: what for sid, what in found.items() if what}
+
+    def local_disks(self) -> Mapping[str, tuple[str, ...]]:
+        """The virtual machines with disks on storages that only their node has."""
+        vms = {sid: one.disks for sid, one in self._conditions.items() if sid.startswith("vm:")}
+        found = {sid: sorted({disk.storage for disk in disks if not disk.is_cdrom}) for sid, disks in vms.items()}
+        return {sid: tuple(storages) for sid, storages in found.items() if storages}
+
+    @property
+    def _conditions(self) -> Mapping[str, GuestConditions]:
+        found = {sid: self.facts.condition(sid) for sid in self.leaving}
+        return {sid: one for sid, one in found.items() if one is not None}
+
+    def unchecked_services(self) -> Mapping[str, str]:
+        """Those of which the node does not say what keeps them, and why."""
+        known = self._conditions
+        return {
+            sid: known[sid].said if sid in known else "" for sid in self.leaving if sid not in known or known[sid].said
+        }
+
+    @property
+    def needed_bytes(self) -> int:
+        return sum(map(self._size, self.leaving))
+
+    @property
+    def free_bytes(self) -> int:
+        return sum(map(self._free, self.others))
+
+    def _size(self, sid: str) -> int:
+        guest = self.facts.guest(sid)
+        return guest.memory if guest else 0
+
+    def _free(self, node: NodeName) -> int:
+        known = self.facts.resources.any.nodes.get(node) if self.facts.resources.any else None
+        return max(0, known.memory - known.used) if known else 0
+
+    def nodes_without_metrics(self) -> tuple[NodeName, ...]:
+        """The others of whose memory nothing is known."""
+        known = self.facts.resources.any.nodes if self.facts.resources.any else {}
+        return tuple(node for node in self.others if node not in known)
+
+    def too_large(self) -> tuple[str, ...]:
+        """Those for which no node that they may go to has the memory."""
+        return tuple(sid for sid in self.moving if self.allowed_targets(sid) and self._max_free(sid) < self._size(sid))
+
+    def _max_free(self, sid: str) -> int:
+        return max(map(self._free, self.allowed_targets(sid)))
+
+    def staying(self) -> tuple[Resource, ...]:
+        """The guests of *node* that HA leaves there; templates do not run, and stay too."""
+        there = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
+        moving = self.moving
+        return tuple(guest for guest in there if service_id(guest) not in moving)
+
+
+def may_run(guest: Resource) -> bool:
+    """Also where nobody says: what may run is taken to run. A template is always stopped."""
+    return guest.status != "stopped"
+
+
+_GIB = 1024**3
+_MAX_LISTED = 12  # of very many only so many are named
+
+
+def describe_impact(room: MigrationForecast) -> Iterator[Finding]:
+    yield from _migration_findings(room)
+    yield from _unmanaged_findings(room)
+    yield from _constraint_findings(room)
+    yield from _check_memory(room)
+    yield from _check_quorum(room)
+    yield Finding(Severity.NOTE, PERSISTS.format(node=room.node))
+
+
+def _migration_findings(room: MigrationForecast) -> Iterator[Finding]:
+    facts = room.facts
+    if facts.resource_config is not None and not facts.resource_config.by_sid:
+        fix, ask = (suggest_evacuate(room), f"evacuate {room.node}") if room.staying() else (None, "")
+        yield Finding(Severity.WARNING, NO_SERVICES, fix, ask=ask)
+        return
+    if not room.leaving:
+        yield Finding(Severity.NOTE, NOTHING_MOVES.format(node=room.node))
+        return
+    one_way = facts.not_returning(room.node, room.leaving)
+    allowed = {node for sid in room.leaving for node in room.allowed_targets(sid)}
+    others = ", ".join(node for node in room.others if node in allowed)
+    if returning := [sid for sid in room.leaving if sid not in one_way]:
+        yield Finding(Severity.NOTE, MOVES.format(services=format_list(returning), others=others))
+    if one_way:
+        yield Finding(Severity.NOTE, ONE_WAY.format(services=format_reasons(one_way), others=others))
+    if containers := [sid for sid in room.leaving if sid.startswith("ct:")]:
+        yield Finding(Severity.WARNING, DOWNTIME.format(services=format_list(containers)))
+
+
+def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
+    """Running guests that HA does not know go off with the node; what is stopped only cannot be started meanwhile."""
+    there = room.staying()
+    running = [format_guest(guest) for guest in there if may_run(guest)]
+    if running:
+        fix = suggest_evacuate(room)
+        yield Finding(
+            Severity.WARNING,
+            UNMANAGED_GUESTS.format(node=room.node, guests=format_list(running)),
+            fix,
+            ask=f"evacuate {evacuate_args(room)}",
+        )
+    if idle := len(there) - len(running):
+        yield Finding(
+            Severity.NOTE, STOPPED_GUESTS.format(guests=pluralize(idle, en=GUESTS_EN, fr=GUESTS_FR), node=room.node)
+        )
+
+
+def _constraint_findings(room: MigrationForecast) -> Iterator[Finding]:
+    if stuck := room.pinned_services():
+        yield pinned_warning(room, stuck)
+    if tied := room.local_resources():
+        yield Finding(Severity.WARNING, DEVICES.format(services=_format_details(tied)), MANUAL_FIX)
+    if disks := room.local_disks():
+        yield Finding(Severity.WARNING, LOCAL_DISKS.format(services=_format_details(disks)))
+    if unsaid := room.unchecked_services():
+        yield Finding(
+            Severity.UNKNOWN,
+            CONSTRAINTS_UNKNOWN.format(services=format_list([*unsaid]), why=next(iter(unsaid.values())) or "–"),
+        )
+
+
+def pinned_warning(room: MigrationForecast, sids: tuple[str, ...]) -> Finding:
+    rules = sorted({name for sid in sids for name in room.pinned_by(sid)})
+    return Finding(
+        Severity.WARNING,
+        PINNED.format(services=format_list(sids), node=room.node, rules=format_list(rules)),
+        WIDEN_RULES,
+    )
+
+
+def no_failback_note(reasons: Mapping[str, str], node: str) -> Iterator[Finding]:
+    if reasons:
+        yield Finding(Severity.NOTE, NO_FAILBACK.format(services=format_reasons(reasons), node=node))
+
+
+def format_reasons(reasons: Mapping[str, str]) -> str:
+    return format_list([f"{sid} ({why})" for sid, why in reasons.items()])
+
+
+def _format_details(found: Mapping[str, tuple[str, ...]]) -> str:
+    return format_list([f"{sid} ({', '.join(what)})" for sid, what in found.items()])
+
+
+def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
+    if not room.leaving:
+        return
+    if mute := room.nodes_without_metrics():
+        yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(mute)))
+        return
+    amounts = {"needed": room.needed_bytes / _GIB, "free": room.free_bytes / _GIB, "others": ", ".join(room.others)}
+    if large := room.too_large():
+        yield Finding(Severity.WARNING, TOO_LARGE.format(services=format_list(large)), MAKE_ROOM)
+    if room.needed_bytes > room.free_bytes:
+        yield Finding(Severity.WARNING, TOO_LITTLE_MEMORY.format(**amounts), MAKE_ROOM)
+    elif not large:
+        yield Finding(Severity.NOTE, ENOUGH_MEMORY.format(**amounts))
+
+
+def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
+    """The node stays a voter; it is meant to be switched off, though."""
+    best, after = room.facts.views.best, votes_without(room.facts.views, room.node)
+    if best is None or after is None:
+        return
+    now = as_votes(best)
+    numbers = {"node": room.node, "now": now.present, "after": after.present, "needed": after.needed}
+    if after.quorate:
+        yield Finding(Severity.NOTE, KEEPS_QUORUM.format(failures=_failure_count(after.survives), **numbers))
+    else:
+        yield Finding(Severity.WARNING, LOSES_QUORUM.format(**numbers), RESTORE_NODES_FIRST)
+
+
+def _failure_count(failures: int) -> Text:
+    return pluralize(failures, en=("more may fail",) * 2, fr=("panne encore possible", "pannes encore possibles"))
+
+
+def suggest_evacuate(room: MigrationForecast) -> Text:
+    return EVACUATE.format(node=evacuate_args(room))
+
+
+def evacuate_args(room: MigrationForecast) -> str:
+    """`evacuate` is refused unless pinned services are kept."""
+    keep = ",".join(sid.partition(":")[2] for sid in room.pinned_services())
+    return f"{room.node} --keep {keep}" if keep else room.node
+
+
+def format_list(what: tuple[str, ...] | list[str]) -> str:
+    more = f" … (+{len(what) - _MAX_LISTED})" if len(what) > _MAX_LISTED else ""
+    return ", ".join(what[:_MAX_LISTED]) + more
+
+
+def format_guest(guest: Resource) -> str:
+    return f"{service_id(guest)} {guest.name}".rstrip()
+
+
+GUESTS_EN, GUESTS_FR = ("guest", "guests"), ("machine", "machines")
+NO_SERVICES = Text(
+    code="maintenance.no-services",
+    en="HA has no services here at all: maintenance would move nothing",
+    fr="La HA n'a aucun service ici : la maintenance ne déplacerait rien",
+)
+NOTHING_MOVES = Text(
+    code="maintenance.nothing-moves",
+    en="HA has nothing on {node} that it would move",
+    fr="La HA n'a rien sur {node} qu'elle déplacerait",
+)
+MOVES = Text(
+    code="maintenance.services-move",
+    en="HA moves these away by itself, and back when the maintenance ends: {services}; to {others}",
+    fr="La HA déplace elle-même ceux-ci, et les ramène à la fin de la maintenance : {services} ; vers {others}",
+)
+DOWNTIME = Text(
+    code="maintenance.restarts-containers",
+    en="Containers cannot move while they run: each is shut down, moved and started again, both ways: {services}",
+    fr="Les conteneurs ne se déplacent pas en marche : chacun est arrêté, déplacé et redémarré, à l'aller et au retour : {services}",
+)
+UNMANAGED_GUESTS = Text(
+    code="maintenance.running-guests-stay",
+    en="These run on {node}, and HA does not move them: {guests}",
+    fr="Celles-ci tournent sur {node}, et la HA ne les déplace pas : {guests}",
+)
+STOPPED_GUESTS = Text(
+    code="maintenance.stopped-guests-stay",
+    en="Stopped guests and templates stay on {node}: {guests}",
+    fr="Les machines arrêtées et les modèles restent sur {node} : {guests}",
+)
+EVACUATE = Text(
+    en="What HA does not move: /pve-cluster evacuate {node}, or by hand, or shut down before the node is",
+    fr="Ce que la HA ne déplace pas : /pve-cluster evacuate {node}, ou à la main, ou arrêter avant le nœud",
+)
+PINNED = Text(
+    code="maintenance.services-pinned",
+    en="HA's rules ({rules}) leave these no other node, so they stay on {node} and run: {services}",
+    fr="Les règles de la HA ({rules}) ne laissent aucun autre nœud à ceux-ci, qui restent et tournent sur {node} : {services}",
+)
+WIDEN_RULES = Text(
+    en="Widen the rule or group meanwhile, or shut them down: ha-manager rules list (groupconfig before Proxmox VE 9)",
+    fr="Élargissez la règle ou le groupe entre-temps, ou arrêtez-les : ha-manager rules list (groupconfig avant Proxmox VE 9)",
+)
+DEVICES = Text(
+    code="maintenance.local-devices",
+    en="These have something of their node itself, and may not move while they run: {services}",
+    fr="Ceux-ci ont quelque chose du nœud lui-même, et peuvent ne pas se déplacer en marche : {services}",
+)
+MANUAL_FIX = Text(
+    en="HA tries, and leaves them there when it fails: shut them down, or map the device on other nodes",
+    fr="La HA essaie, et les laisse là en cas d'échec : arrêtez-les, ou mappez le périphérique sur d'autres nœuds",
+)
+LOCAL_DISKS = Text(
+    code="maintenance.local-disks",
+    en="These have disks that only their node has, which are copied over the network: that takes long: {services}",
+    fr="Ceux-ci ont des disques que seul leur nœud a, copiés par le réseau : cela prend du temps : {services}",
+)
+CONSTRAINTS_UNKNOWN = Text(
+    code="maintenance.preconditions-unknown",
+    en="Whether disks or devices tie these to their node is not known: {services} ({why})",
+    fr="On ne sait pas si des disques ou périphériques lient ceux-ci à leur nœud : {services} ({why})",
+)
+MEMORY_UNKNOWN = Text(
+    code="maintenance.memory-unknown",
+    en="How much memory is free is not known of {nodes}",
+    fr="La mémoire libre n'est pas connue de {nodes}",
+)
+TOO_LARGE = Text(
+    code="maintenance.guest-too-large",
+    en="No node that may take them has that much memory free: {services}",
+    fr="Aucun nœud possible n'a autant de mémoire libre : {services}",
+)
+TOO_LITTLE_MEMORY = Text(
+    code="maintenance.memory-insufficient",
+    en="What moves may take {needed} GiB of memory, and {others} together have {free} GiB free: HA does not look at that",
+    fr="Ce qui se déplace peut prendre {needed} Gio de mémoire, et {others} en ont ensemble {free} de libres : la HA n'y regarde pas",
+)
+MAKE_ROOM = Text(
+    en="Shut guests down that can wait, here or there", fr="Arrêtez des machines qui peuvent attendre, ici ou là"
+)
+ENOUGH_MEMORY = Text(
+    code="maintenance.memory-sufficient",
+    en="What moves may take {needed} GiB of memory; {others} together have {free} GiB free",
+    fr="Ce qui se déplace peut prendre {needed} Gio de mémoire ; {others} en ont ensemble {free} de libres",
+)
+KEEPS_QUORUM = Text(
+    code="maintenance.quorum-kept",
+    en="Maintenance costs no vote. If {node} is then switched off: {now} → {after} {after:vote|votes}, {needed} needed, {failures}",
+    fr="La maintenance ne coûte pas de voix. Si {node} est ensuite éteint : {now} → {after} voix, il en faut {needed}, {failures}",
+)
+LOSES_QUORUM = Text(
+    code="maintenance.quorum-at-risk",
+    en="If {node} is then switched off, the quorum is lost: {now} → {after} {after:vote|votes}, {needed} needed",
+    fr="Si {node} est ensuite éteint, le quorum est perdu : {now} → {after} voix, il en faut {needed}",
+)
+RESTORE_NODES_FIRST = Text(
+    en="Bring other nodes back before it goes off: /pve-cluster status",
+    fr="Ramenez d'autres nœuds avant de l'éteindre : /pve-cluster status",
+)
+PERSISTS = Text(
+    code="maintenance.persists",
+    en="It lasts, also over a reboot of {node}, until somebody ends it: you will be reminded in this thread",
+    fr="Elle dure, même après un redémarrage de {node}, jusqu'à ce que quelqu'un y mette fin : un rappel viendra dans ce fil",
+)
+ONE_WAY = Text(
+    code="maintenance.services-move-one-way",
+    en="HA moves these services to {others}. Their options or rules keep them there after the maintenance: {services}",
+    fr="La HA déplace ces services vers {others}. Leurs options ou règles les y maintiennent après la maintenance : {services}",
+)
+NO_FAILBACK = Text(
+    code="maintenance.services-stay-away",
+    en="These services stay where they are. Their state, options or rules keep HA from moving them back to {node}: {services}",
+    fr="Ces services restent en place. Leur état, leurs options ou leurs règles empêchent leur retour sur {node} : {services}",
+)

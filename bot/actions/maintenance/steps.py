@@ -1,0 +1,128 @@
+"""maintenance enter and leave: HA is told, on another node, and then waited for."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from shlex import quote
+
+from bot.actions.maintenance import messages, scripts
+from bot.actions.maintenance.facts import Args, Facts
+from bot.cluster.changes import guards
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Json, Step, Votes
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+DEFAULT_WAIT_MINUTES = 10
+COMMAND_TIMEOUT_S = 60
+
+
+@dataclass(frozen=True)
+class Direction:
+    """*verb*: HA's own word. *way*: the script's."""
+
+    verb: str
+    way: str
+
+
+ENTER, LEAVE = Direction("enable", scripts.IN), Direction("disable", scripts.OUT)
+
+
+def require_executor(args: Args, facts: Facts) -> NodeName:
+    """Raise `ValueError` where nobody can be told; `check` refuses then."""
+    found = facts.executor(args.node)
+    if found is None:
+        raise ValueError("nobody can be told")
+    return found
+
+
+def request_step(args: Args, facts: Facts, way: Direction, title: Text) -> Step:
+    argv = ("ha-manager", "crm-command", "node-maintenance", way.verb, args.node)
+    return Step(
+        require_executor(args, facts),
+        title.format(node=args.node),
+        argv,
+        _request_guard(args, facts, way),
+        timeout_s=COMMAND_TIMEOUT_S,
+    )
+
+
+def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -> Step:
+    wait_s = (args.minutes or DEFAULT_WAIT_MINUTES) * 60
+    node = require_executor(args, facts)
+    argv = scripts.wait(args.node, way.way, wait_s=wait_s, sids=sids)
+    title = WAIT.format(minutes=wait_s // 60)
+    lines = guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, _version(facts)))
+    return Step(node, title, argv, lines, timeout_s=wait_s + scripts.TIMEOUT_MARGIN_S, marker=scripts.DONE_MARKER)
+
+
+def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
+    """On the node that tells it, right before: the same cluster, ring and services, and HA has not been told meanwhile."""
+    node = require_executor(args, facts)
+    return guards.build_guard(
+        guards.require_hostname(node),
+        *guards.require_conf(facts.views.name, _version(facts)),
+        *guards.require_ring(facts.view(node)),
+        "ha=$(ha-manager status)",
+        guards.require_output("stale HA masters", _count_command("^master .*old timestamp"), 0),
+        guards.require_output(
+            "nodes in maintenance of this name",
+            _count_command(f"^lrm {args.node} (maintenance mode"),
+            int(facts.is_in_maintenance(args.node)),
+        ),
+        guards.require_output(
+            "HA's services there", _services_command(args.node), " ".join(facts.services_on(args.node))
+        ),
+        *(
+            [guards.require_output("signs that HA is disarmed", _count_command("^fencing disarm"), 0)]
+            if way is ENTER
+            else []
+        ),
+    )
+
+
+def _count_command(pattern: str) -> str:
+    return f"""printf '%s\\n' "$ha" | grep -c {quote(pattern)} || :"""
+
+
+def _services_command(node: NodeName) -> str:
+    """As `placed` has them: of each service, ha-manager prints where it is."""
+    only = f"s/^service \\([a-z]*:[0-9]*\\) ({node}, .*/\\1/p"
+    return f"""printf '%s\\n' "$ha" | sed -n {quote(only)} | LC_ALL=C sort | xargs echo"""
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    node = require_executor(args, facts)
+    view = facts.view(node)
+    return {
+        "cluster": facts.views.name,
+        "config_version": _version(facts),
+        "node": args.node,
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "services": [*facts.services_on(args.node)],
+        "in_maintenance": [*facts.maintenance_nodes],
+        "targets": [*facts.targets],
+    }
+
+
+def _version(facts: Facts) -> int:
+    return facts.views.file.version if facts.views.file else 0
+
+
+def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """The same: the node goes on voting; a finding says what would be left when it goes off."""
+    best = facts.views.best
+    now = as_votes(best) if best else None
+    return now, now
+
+
+def undo_command(line: str) -> Text:
+    return UNDO.format(line=messages.slash_command(line))
+
+
+WAIT = Text(
+    en="Wait until HA has done it and each service is where it belongs, {minutes} min at most; HA goes on after that too",
+    fr="Attendre que la HA l'ait fait et que chaque service soit à sa place, {minutes} min au plus ; la HA continue ensuite",
+)
+UNDO = Text(en="{line}; it goes the same way", fr="{line} ; par le même chemin")

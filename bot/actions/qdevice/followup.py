@@ -1,0 +1,68 @@
+"""What a change of the QDevice asks once nodes and addresses are known: ways, logins, and the other end."""
+
+from __future__ import annotations
+
+from bot.actions.qdevice.facts import Facts, QdeviceState, RemoveArgs, SetupArgs
+from bot.actions.qdevice.prepare import NODE_PACKAGE, QNETD_PACKAGE, key_comment
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.apt import INSTALL, AptTrial
+from bot.cluster.host.reachability import Paths, Port
+from bot.cluster.host.ssh_keys import HostKeys
+from bot.cluster.host.ssh_trust import SshTrust
+from bot.cluster.host.temporary_login import BriefLogins
+from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
+from bot.core.action import FollowupReads
+from bot.core.names import NodeName
+
+QNETD_PORT = 5403  # corosync-qnetd(8)
+
+
+def setup_followup_facts(args: SetupArgs, facts: Facts) -> FollowupReads:
+    standing = QdeviceState(facts)
+    if not standing.ring:
+        return {}
+    names: dict[str, str] = {**standing.ssh_addresses, args.address: ""}
+    paths = Paths.argv((), (Port(args.address, QNETD_PORT),))
+    return {
+        "paths": dict.fromkeys(standing.nodes, paths),
+        "trust": {standing.executor: SshTrust.argv(names)},
+        **_qnetd_host_reads(standing.qnetd_host),
+        **(_preparation_reads(standing) if args.prepare else {}),
+    }
+
+
+def remove_followup_facts(args: RemoveArgs, facts: Facts) -> FollowupReads:
+    standing = QdeviceState(facts)
+    if not standing.ring:
+        return {}
+    return {
+        "trust": {standing.executor: SshTrust.argv(standing.ssh_addresses)} if standing.device else {},
+        **_qnetd_host_reads(standing.qnetd_host),
+        "apt": {standing.qnetd_host: AptTrial.argv("remove", QNETD_PACKAGE)}
+        if args.server and standing.qnetd_host
+        else {},
+    }
+
+
+def _preparation_reads(standing: QdeviceState) -> FollowupReads:
+    brief = BriefLogins.argv(key_comment(standing.executor))
+    return {"apt": _install_dry_runs(standing), "brief": {standing.qnetd_host: brief} if standing.qnetd_host else {}}
+
+
+def _install_dry_runs(standing: QdeviceState) -> dict[NodeName, tuple[str, ...]]:
+    """Of all nodes, also where the daemon is: its package may be but half there."""
+    wanted = dict.fromkeys(standing.nodes, NODE_PACKAGE)
+    if standing.qnetd_host is not None:
+        wanted[standing.qnetd_host] = QNETD_PACKAGE
+    return {host: AptTrial.argv(*INSTALL, package) for host, package in wanted.items()}
+
+
+def _qnetd_host_reads(host: NodeName | None) -> FollowupReads:
+    if host is None:
+        return {}
+    return {
+        "host_keys": {host: HostKeys.ARGV},
+        "outside": {host: Addresses.ARGV},
+        "qnetd": {host: Qnetd.argv()},
+        "certificates": {host: QnetdCertificates.argv()},
+    }

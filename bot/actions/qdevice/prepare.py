@@ -1,0 +1,351 @@
+"""MERGED
+
+qdevice setup --prepare: packages, qnetd, and a login of the executing node on its host that ends by itself.
+
+What is on that host is done over the bot's own login there, whose host key is pinned; so the executing node is told host keys
+that nobody had to believe.
+
+What forbids `qdevice setup --prepare`, and what it would install: asked of apt itself, on each host that lacks something.
+
+What is told of `qdevice setup --prepare` when a step did not succeed: what came, what did not, why, and how it goes away again.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from ipaddress import ip_address
+
+from bot.actions.qdevice import common, messages, qnetd_host
+from bot.actions.qdevice.facts import QdeviceState, SetupArgs
+from bot.actions.qdevice.qnetd_host import explain_apt_failure
+from bot.cluster.changes import guards
+from bot.cluster.changes.join.messages import MAKE_HOST_KEYS
+from bot.cluster.host import apt, temporary_login
+from bot.cluster.host.apt import AptObstacle, AptTrial
+from bot.cluster.host.ssh_keys import LoginKey, add_known_hosts_argv, remove_known_hosts_argv
+from bot.cluster.host.temporary_login import VALID_HOURS
+from bot.core.action import Finding, Json, Severity, Step, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+INSTALL_TIMEOUT_S, STEP_TIMEOUT_S = 600, 60
+NODE_PACKAGE, QNETD_PACKAGE = "corosync-qdevice", "corosync-qnetd"
+TAG = "pve-cluster-bot qdevice"
+
+
+def preparation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
+    """What must be there for `pvecm`; nothing that is there already."""
+    installed = tuple(_install_step(host, package, address) for host, package in missing_packages(standing))
+    return (*installed, *_start_steps(standing, address), *_login_steps(standing, address))
+
+
+def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
+    """Takes the login back, that nothing needs any more."""
+    if not needs_login(standing, address):
+        return ()
+    host, executor = qnetd_host.require_qnetd_host(standing), standing.executor
+    names = {"node": executor, "host": host}
+    dismissed = temporary_login.revoke_login_argv(_executor_key(standing), key_comment(executor))
+    there, here = (
+        guards.build_guard(qnetd_host.address_guard(address)),
+        guards.build_guard(guards.require_hostname(executor)),
+    )
+    return (
+        Step(host, REVOKE_LOGIN.format(**names), dismissed, there, STEP_TIMEOUT_S),
+        Step(
+            executor,
+            REMOVE_HOST_KEYS.format(**names),
+            remove_known_hosts_argv(_known_hosts_lines(standing, address)),
+            here,
+            STEP_TIMEOUT_S,
+        ),
+    )
+
+
+def missing_packages(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
+    """The hosts that lack a package, and which."""
+    daemons, qnetd = standing.facts.daemon.by_node, standing.facts.qnetd.by_node
+    for node in standing.nodes:
+        if node in daemons and not daemons[node].installed:
+            yield node, NODE_PACKAGE
+    if standing.qnetd_host is not None and standing.qnetd_host in qnetd and not qnetd[standing.qnetd_host].installed:
+        yield standing.qnetd_host, QNETD_PACKAGE
+
+
+def needs_login(standing: QdeviceState, address: str) -> bool:
+    """Also where the executing node is let in by what is left of an attempt before: that may end any minute, and is to go."""
+    return not can_log_in(standing, address) or bool(has_temporary_login(standing))
+
+
+def can_log_in(standing: QdeviceState, address: str) -> bool:
+    trust = standing.facts.trust.by_node.get(standing.executor)
+    return trust is not None and trust.can_log_in(address)
+
+
+def has_temporary_login(standing: QdeviceState) -> bool | None:
+    """Whether a line that let it in for a while is there; None: nobody says so."""
+    found = standing.facts.brief.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
+    return key_comment(standing.executor) in found.comments if found else None
+
+
+def needs_qnetd_start(standing: QdeviceState) -> bool:
+    """Whether qnetd is still to be started: until then nobody listens."""
+    qnetd = standing.facts.qnetd.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
+    return qnetd is not None and not qnetd.running
+
+
+def preconditions(standing: QdeviceState, address: str) -> dict[str, Json]:
+    """What the plan adds is nothing that is there; with a package come those others that were shown."""
+    return {
+        "lacking": dict(missing_packages(standing)),
+        "coming": {host: [*standing.facts.apt.by_node[host].fresh] for host, _ in missing_packages(standing)},
+        "starts": needs_qnetd_start(standing),
+        "login": needs_login(standing, address),
+    }
+
+
+def key_comment(node: NodeName) -> str:
+    """Several words, always."""
+    return f"{TAG} {node}"
+
+
+def _install_step(host: NodeName, package: str, address: str) -> Step:
+    same = guards.require_hostname(host) if package == NODE_PACKAGE else qnetd_host.address_guard(address)
+    lines = same, qnetd_host.no_upgrade_guard((*apt.INSTALL, package))
+    title = INSTALL.format(package=package, host=host)
+    return Step(host, title, apt.install_argv(package), guards.build_guard(*lines), INSTALL_TIMEOUT_S)
+
+
+def _start_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
+    """Debian starts it when it is installed; a host may be told not to (policy-rc.d)."""
+    if not needs_qnetd_start(standing):
+        return ()
+    host, argv = qnetd_host.require_qnetd_host(standing), ("systemctl", "enable", "--now", QNETD_PACKAGE)
+    return (
+        Step(
+            host, START.format(host=host), argv, guards.build_guard(qnetd_host.address_guard(address)), STEP_TIMEOUT_S
+        ),
+    )
+
+
+def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
+    if not needs_login(standing, address):
+        return ()
+    host, executor = qnetd_host.require_qnetd_host(standing), standing.executor
+    names = {"node": executor, "host": host, "hours": temporary_login.VALID_HOURS}
+    admitted = temporary_login.grant_login_argv(
+        _executor_key(standing), _executor_addresses(standing), key_comment(executor)
+    )
+    there, here = (
+        guards.build_guard(qnetd_host.address_guard(address)),
+        guards.build_guard(guards.require_hostname(executor)),
+    )
+    return (
+        Step(
+            executor,
+            ADD_HOST_KEYS.format(**names),
+            add_known_hosts_argv(_known_hosts_lines(standing, address)),
+            here,
+            STEP_TIMEOUT_S,
+        ),
+        Step(host, GRANT_LOGIN.format(**names), admitted, there, STEP_TIMEOUT_S),
+    )
+
+
+def _known_hosts_lines(standing: QdeviceState, address: str) -> tuple[str, ...]:
+    keys = standing.facts.host_keys.by_node[qnetd_host.require_qnetd_host(standing)].keys
+    return tuple(f"{ip_address(address)} {key.type} {key.blob} {key_comment(standing.executor)}" for key in keys)
+
+
+def _executor_addresses(standing: QdeviceState) -> list[str]:
+    own = standing.facts.addresses.by_node[standing.executor]
+    found = (address.ip for one in own.interfaces for address in one.addresses)
+    return [str(ip) for ip in found if not ip.is_loopback and not ip.is_link_local]
+
+
+def _executor_key(standing: QdeviceState) -> LoginKey:
+    """`check` refuses where there is none."""
+    key = standing.facts.own_key.by_node[standing.executor].key
+    if key is None:
+        raise ValueError(f"{standing.executor} has no key")
+    return key
+
+
+INSTALL = Text(en="Install {package} on {host}", fr="Installer {package} sur {host}")
+START = Text(
+    en="Start qnetd on {host}, now and at each boot", fr="Démarrer qnetd sur {host}, maintenant et à chaque démarrage"
+)
+ADD_HOST_KEYS = Text(
+    en="Let {node} know the host keys of {host}", fr="Faire connaître à {node} les clés d'hôte de {host}"
+)
+GRANT_LOGIN = Text(
+    en="Let root of {node} log in to {host} for {hours} h at most",
+    fr="Laisser root de {node} se connecter à {host}, {hours} h au plus",
+)
+REVOKE_LOGIN = Text(en="Take that login back on {host}", fr="Reprendre cet accès sur {host}")
+REMOVE_HOST_KEYS = Text(
+    en="Take the host keys of {host} out of {node}'s own list",
+    fr="Retirer les clés d'hôte de {host} de la liste de {node}",
+)
+
+
+def check_preparation(standing: QdeviceState, address: str) -> Iterator[Finding]:
+    facts, host = standing.facts, standing.qnetd_host
+    keys = (facts.host_keys, messages.FACT_HOST_KEYS), (facts.brief, messages.FACT_LOGINS)
+    asked = (facts.qnetd, messages.FACT_QNETD), *keys, (facts.apt, messages.FACT_APT)
+    yield from qnetd_host.check_qnetd_login(standing, address, *asked)
+    yield from common.require_fact(standing, facts.apt, messages.FACT_APT)
+    if host is not None and host in facts.host_keys.by_node and not facts.host_keys.by_node[host].keys:
+        yield blocker(qnetd_host.NO_HOST_KEY.format(host=host), MAKE_HOST_KEYS.format(host=host))
+    for each, package in _packages_to_check(standing):
+        if trial := facts.apt.by_node.get(each):
+            yield from qnetd_host.check_apt(each, package, trial)
+            yield from _check_install(each, package, trial)
+
+
+def _packages_to_check(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
+    """Those that lack a package, and those where it is but half there."""
+    wanted = dict(missing_packages(standing))
+    every = {**dict.fromkeys(standing.nodes, NODE_PACKAGE)}
+    if standing.qnetd_host is not None:
+        every[standing.qnetd_host] = QNETD_PACKAGE
+    for host, package in every.items():
+        trial = standing.facts.apt.by_node.get(host)
+        if host in wanted or (trial and trial.obstacle is AptObstacle.UNFINISHED and package in trial.said):
+            yield host, package
+
+
+def _check_install(host: NodeName, package: str, trial: AptTrial) -> Iterator[Finding]:
+    values = {"host": host, "package": package}
+    if trial.obstacle is AptObstacle.UNKNOWN:
+        yield blocker(qnetd_host.NO_SUCH_PACKAGE.format(**values), messages.ADD_REPOSITORY.format(host=host))
+    if trial.renewed:
+        yield blocker(
+            qnetd_host.WOULD_UPGRADE.format(others=", ".join(trial.renewed), **values),
+            messages.UPGRADE_FIRST.format(host=host),
+        )
+    if trial.can_proceed and trial.fresh and not trial.renewed:
+        yield Finding(Severity.NOTE, WILL_INSTALL.format(host=host, packages=", ".join(trial.fresh)))
+
+
+WILL_INSTALL = Text(
+    code="qdevice.packages-to-install", en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}"
+)
+
+
+def package_findings(before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
+    """Of each host that lacked one."""
+    still = dict(missing_packages(now))
+    for host, package in missing_packages(before):
+        values = {"host": host, "package": package}
+        if not _is_package_state_known(now, host):
+            yield Finding(Severity.UNKNOWN, INSTALL_UNKNOWN.format(**values))
+        elif host in still:
+            yield Finding(Severity.BAD, INSTALL_FAILED.format(**values))
+            yield from explain_apt_failure(host, package, now.facts.apt.by_node.get(host))
+        else:
+            yield Finding(Severity.NOTE, INSTALLED.format(**values), UNINSTALL.format(**values))
+            yield from _half_installed_findings(host, package, now)
+
+
+def qnetd_findings(before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
+    host = now.qnetd_host
+    qnetd = now.facts.qnetd.by_node.get(host) if host else None
+    if needs_qnetd_start(before) and qnetd is not None and qnetd.installed:
+        text, level = (QNETD_STARTED, Severity.NOTE) if qnetd.running else (QNETD_NOT_STARTED, Severity.BAD)
+        yield Finding(level, text.format(host=host), None if qnetd.running else SEE_UNIT.format(host=host))
+
+
+def login_findings(args: SetupArgs, before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
+    """Of a login that was let in for a while: whether it was taken back."""
+    host, executor = now.qnetd_host, before.executor
+    if host is None or not needs_login(before, args.address):
+        return
+    values = {"node": executor, "host": host, "tag": key_comment(executor), "hours": VALID_HOURS}
+    if not now.ring or now.executor != executor or executor not in now.facts.trust.by_node:
+        yield Finding(Severity.UNKNOWN, LOGIN_UNKNOWN.format(**values))
+    elif not can_log_in(now, args.address):
+        yield Finding(Severity.NOTE, LOGIN_REMOVED.format(**values))
+    elif has_temporary_login(now) is False:
+        yield Finding(Severity.NOTE, ROOT_LOGIN_KEPT.format(address=args.address))
+    else:
+        yield Finding(Severity.WARNING, LOGIN_ACTIVE.format(**values), REVOKE_MANUALLY.format(**values))
+
+
+def _is_package_state_known(now: QdeviceState, host: NodeName) -> bool:
+    return host in (now.facts.qnetd.by_node if host == now.qnetd_host else now.facts.daemon.by_node)
+
+
+def _half_installed_findings(host: NodeName, package: str, now: QdeviceState) -> Iterator[Finding]:
+    trial = now.facts.apt.by_node.get(host)
+    if trial is not None and package in trial.said:
+        yield Finding(
+            Severity.BAD, HALF_INSTALLED.format(host=host, package=package), messages.REPAIR_DPKG.format(host=host)
+        )
+
+
+INSTALL_UNKNOWN = Text(
+    code="qdevice.install-unknown",
+    en="{host} does not say whether it has {package} now",
+    fr="{host} ne dit pas s'il a {package} maintenant",
+)
+INSTALL_FAILED = Text(
+    code="qdevice.install-failed", en="{host} still lacks {package}", fr="Il manque toujours {package} à {host}"
+)
+INSTALLED = Text(
+    code="qdevice.package-installed",
+    en="{host} has {package} now: it stays, and does nothing by itself",
+    fr="{host} a {package} maintenant : il reste, et ne fait rien de lui-même",
+)
+UNINSTALL = Text(
+    en="To take it away again, on {host}: apt-get remove {package}",
+    fr="Pour l'enlever, sur {host} : apt-get remove {package}",
+)
+HALF_INSTALLED = Text(
+    code="qdevice.package-half-installed",
+    en="{package} on {host} is only half installed: its own setup did not succeed",
+    fr="{package} sur {host} n'est installé qu'à moitié : sa propre configuration n'a pas réussi",
+)
+QNETD_STARTED = Text(
+    code="qdevice.qnetd-started",
+    en="qnetd runs on {host} now, and serves nobody yet",
+    fr="qnetd tourne maintenant sur {host}, et ne sert encore personne",
+)
+QNETD_NOT_STARTED = Text(
+    code="qdevice.qnetd-not-started", en="qnetd does not run on {host}", fr="qnetd ne tourne pas sur {host}"
+)
+SEE_UNIT = Text(
+    en="On {host}: journalctl -u corosync-qnetd; systemctl enable --now corosync-qnetd",
+    fr="Sur {host} : journalctl -u corosync-qnetd ; systemctl enable --now corosync-qnetd",
+)
+ROOT_LOGIN_KEPT = Text(
+    code="qdevice.root-login-kept",
+    en="Root of a node can go on logging in to {address} as root: pvecm needed it, and corosync does not. To take its key out of "
+    "/root/.ssh/authorized_keys there is yours to decide",
+    fr="Le root d'un nœud peut continuer à se connecter en root sur {address} : pvecm en avait besoin, corosync non. À vous de "
+    "décider s'il faut y enlever sa clé de /root/.ssh/authorized_keys",
+)
+LOGIN_ACTIVE = Text(
+    code="qdevice.temporary-login-active",
+    en="root of {node} can still log in to {host}; if by the line “{tag}” of its authorized_keys, {hours} h at most. Lines of "
+    "known_hosts on {node} with the same words are true and do no harm",
+    fr="root de {node} peut encore se connecter à {host} ; si c'est par la ligne « {tag} » de son authorized_keys, {hours} h au plus. "
+    "Les lignes de known_hosts sur {node} avec les mêmes mots sont vraies et sans danger",
+)
+REVOKE_MANUALLY = Text(
+    en="To end it now, on {host}: sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
+    fr="Pour y mettre fin maintenant, sur {host} : sed -i '/{tag}$/d' /root/.ssh/authorized_keys",
+)
+LOGIN_UNKNOWN = Text(
+    code="qdevice.temporary-login-unknown",
+    en="Nobody can tell whether root of {node} can still log in to {host}; if so, by the line “{tag}” of its authorized_keys, and "
+    "{hours} h at most",
+    fr="Personne ne peut dire si root de {node} peut encore se connecter à {host} ; si oui, par la ligne « {tag} » de son "
+    "authorized_keys, et {hours} h au plus",
+)
+LOGIN_REMOVED = Text(
+    code="qdevice.temporary-login-removed",
+    en="root of {node} cannot log in to {host} any more; lines “{tag}” of its known_hosts may be there, are true and do no harm",
+    fr="root de {node} ne peut plus se connecter à {host} ; des lignes « {tag} » peuvent rester dans son known_hosts, vraies et "
+    "sans danger",
+)

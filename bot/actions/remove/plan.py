@@ -1,0 +1,172 @@
+"""remove NODE: one step on another node, when the node is known to be off; and what it rests on."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from bot.actions.remove import cleanup, quorum, scripts
+from bot.actions.remove.facts import Args, Facts, Removal
+from bot.actions.remove.scripts import ARCHIVES
+from bot.cluster.changes import guards
+from bot.cluster.host.reachability import Paths, Ping, Port
+from bot.core.action import FollowupReads, Json, Step, Votes
+from bot.core.i18n import Text
+
+PORTS = (22, 8006)
+TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_lock), and the reload
+
+
+def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Every member tries the node's addresses."""
+    removal = facts.for_node(args.node)
+    return {} if args.cleanup else _address_probes(removal, removal.addresses)
+
+
+def watch_followup_facts(args: Args, facts: Facts, rests_on: Mapping[str, Json]) -> FollowupReads:
+    """Once it is removed nobody lists its addresses any more: those that were approved, unless another has one now."""
+    removal, old = facts.for_node(args.node), rests_on.get("addresses")
+    known = {*removal.addresses, *(map(str, old) if isinstance(old, list) else ())} - removal.other_addresses
+    return {} if args.cleanup else _address_probes(removal, sorted(known))
+
+
+def _address_probes(removal: Removal, addresses: Sequence[str]) -> FollowupReads:
+    pings = [Ping(address) for address in addresses]
+    doors = [Port(address, number) for address in addresses for number in PORTS]
+    return {"paths": dict.fromkeys(removal.ring, Paths.argv(pings, doors))} if pings else {}
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    removal = facts.for_node(args.node)
+    text = CLEAN_UP if args.cleanup else REMOVE
+    return text.format(node=args.node, cluster=removal.views.name, executor=removal.executor)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    removal = facts.for_node(args.node)
+    if args.cleanup:
+        return cleanup.plan(removal)
+    delnode = _delnode_step(removal)
+    return (_end_maintenance_step(removal, delnode.guard), delnode) if removal.in_maintenance else (delnode,)
+
+
+def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
+    """ha-manager accepts only members' names, so this comes first.
+
+    There is no need to wait: the manager also applies a queued command to a node that has since been removed
+    (pve-ha-manager 5.2.0, Manager.pm, update_crm_commands).
+    """
+    argv = ("ha-manager", "crm-command", "node-maintenance", "disable", removal.node)
+    return Step(removal.executor, END_MAINTENANCE.format(node=removal.node), argv, preconditions, timeout_s=TIMEOUT_S)
+
+
+def _delnode_step(removal: Removal) -> Step:
+    n = quorum.lowered_votes(removal)
+    lines = (
+        *scripts.cluster_guards(removal),
+        *guards.require_ring(removal.view),
+        scripts.listed_guard(removal.node),
+        scripts.no_guests_guard(removal.node),
+        scripts.no_ping_guard(
+            tuple(
+                address
+                for node in quorum.required_offline(removal)
+                for address in removal.facts.for_node(node).addresses
+            )
+        ),
+    )
+    suspend = quorum.suspends_qdevice(removal)
+    argv = quorum.lowering_argv(removal.node, n, suspend_qdevice=suspend) if n else ("pvecm", "delnode", removal.node)
+    text = (DELNODE_AND_EXPECT if n else DELNODE).format(node=removal.node, n=n)
+    return Step(
+        removal.executor,
+        text,
+        argv,
+        guards.build_guard(*lines),
+        timeout_s=TIMEOUT_S + (quorum.LOWERING_TIMEOUT_S if n else 0),
+    )
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    removal = facts.for_node(args.node)
+    of_all: dict[str, Json] = {
+        "cluster": removal.views.name,
+        "config_version": removal.conf.version if removal.conf else None,
+        "node": args.node,
+    }
+    return of_all | (cleanup.find_leftovers(removal).data if args.cleanup else _membership_preconditions(removal))
+
+
+def _membership_preconditions(removal: Removal) -> dict[str, Json]:
+    view = removal.view
+    return {
+        "node_id": removal.views.ids.get(removal.node),
+        "addresses": [*removal.addresses],
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "expected": view.expected,
+        "quorate": view.quorate,
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    removal = facts.for_node(args.node)
+    now = quorum.votes_before(removal)
+    return now, (now if args.cleanup else quorum.votes_after(removal))
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return (UNDO_CLEAN_UP if args.cleanup else UNDO).format(node=args.node, archives=ARCHIVES)
+
+
+def confirmation_word(args: Args, _facts: Facts) -> str:
+    return args.node
+
+
+def attestation(args: Args, facts: Facts) -> Text | None:
+    if args.cleanup:
+        return None
+    removal = facts.for_node(args.node)
+    if quorum.lowered_votes(removal) is None:
+        return ATTEST_OFF.format(node=args.node)
+    question = ATTEST_WITH_QDEVICE if quorum.suspends_qdevice(removal) else ATTEST_ALL_OFF
+    return question.format(nodes=", ".join(quorum.required_offline(removal)))
+
+
+REMOVE = Text(
+    en="Remove {node} from the cluster {cluster} for good (on {executor})",
+    fr="Retirer définitivement {node} du cluster {cluster} (sur {executor})",
+)
+CLEAN_UP = Text(
+    en="Take away what the removed node {node} left in the cluster {cluster} (on {executor})",
+    fr="Enlever ce que le nœud retiré {node} a laissé dans le cluster {cluster} (sur {executor})",
+)
+END_MAINTENANCE = Text(en="End HA maintenance mode for {node}", fr="Sortir {node} du mode maintenance HA")
+DELNODE = Text(
+    en="Take {node} out of corosync.conf, on all nodes", fr="Ôter {node} de corosync.conf, sur tous les nœuds"
+)
+DELNODE_AND_EXPECT = Text(
+    en="Take {node} out of corosync.conf, on all nodes that are left, then set the expected votes to {n}",
+    fr="Ôter {node} de corosync.conf, sur tous les nœuds restants, puis régler les voix attendues à {n}",
+)
+UNDO = Text(
+    en="It is not undone: {node} can join again as a new node, reinstalled or after /pve-cluster reset {node}",
+    fr="Cela ne s'annule pas : {node} peut rejoindre comme un nouveau nœud, réinstallé ou après /pve-cluster reset {node}",
+)
+UNDO_CLEAN_UP = Text(
+    en="tar -C /etc/pve/nodes -xf {archives}{node}-….tar, on the node whose output names it; each line that was taken out of a list "
+    "of keys is in the output; storages, rules and jobs by hand",
+    fr="tar -C /etc/pve/nodes -xf {archives}{node}-….tar, sur le nœud dont la sortie le nomme ; chaque ligne ôtée d'une liste de "
+    "clés est dans la sortie ; stockages, règles et tâches à la main",
+)
+ATTEST_OFF = Text(
+    en="How do you know that {node} is off, and will not come back on this network?",
+    fr="Comment savez-vous que {node} est éteint, et ne reviendra pas sur ce réseau ?",
+)
+ATTEST_ALL_OFF = Text(
+    en="How do you know that these are off, and will not come back on this network: {nodes}?",
+    fr="Comment savez-vous que ceux-ci sont éteints, et ne reviendront pas sur ce réseau : {nodes} ?",
+)
+ATTEST_WITH_QDEVICE = Text(
+    en="The QDevice may still be voting for these nodes: {nodes}. How do you know that they are off for good?",
+    fr="Le QDevice vote peut-être encore pour ces nœuds : {nodes}. Comment savez-vous qu'ils sont définitivement éteints ?",
+)

@@ -1,0 +1,340 @@
+"""MERGED
+
+The votes before and after a removal, and whether all members see the same cluster and can be written to.
+
+remove NODE where most nodes are dead for good: the shorter list takes the quorum away, and the same step brings it back.
+
+It is one step on the node, not two of the bot's: where HA is armed, what is left has 60 s until it resets itself.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from bot.actions.remove import refusals
+from bot.actions.remove.facts import Removal
+from bot.cluster.changes.conf_lock import HELD_S, LOCK, STAGING_PATH
+from bot.cluster.changes.conf_update import OFFLINE_NODE_OUTDATED
+from bot.cluster.ha import watchdog
+from bot.cluster.ha.status import Ha
+from bot.cluster.quorum import qdevice_votes, votes
+from bot.cluster.quorum.qdevice_votes import SUSPEND_LINES
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import format_by_value
+from bot.cluster.quorum.votes import as_votes, min_expected_votes, predict_expected, suggest_expected
+from bot.core.action import Finding, Severity, Votes, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def votes_before(removal: Removal) -> Votes:
+    return as_votes(removal.view)
+
+
+def votes_after(removal: Removal) -> Votes:
+    view, n = _view_before_lowering(removal), lowered_votes(removal)
+    if n is None:
+        return as_votes(view)
+    then = predict_expected(view, n)
+    return Votes(view.total, max(n, min_expected_votes(view)), then.needed, then.quorate, then.survives)
+
+
+def view_after_reload(removal: Removal) -> QuorumView:
+    """With the file as `delnode` leaves it."""
+    conf = removal.conf
+    rest = {name: node for name, node in conf.nodes.items() if name != removal.node} if conf else {}
+    return votes.predict_reload(removal.view, replace(conf, nodes=rest)) if conf else removal.view
+
+
+def lowered_votes(removal: Removal) -> int | None:
+    """The expected votes to set right after the reload, where that takes the quorum from the last ones and all others are off."""
+    return None if _partitioned_nodes(removal) else suggest_expected(_view_before_lowering(removal))
+
+
+def suspends_qdevice(removal: Removal) -> bool:
+    """Whether the step must suspend the QDevice's votes again, because the reload undoes what `expected 1` did.
+
+    Only on a lone survivor: every member needs the setting, and the step runs on one node.
+    """
+    view = removal.view
+    is_alone = len(view.members) == 1 and not _partitioned_nodes(removal) and not qdevice_votes.is_voting(view)
+    is_suspended = qdevice_votes.is_suspended(removal.views, view)
+    return is_alone and is_suspended and qdevice_votes.blocks_quorum(view_after_reload(removal))
+
+
+def _view_before_lowering(removal: Removal) -> QuorumView:
+    return (
+        qdevice_votes.suspended(view_after_reload(removal)) if suspends_qdevice(removal) else view_after_reload(removal)
+    )
+
+
+def required_offline(removal: Removal) -> tuple[NodeName, ...]:
+    """All that must be off for good: the node, and where the quorum is forced without them the others that are missing."""
+    return (removal.node, *(removal.absent if lowered_votes(removal) else ()))
+
+
+def check(removal: Removal) -> list[Finding]:
+    """What forbids it, by the votes and by those who count them."""
+    return [
+        *_check_writable(removal),
+        *_check_members_answer(removal),
+        *_check_agreement(removal),
+        *_check_partitioned(removal),
+        *_check_conf_idle(removal),
+    ]
+
+
+def _check_writable(removal: Removal) -> list[Finding]:
+    view, then = removal.view, votes_after(removal)
+    if not view.quorate:
+        return [blocker(refusals.NO_QUORUM.format(votes=view.total, needed=view.needed), RESTORE_QUORUM)]
+    found = [blocker(refusals.READ_ONLY.format(executor=removal.executor), WAIT)] if not can_write(removal) else []
+    if not then.quorate:
+        lost = {"needed": then.needed, "expected": then.expected, "votes": then.present}
+        fix = qdevice_votes.BRING_BACK if qdevice_votes.blocks_quorum(view_after_reload(removal)) else BRING_BACK
+        found.append(blocker(refusals.LOSES_QUORUM.format(node=removal.node, **lost), fix))
+    return found
+
+
+def can_write(removal: Removal) -> bool:
+    own = removal.facts.members.by_node.get(removal.executor)
+    return own is not None and own.quorate
+
+
+def _check_members_answer(removal: Removal) -> list[Finding]:
+    """Members whose own view is missing: of the ring, or of what they list."""
+    return [
+        blocker(
+            refusals.MEMBER_UNREACHABLE.format(member=member, node=removal.node, why=why),
+            REPAIR_ACCESS.format(member=member),
+        )
+        for member, why in member_errors(removal).items()
+    ]
+
+
+def member_errors(removal: Removal) -> dict[NodeName, Text]:
+    facts = removal.facts
+    of_ring = {member: facts.quorum.silent.get(member, UNCONFIGURED) for member in removal.unreachable_members}
+    asked = (facts.members, facts.conf)
+    return of_ring | {name: each.silent[name] for name in removal.ring for each in asked if name in each.silent}
+
+
+def _check_agreement(removal: Removal) -> list[Finding]:
+    """Of another cluster's node the numbers may all be alike: it is told by its name alone."""
+    ring, confs = removal.ring, removal.views.conf.by_node
+    compared: tuple[tuple[Text, Mapping[NodeName, object]], ...] = (
+        (CLUSTER, {name: conf.name for name, conf in confs.items()}),
+        (MEMBERSHIP, {name: _format_ids(view) for name, view in ring.items()}),
+        (EXPECTED_VOTES, {name: view.expected for name, view in ring.items()}),
+        (VERSION, {name: conf.version for name, conf in confs.items() if name in ring}),
+    )
+    return [
+        blocker(refusals.MEMBERS_DISAGREE.format(what=what, views=format_by_value(said)), RETRY)
+        for what, said in compared
+        if len(set(said.values())) > 1
+    ]
+
+
+def _format_ids(view: QuorumView) -> str:
+    return ",".join(map(str, sorted(view.member_ids)))
+
+
+def _check_partitioned(removal: Removal) -> list[Finding]:
+    """Others that are not in the ring: one that is up goes on with its old file."""
+    return [
+        blocker(refusals.OTHER_ALIVE.format(other=other, node=removal.node), REPAIR.format(other=other))
+        for other in _partitioned_nodes(removal)
+    ]
+
+
+def _partitioned_nodes(removal: Removal) -> list[NodeName]:
+    return [other for other in removal.absent if removal.answers_over_ssh(other) or other in removal.facts.api.by_node]
+
+
+def _check_conf_idle(removal: Removal) -> list[Finding]:
+    return check_conf_idle(removal, refusals.CHANGING)
+
+
+def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:
+    found = removal.facts.change.by_node.get(removal.executor)
+    if found is None:
+        return []
+    locked = [blocker(text.format(path=LOCK), EXPIRES.format(seconds=HELD_S))] if found.locked else []
+    return [
+        *locked,
+        *([blocker(text.format(path=STAGING_PATH), FINISH.format(path=STAGING_PATH))] if found.prepared else []),
+    ]
+
+
+def describe_impact(removal: Removal) -> list[Finding]:
+    """What its approvers must know of the votes."""
+    then, conf = votes_after(removal), removal.conf
+    found = [Finding(Severity.WARNING, NO_MARGIN)] if then.quorate and then.survives == 0 else []
+    if conf and conf.device:
+        parity = ODD if (len(conf.nodes) - 1) % 2 else EVEN
+        found.append(Finding(Severity.NOTE, DEVICE.format(host=conf.device.host), parity))
+    off = [
+        other
+        for other in removal.absent
+        if other not in required_offline(removal) and not removal.answers_over_ssh(other)
+    ]
+    version = conf.version if conf else 0
+    return [
+        *found,
+        *(Finding(Severity.WARNING, OFFLINE_NODE_OUTDATED.format(other=other, version=version)) for other in off),
+    ]
+
+
+RESTORE_QUORUM = Text(en="Restore it first: /pve-cluster expected", fr="Rétablissez-le d'abord : /pve-cluster expected")
+WAIT = Text(
+    en="That is normal for some seconds after a start: ask again",
+    fr="C'est normal quelques secondes après un démarrage : redemandez",
+)
+BRING_BACK = Text(
+    en="A reload counts all votes of corosync.conf anew, also where they were lowered: bring another node back first",
+    fr="Un rechargement recompte toutes les voix de corosync.conf, même abaissées : ramenez d'abord un autre nœud",
+)
+UNCONFIGURED = Text(en="it is not in config.toml", fr="il n'est pas dans config.toml")
+REPAIR_ACCESS = Text(
+    en="Repair the bot's way to {member}, or add it to config.toml",
+    fr="Réparez l'accès du bot à {member}, ou ajoutez-le à config.toml",
+)
+CLUSTER = Text(en="the name of the cluster", fr="le nom du cluster")
+MEMBERSHIP = Text(en="who is in the ring (node IDs)", fr="les membres de l'anneau (ID des nœuds)")
+EXPECTED_VOTES = Text(en="the expected votes", fr="les voix attendues")
+VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
+RETRY = Text(
+    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster status",
+    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster status",
+)
+REPAIR = Text(
+    en="Bring it back into the ring (/pve-cluster corosync log {other}), or power it off",
+    fr="Ramenez-le dans l'anneau (/pve-cluster corosync log {other}), ou éteignez-le",
+)
+EXPIRES = Text(
+    en="Wait for that `pvecm` to finish. An abandoned lock is ignored {seconds} s after it was taken",
+    fr="Attendez la fin de ce `pvecm`. Un verrou abandonné est ignoré {seconds} s après sa création",
+)
+FINISH = Text(
+    en="Ask who prepares it, or remove it: rm {path}", fr="Demandez qui le prépare, ou supprimez-le : rm {path}"
+)
+NO_MARGIN = Text(
+    code="remove.no-failure-margin",
+    en="After it the cluster survives no further failure",
+    fr="Ensuite le cluster ne supportera plus aucune panne",
+)
+DEVICE = Text(
+    code="remove.qdevice-configured",
+    en="There is a QDevice ({host}). The documented order, QDevice first, does not work with a dead node: "
+    "`pvecm qdevice remove` wants all nodes online. So the node goes first",
+    fr="Il y a un QDevice ({host}). L'ordre documenté, QDevice d'abord, ne marche pas avec un nœud mort : "
+    "`pvecm qdevice remove` veut tous les nœuds en ligne. Le nœud part donc d'abord",
+)
+ODD = Text(
+    en="An odd number of nodes is left, which wants no QDevice: `qdevice remove` afterwards",
+    fr="Il reste un nombre impair de nœuds, qui se passe de QDevice : `qdevice remove` ensuite",
+)
+EVEN = Text(
+    en="An even number of nodes is left; the QDevice was set up for an odd one: `qdevice remove`, then `qdevice setup` again",
+    fr="Il reste un nombre pair de nœuds ; le QDevice était réglé pour un impair : `qdevice remove`, puis `qdevice setup`",
+)
+
+
+SCRIPT_NAME = "delnode-and-expect"
+QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"
+_WAIT_S = 30
+LOWERING_TIMEOUT_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
+
+# Comments would be shown on the card as commands; why each line stands here:
+# while     set before the reload, the number would be gone with it
+# sleep 1   each node of a ring counts anew for itself, and the last word holds
+# own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
+#           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
+#           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
+# rmdir     is retried: pmxcfs rejected writes for 4 s after quorum returned (recorded on Proxmox VE 9.2)
+_SCRIPT = f"""set -eu
+conf=/etc/pve/corosync.conf lock={LOCK}
+version() {{ awk '$1 == "config_version:" {{ print $2 }}' "$conf"; }}
+own_lock() {{
+  taken=$(stat -c %Y "$lock" 2>/dev/null) && [ "$taken" -ge "$started" ] &&
+    [ "$taken" -le "$(stat -c %Y "$conf")" ] && [ "$(version)" = "$next_version" ]
+}}
+started=$(date +%s) next_version=$(($(version) + 1))
+pvecm delnode "$1"
+deadline=$(($(date +%s) + {_WAIT_S}))
+while corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
+  sleep 1
+done
+sleep 1
+pvecm expected "$2"
+deadline=$(($(date +%s) + {_WAIT_S}))
+while own_lock; do
+  if rmdir "$lock" 2>/dev/null; then
+    echo "pve-cluster-bot: released the lock left by pvecm delnode"
+    break
+  fi
+  if [ "$(date +%s)" -ge "$deadline" ]; then
+    echo "pve-cluster-bot: could not release $lock in {_WAIT_S} s; it blocks changes for up to {HELD_S} s" >&2
+    break
+  fi
+  sleep 1
+done
+"""
+
+
+def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
+    if suspend_qdevice:
+        script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")
+        return ("sh", "-c", script, QDEVICE_SCRIPT_NAME, node, str(n))
+    return ("sh", "-c", _SCRIPT, SCRIPT_NAME, node, str(n))
+
+
+def recovery_command(removal: Removal) -> str:
+    """Return the shell line that restores quorum after the reload."""
+    suspend = SUSPEND_LINES.splitlines() if suspends_qdevice(removal) else []
+    return "; ".join([*suspend, f"pvecm expected {lowered_votes(removal)}"])
+
+
+def lowering_warnings(removal: Removal) -> list[Finding]:
+    """What its approvers must know of it."""
+    n = lowered_votes(removal)
+    if n is None:
+        return []
+    by_hand = MANUAL_FIX.format(executor=removal.executor, command=recovery_command(removal))
+    armed = sorted(
+        watchdog.armed_nodes(removal.facts.ha, removal.facts.lrm, removal.facts.clocks) & removal.ring.keys()
+    )
+    reset = (
+        [Finding(Severity.WARNING, WATCHDOG_ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S))]
+        if armed
+        else []
+    )
+    device = [Finding(Severity.WARNING, SUSPENDS_QDEVICE)] if suspends_qdevice(removal) else []
+    return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), by_hand), *device, *reset]
+
+
+WITHOUT_QUORUM = Text(
+    code="remove.quorum-interrupted",
+    en="Most nodes are gone: without {node} in the list the quorum is lost for some seconds, until the same step has set the "
+    "expected votes to {n}",
+    fr="La plupart des nœuds manquent : sans {node} dans la liste, le quorum est perdu quelques secondes, jusqu'à ce que la même "
+    "étape ait réglé les voix attendues à {n}",
+)
+MANUAL_FIX = Text(
+    en="If it stops in between, at once on {executor}: {command}",
+    fr="Si elle s'arrête entre les deux, aussitôt sur {executor} : {command}",
+)
+WATCHDOG_ARMED = Text(
+    code="remove.watchdog-armed",
+    en="HA is armed on {nodes}: should the quorum stay away for {seconds} s, they reset themselves",
+    fr="La HA est armée sur {nodes} : si le quorum reste perdu {seconds} s, ils se réinitialisent",
+)
+SUSPENDS_QDEVICE = Text(
+    code="remove.suspends-qdevice",
+    en="The step suspends the QDevice's votes again after the reload. A missing node that still runs and reaches the QDevice "
+    "can form a second quorate partition",
+    fr="L'étape suspend de nouveau les voix du QDevice après le rechargement. Un nœud absent qui tourne encore et joint le QDevice "
+    "peut former une seconde partition avec quorum",
+)

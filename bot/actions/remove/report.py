@@ -1,0 +1,381 @@
+"""MERGED
+
+What is left of a removed node in the cluster, each with the command that would take it away.
+
+What is told after `remove`: what every member sees now, what is left of the node, and whether it came back.
+
+What is left when a step of `remove` did not succeed: which of the known half-finished states is seen, and what to do.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from bot.actions.remove import cleanup, offline, quorum, resources
+from bot.actions.remove.facts import Args, Facts, Removal
+from bot.cluster.changes.conf_lock import HELD_S
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.cluster.pve.key_lists import HOSTS, LOGINS
+from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
+from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.names import NodeName
+
+
+def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
+    return (
+        *_directory_findings(removal),
+        *_key_findings(removal),
+        *resources.reference_notes(removal),
+        *_job_findings(removal),
+    )
+
+
+def _directory_findings(removal: Removal) -> Iterator[Finding]:
+    folder = cleanup.find_leftovers(removal).folder
+    if folder is not None:
+        own = removal.facts.files.by_node.get(removal.executor)
+        guests = len(own.on(removal.node)) if own else 0
+        told = LEFTOVER_DIRECTORY.format(
+            folder=f"{NODES_DIR}/{removal.node}", guests=_format_guest_files(guests), entries=", ".join(folder) or "—"
+        )
+        yield Finding(
+            Severity.WARNING if guests else Severity.NOTE,
+            told,
+            DROP_DIRECTORY.format(folder=f"{NODES_DIR}/{removal.node}"),
+        )
+
+
+def _key_findings(removal: Removal) -> Iterator[Finding]:
+    found = cleanup.find_leftovers(removal)
+    if found.logins:
+        yield Finding(
+            Severity.NOTE,
+            LEFTOVER_KEY.format(node=removal.node, count=len(found.logins), file=LOGINS),
+            DROP_KEY.format(node=removal.node, file=LOGINS),
+        )
+    if found.hosts:
+        yield Finding(
+            Severity.NOTE,
+            LEFTOVER_KEY.format(node=removal.node, count=len(found.hosts), file=HOSTS),
+            DROP_HOST.format(node=removal.node),
+        )
+
+
+def _job_findings(removal: Removal) -> Iterator[Finding]:
+    for job in cleanup.find_leftovers(removal).jobs:
+        yield Finding(Severity.NOTE, LEFTOVER_JOB.format(job=job.id, node=removal.node), DROP_JOB.format(job=job.id))
+
+
+def _format_guest_files(count: int) -> Text:
+    return pluralize(count, en=("guest's file", "guests' files"), fr=("fichier de machine", "fichiers de machines"))
+
+
+LEFTOVER_DIRECTORY = Text(
+    code="remove.leftover-directory",
+    en="{folder} is still there, with {guests}: {entries}",
+    fr="{folder} est encore là, avec {guests} : {entries}",
+)
+DROP_DIRECTORY = Text(
+    en="With --cleanup it is archived first. By hand, when no guest is left in it: rm -r {folder}",
+    fr="Avec --cleanup, il est d'abord archivé. À la main, quand il ne contient plus de machine : rm -r {folder}",
+)
+LEFTOVER_KEY = Text(
+    code="remove.leftover-key",
+    en="{file} still has the key of {node} (lines: {count})",
+    fr="{file} a encore la clé de {node} (lignes : {count})",
+)
+DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
+# `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
+DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
+LEFTOVER_JOB = Text(
+    code="remove.leftover-replication-job",
+    en="The replication job {job} still goes to or from {node}",
+    fr="La tâche de réplication {job} va encore vers {node} ou en vient",
+)
+DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr delete {job} --force")
+
+
+RELOAD = "corosync-cfgtool -R"
+SETTLE_S = 20  # membership is right again only after token and consensus
+WATCH_S = 30 * 24 * 3600  # an old host is switched on again long after
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    removal = after.for_node(args.node)
+    if not removal.ring:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), data={"removed": None})
+    return _cleanup_report(removal) if args.cleanup else _removal_report(before.for_node(args.node), removal)
+
+
+def _removal_report(before: Removal, after: Removal) -> Report:
+    level, headline = _outcome(before, after)
+    view = after.view
+    filled = headline.format(
+        node=after.node,
+        nodes=", ".join(lagging_members(before, after)),
+        version=after.conf.version if after.conf else "?",
+        votes=pluralize(view.total, en=("vote", "votes"), fr=("voix", "voix")),
+        expected=view.expected,
+        needed=view.needed,
+    )
+    left = leftover_findings(after)
+    return Report(
+        level,
+        filled,
+        findings=(
+            *left,
+            *([Finding(Severity.NOTE, KEEP_CONFIGURED.format(node=after.node))] if _is_configured(after) else []),
+        ),
+        tables=(_table(after),),
+        code=(reload_command(before, after),) if headline is NOT_EVERYWHERE else (),
+        next=_next_commands(after),
+        data=_data(after),
+    )
+
+
+def _outcome(before: Removal, after: Removal) -> tuple[Severity, Text]:
+    if after.is_listed:
+        return Severity.BAD, STILL_LISTED
+    if not after.view.quorate:
+        return Severity.BAD, WITHOUT_QUORUM
+    return (Severity.BAD, NOT_EVERYWHERE) if lagging_members(before, after) else (Severity.GOOD, REMOVED)
+
+
+def lagging_members(before: Removal, after: Removal) -> list[NodeName]:
+    """The members that do not see it yet: in the file, in the list of members, in the votes that corosync expects."""
+    wanted = quorum.votes_after(before).expected if before.ring and before.is_listed else None
+    return [member for member in after.ring if _is_behind(after, member, wanted)]
+
+
+def _is_behind(after: Removal, member: NodeName, expected: int | None) -> bool:
+    conf, members = after.facts.conf.by_node.get(member), after.facts.members.by_node.get(member)
+    if conf is None or members is None or after.node in conf.nodes or after.node in members.nodes:
+        return True
+    newest = after.views.file.version if after.views.file else 0
+    return conf.version < newest or (expected is not None and after.ring[member].expected != expected)
+
+
+def reload_command(before: Removal, after: Removal) -> CodeBlock:
+    """What tells every corosync of the ring to read its file again, to copy; and gives back the quorum where that takes it."""
+    n = quorum.lowered_votes(before)
+    lines = f"{RELOAD}; sleep 2; {quorum.recovery_command(before)}" if n else RELOAD
+    return CodeBlock(RELOAD_ON.format(executor=after.executor), lines)
+
+
+def _is_configured(after: Removal) -> bool:
+    return after.node in {*after.facts.quorum.by_node, *after.facts.quorum.silent}
+
+
+def _table(after: Removal) -> Table:
+    rows = tuple(_row(after, member) for member in sorted(after.ring))
+    return Table((MEMBER, VERSION, LISTS, EXPECTED), rows, title=TABLE_TITLE)
+
+
+def _row(after: Removal, member: NodeName) -> tuple[str, ...]:
+    conf, view = after.facts.conf.by_node.get(member), after.ring[member]
+    listed = ", ".join(conf.nodes) if conf else "?"
+    return member, str(conf.version) if conf else "?", listed, f"{view.total}/{view.expected}"
+
+
+def _next_commands(after: Removal) -> tuple[Text, ...]:
+    is_left = cleanup.find_leftovers(after).any and not after.is_listed
+    more = (verbatim(f"/pve-cluster remove {after.node} --cleanup"),) if is_left else ()
+    return (*more, verbatim("/pve-cluster status")) if after.view.quorate else (verbatim("/pve-cluster expected"),)
+
+
+def _data(after: Removal) -> dict[str, Json]:
+    return {
+        "removed": not after.is_listed,
+        "config_version": after.conf.version if after.conf else None,
+        "quorate": after.view.quorate,
+        "left": cleanup.find_leftovers(after).data,
+    }
+
+
+def _cleanup_report(after: Removal) -> Report:
+    """What it never touches is no news of it: a storage or a rule for this node alone."""
+    left = cleanup.find_leftovers(after)
+    level, text = (Severity.WARNING, LEFTOVERS_REMAIN) if left.any else (Severity.GOOD, CLEAN)
+    told = leftover_findings(after)
+    return Report(
+        level, text.format(node=after.node), findings=told, next=_next_commands(after), data={"left": left.data}
+    )
+
+
+def watch(args: Args, facts: Facts) -> Report | None:
+    """That the node came back, unless it joined again, stands alone after a `reset`, or is in another cluster."""
+    removal = facts.for_node(args.node)
+    own = facts.members.by_node.get(args.node)
+    is_elsewhere = own is not None and own.mounted and own.cluster != removal.views.name
+    if args.cleanup or not removal.ring or removal.is_listed or is_elsewhere or not offline.is_reachable(removal):
+        return None
+    found = (Finding(Severity.BAD, DANGER, DISCONNECT.format(node=args.node)),)
+    return Report(
+        Severity.BAD,
+        CAME_BACK.format(node=args.node),
+        findings=found,
+        next=(verbatim(f"/pve-cluster reset {args.node}"),),
+    )
+
+
+STATE_UNKNOWN = Text(
+    en="No node says how the cluster stands now, without {node}",
+    fr="Aucun nœud ne dit où en est le cluster, sans {node}",
+)
+STILL_LISTED = Text(en="{node} is still a node of the cluster", fr="{node} est encore un nœud du cluster")
+NOT_EVERYWHERE = Text(
+    en="Half done: {node} is out of corosync.conf (version {version}), but {nodes} cannot be seen to have taken it",
+    fr="À moitié fait : {node} n'est plus dans corosync.conf (version {version}), mais {nodes} ne semble pas l'avoir pris",
+)
+RELOAD_ON = Text(en="To reload it everywhere, on {executor}", fr="Pour le recharger partout, sur {executor}")
+REMOVED = Text(
+    en="{node} is removed: version {version} of corosync.conf everywhere, {votes} of {expected} expected, {needed} needed",
+    fr="{node} est retiré : version {version} de corosync.conf partout, {votes} sur {expected} attendues, il en faut {needed}",
+)
+WITHOUT_QUORUM = Text(
+    en="{node} is removed, but there is no quorum: {votes} of {expected} expected, {needed} needed",
+    fr="{node} est retiré, mais il n'y a pas de quorum : {votes} sur {expected} attendues, il en faut {needed}",
+)
+KEEP_CONFIGURED = Text(
+    code="remove.node-still-configured",
+    en="Leave {node} in config.toml until it is reset or reinstalled: for 30 days the bot watches whether it comes back",
+    fr="Laissez {node} dans config.toml tant qu'il n'est pas séparé ou réinstallé : pendant 30 jours, le bot surveille s'il revient",
+)
+TABLE_TITLE = Text(en="What every member sees", fr="Ce que voit chaque membre")
+MEMBER = Text(en="Member", fr="Membre")
+VERSION = Text(en="Version", fr="Version")
+LISTS = Text(en="Nodes", fr="Nœuds")
+EXPECTED = Text(en="Votes", fr="Voix")
+CLEAN = Text(en="Nothing is left of {node}", fr="Il ne reste rien de {node}")
+LEFTOVERS_REMAIN = Text(en="Something is still left of {node}", fr="Il reste encore quelque chose de {node}")
+CAME_BACK = Text(en="{node} was removed, and answers again", fr="{node} a été retiré, et répond à nouveau")
+DANGER = Text(
+    code="remove.node-returned",
+    en="It still has its old corosync.conf and its old guests: `pvecm expected 1` there would start them a second time",
+    fr="Il a encore son ancien corosync.conf et ses anciennes machines : `pvecm expected 1` là-bas les démarrerait une 2e fois",
+)
+DISCONNECT = Text(
+    en="Power {node} off, or pull its network; then reset or reinstall it",
+    fr="Éteignez {node} ou débranchez son réseau ; puis séparez-le ou réinstallez-le",
+)
+
+
+STATUS = "/pve-cluster status"
+
+
+def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    removal = after.for_node(args.node)
+    if not removal.ring:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(verbatim(STATUS),))
+    if args.cleanup:
+        return _cleanup_failure(removal, number)
+    report = _removal_failure(before.for_node(args.node), removal)
+    if number == 0:
+        return report
+    ended = Finding(Severity.NOTE, MAINTENANCE_ENDED.format(node=args.node))
+    return replace(report, findings=(*report.findings, ended))
+
+
+def _removal_failure(before: Removal, after: Removal) -> Report:
+    if not after.is_listed:
+        return _failure_after_write(before, after)
+    if _count_still_listing(after) != len(after.ring):
+        return _build_failure(Severity.BAD, DIFFERENT_FILES.format(node=after.node), after, STATUS)
+    return _failure_before_write(after)
+
+
+def _count_still_listing(after: Removal) -> int:
+    return sum(after.node in conf.nodes for name, conf in after.facts.conf.by_node.items() if name in after.ring)
+
+
+def _failure_after_write(before: Removal, after: Removal) -> Report:
+    """The file is out on every node's disk; corosync may still run with the one before."""
+    if not after.view.quorate:
+        return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+    behind = lagging_members(before, after)
+    if not behind:
+        return _build_failure(Severity.WARNING, REMOVED_DESPITE_ERROR.format(node=after.node), after, STATUS)
+    told = _build_failure(Severity.BAD, NOT_RELOADED.format(node=after.node, nodes=", ".join(behind)), after, STATUS)
+    return replace(told, code=(reload_command(before, after),))
+
+
+def _failure_before_write(after: Removal) -> Report:
+    change = after.facts.change.by_node.get(after.executor)
+    if not after.view.quorate:
+        return _build_failure(Severity.BAD, LOST_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+    if change is not None and (change.locked or change.prepared):
+        return _build_failure(
+            Severity.WARNING, LOCKED.format(node=after.node, seconds=HELD_S), after, _retry_command(after)
+        )
+    if not quorum.can_write(after):
+        return _build_failure(Severity.WARNING, READ_ONLY.format(node=after.node), after, _retry_command(after))
+    return _build_failure(Severity.WARNING, UNCHANGED.format(node=after.node), after, _retry_command(after))
+
+
+def _retry_command(after: Removal) -> str:
+    return f"/pve-cluster remove {after.node}"
+
+
+def _build_failure(level: Severity, headline: Text, after: Removal, command: str) -> Report:
+    found = quorum.check(after) if after.is_listed else []
+    seen = tuple(Finding(each.level, each.text, each.fix) for each in found)
+    return Report(level, headline, findings=seen, next=(verbatim(command),))
+
+
+def _cleanup_failure(after: Removal, number: int) -> Report:
+    is_left = cleanup.find_leftovers(after).any
+    text = (STOPPED_AT if is_left else NOTHING_LEFT).format(number=number + 1, node=after.node)
+    again = verbatim(f"/pve-cluster remove {after.node} --cleanup" if is_left else STATUS)
+    return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
+
+
+REMOVED_DESPITE_ERROR = Text(
+    en="{node} is out of the cluster all the same: every member sees it so",
+    fr="{node} est malgré tout hors du cluster : chaque membre le voit ainsi",
+)
+OUT_WITHOUT_QUORUM = Text(
+    en="{node} is out of corosync.conf, but there is no quorum: set the expected votes now",
+    fr="{node} n'est plus dans corosync.conf, mais il n'y a pas de quorum : réglez maintenant les voix attendues",
+)
+NOT_RELOADED = Text(
+    en="Half done: {node} is out of corosync.conf, but corosync on {nodes} still runs with the file before",
+    fr="À moitié fait : {node} n'est plus dans corosync.conf, mais corosync sur {nodes} tourne encore avec l'ancien fichier",
+)
+DIFFERENT_FILES = Text(
+    en="Half done: some members have a corosync.conf without {node}, others one with it; no node may restart corosync until all "
+    "have the same",
+    fr="À moitié fait : des membres ont un corosync.conf sans {node}, d'autres avec ; aucun nœud ne doit redémarrer corosync avant "
+    "que tous aient le même",
+)
+LOST_QUORUM = Text(
+    en="Nothing was changed: the quorum was lost, and {node} is still listed",
+    fr="Rien n'a été changé : le quorum a été perdu, et {node} est encore listé",
+)
+LOCKED = Text(
+    en="Nothing was changed: somebody else holds the lock of corosync.conf. It ends with their command, or {seconds} s after it died; "
+    "{node} is still listed",
+    fr="Rien n'a été changé : quelqu'un d'autre tient le verrou de corosync.conf. Il finit avec sa commande, ou {seconds} s après sa "
+    "mort ; {node} est encore listé",
+)
+READ_ONLY = Text(
+    en="Nothing was changed: /etc/pve could not be written, and {node} is still listed",
+    fr="Rien n'a été changé : /etc/pve n'acceptait aucune écriture, et {node} est encore listé",
+)
+UNCHANGED = Text(
+    en="Nothing was changed: {node} is still a node of the cluster for every member; the output of the step says why",
+    fr="Rien n'a été changé : {node} est encore un nœud du cluster pour chaque membre ; la sortie de l'étape dit pourquoi",
+)
+STOPPED_AT = Text(
+    en="The clean-up stopped at step {number}; this is still left of {node}, and the steps before it are done",
+    fr="Le nettoyage s'est arrêté à l'étape {number} ; il reste ceci de {node}, et les étapes d'avant sont faites",
+)
+NOTHING_LEFT = Text(
+    en="Step {number} did not end well, but nothing is left of {node}",
+    fr="L'étape {number} a mal fini, mais il ne reste rien de {node}",
+)
+MAINTENANCE_ENDED = Text(
+    code="remove.maintenance-ended",
+    en="Step 1 did run: HA was told to end maintenance mode for {node}",
+    fr="L'étape 1 a bien été exécutée : la HA a reçu l'ordre de sortir {node} du mode maintenance",
+)

@@ -1,0 +1,251 @@
+"""What the cluster still has on the node that goes: guests, HA, replication, Ceph, and where it is only named."""
+
+from __future__ import annotations
+
+from typing import Any, TypeAlias
+
+from bot.actions.remove import refusals
+from bot.actions.remove.facts import Facts, Removal
+from bot.cluster.ha.config import GROUP, HaRule
+from bot.cluster.pve.replication import ReplicationJob
+from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.names import NodeName
+
+RequiredFact: TypeAlias = tuple[PerNode[Any], Text]
+"""What was asked, and how it is named in "does not say …"."""
+
+
+def check(removal: Removal) -> list[Finding]:
+    """What forbids it."""
+    return [
+        *check_guests(removal, refusals.GUESTS),
+        *check_ha_services(removal, refusals.SERVICES),
+        *_check_rules(removal),
+        *_check_replication(removal),
+        *_check_ceph(removal),
+        *require_facts(
+            removal, refusals.READ_FAILED, (*required_facts(removal.facts), (removal.facts.ceph, FACT_DAEMONS))
+        ),
+    ]
+
+
+def check_guests(removal: Removal, text: Text) -> list[Finding]:
+    """By the files and by the list, of whichever member has them: the highest number counts."""
+    found = _describe_guests(removal)
+    fix = EVACUATE if removal.is_online and removal.view.quorate else MOVE_GUESTS
+    return [blocker(text.format(node=removal.node, guests=found), fix.format(node=removal.node))] if found else []
+
+
+def _describe_guests(removal: Removal) -> Text | None:
+    node, members = removal.node, removal.ring
+    ids = sorted(
+        {id_ for name, files in removal.facts.files.by_node.items() if name in members for id_ in files.on(node)}
+    )
+    if ids:
+        return verbatim(", ".join(map(str, ids)))
+    counts = [listed.on(node) for name, listed in removal.facts.guests.by_node.items() if name in members]
+    most = max((count.total + count.templates for count in counts), default=0)
+    return pluralize(most, en=("by the list", "by the list"), fr=("selon la liste", "selon la liste")) if most else None
+
+
+def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
+    states = [ha for name, ha in removal.facts.ha.by_node.items() if name in removal.ring]
+    placed = sorted({sid for ha in states for sid, (on, _) in ha.services.items() if on == removal.node})
+    return [blocker(text.format(node=removal.node, services=", ".join(placed)), MOVE_SERVICES)] if placed else []
+
+
+def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
+    """HA's rules and groups that name the node, as the executor has them."""
+    own = removal.facts.rules.by_node.get(removal.executor)
+    return own.for_node(removal.node) if own else ()
+
+
+def _check_rules(removal: Removal) -> list[Finding]:
+    own = removal.facts.rules.by_node.get(removal.executor)
+    lonely = [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
+    return [
+        blocker(refusals.ONLY_NODE_OF_RULE.format(node=removal.node, rule=rule.name), suggest_rule_fix(rule))
+        for rule in lonely
+    ]
+
+
+def _selected_nodes(rule: HaRule, removal: Removal) -> set[NodeName]:
+    """Return the cluster's nodes that a rule selects. It may still name nodes that were removed earlier."""
+    return {node for node in removal.views.ids if rule.priority(node) is not None}
+
+
+def obsolete_rules(removal: Removal) -> list[Finding]:
+    """Report the negative rules that avoid only this node. They cannot be emptied, and do no harm."""
+    return [
+        Finding(
+            Severity.NOTE,
+            OBSOLETE_RULE.format(node=removal.node, rule=rule.name),
+            RUN_ON_MEMBER.format(command=_remove_rule_command(rule)),
+        )
+        for rule in referencing_rules(removal)
+        if rule.negative and not rule.nodes_without(removal.node)
+    ]
+
+
+def suggest_rule_fix(rule: HaRule) -> Text:
+    return (AVOID_FEWER if rule.negative else ADD_RULE_NODE).format(
+        command=" ".join(_set_rule_nodes(rule, "…")), remove=_remove_rule_command(rule)
+    )
+
+
+def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
+    """The replication jobs that go to the node, or come from it: from where the guest's file is, else where it last ran."""
+    own = removal.facts.replication.by_node.get(removal.executor)
+    files = removal.facts.files.by_node.get(removal.executor)
+    homes = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
+    found = own.jobs if own else ()
+    return tuple(job for job in found if removal.node in {job.target, homes.get(job.guest, job.source)})
+
+
+def _check_replication(removal: Removal) -> list[Finding]:
+    found = replication_jobs(removal)
+    named = ", ".join(job.id for job in found)
+    fix = DELETE_JOBS.format(commands="; ".join(f"pvesr delete {job.id} --force" for job in found))
+    return [blocker(refusals.REPLICATION.format(node=removal.node, jobs=named), fix)] if found else []
+
+
+def _check_ceph(removal: Removal) -> list[Finding]:
+    daemons = sorted(
+        {d for name, ceph in removal.facts.ceph.by_node.items() if name in removal.ring for d in ceph.on(removal.node)}
+    )
+    return (
+        [blocker(refusals.CEPH.format(node=removal.node, daemons=", ".join(daemons)), TAKE_OUT_OSDS)] if daemons else []
+    )
+
+
+def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
+    """What must be known for a removal as for a clean-up."""
+    return (
+        (facts.files, FACT_GUESTS),
+        (facts.ha, FACT_SERVICES),
+        (facts.rules, FACT_RULES),
+        (facts.replication, FACT_JOBS),
+        (facts.change, FACT_CONF_CHANGE),
+    )
+
+
+def require_facts(removal: Removal, text: Text, asked: tuple[RequiredFact, ...]) -> list[Finding]:
+    """No answer is no answer: nothing is removed on a guess."""
+    me = removal.executor
+    return [
+        blocker(text.format(executor=me, what=what, why=each.silent[me])) for each, what in asked if me in each.silent
+    ]
+
+
+def reference_notes(removal: Removal) -> list[Finding]:
+    """Where the node is only named: it stays there until somebody takes it out, and does no harm."""
+    in_rules = [
+        Finding(
+            Severity.NOTE,
+            IN_RULE.format(node=removal.node, rule=rule.name),
+            RUN_ON_MEMBER.format(command=" ".join(rule_update_argv(rule, removal))),
+        )
+        for rule in referencing_rules(removal)
+        if rule.nodes_without(removal.node)
+    ]
+    in_storages = (_storage_note(removal, id_, left) for id_, left in referencing_storages(removal).items())
+    return [*in_rules, *obsolete_rules(removal), *in_storages]
+
+
+def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
+    """The storages that name the node, and which nodes would be left."""
+    own = removal.facts.storages.by_node.get(removal.executor)
+    return dict(own.remaining_nodes(removal.node)) if own else {}
+
+
+def _storage_note(removal: Removal, id_: str, left: tuple[str, ...]) -> Finding:
+    told = IN_STORAGE.format(node=removal.node, storage=id_)
+    if not left:
+        return Finding(
+            Severity.NOTE, ONLY_IN_STORAGE.format(node=removal.node, storage=id_), REMOVE_STORAGE.format(storage=id_)
+        )
+    return Finding(Severity.NOTE, told, RUN_ON_MEMBER.format(command=" ".join(storage_update_argv(id_, left))))
+
+
+def storage_update_argv(id_: str, left: tuple[str, ...]) -> tuple[str, ...]:
+    return ("pvesm", "set", id_, "--nodes", ",".join(left))
+
+
+def rule_update_argv(rule: HaRule, removal: Removal) -> tuple[str, ...]:
+    return _set_rule_nodes(rule, ",".join(rule.nodes_without(removal.node)))
+
+
+def _set_rule_nodes(rule: HaRule, nodes: str) -> tuple[str, ...]:
+    """Until Proxmox VE 8 a group, since then a rule."""
+    if rule.kind == GROUP:
+        return ("ha-manager", "groupset", rule.name, "--nodes", nodes)
+    # pve-ha-manager 5.1.3 rejects an update without --resources (API2/HA/Rules.pm; fixed in 5.2.0).
+    resources = ("--resources", ",".join(rule.resources)) if rule.resources else ()
+    return ("ha-manager", "rules", "set", rule.kind, rule.name, "--nodes", nodes, *resources)
+
+
+def _remove_rule_command(rule: HaRule) -> str:
+    return f"ha-manager groupremove {rule.name}" if rule.kind == GROUP else f"ha-manager rules remove {rule.name}"
+
+
+EVACUATE = Text(
+    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
+)
+MOVE_GUESTS = Text(
+    en="If {node} is dead: once no doubt is left about their disks, move their files on another node, "
+    "mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/OTHER/qemu-server/ (containers: lxc)",
+    fr="Si {node} est mort : quand aucun doute ne reste sur leurs disques, déplacez leurs fichiers sur "
+    "un autre nœud, mv /etc/pve/nodes/{node}/qemu-server/ID.conf /etc/pve/nodes/AUTRE/qemu-server/ (conteneurs : lxc)",
+)
+MOVE_SERVICES = Text(
+    en="Let HA recover or move them first: /pve-cluster ha status; `ha remove` would lose their protection and their place in rules",
+    fr="Laissez d'abord la HA les reprendre ou les déplacer : /pve-cluster ha status ; `ha remove` leur ôterait sa protection et leurs règles",
+)
+ADD_RULE_NODE = Text(
+    en="Give it another node: {command}; or remove it: {remove}",
+    fr="Donnez-lui un autre nœud : {command} ; ou supprimez-la : {remove}",
+)
+AVOID_FEWER = Text(
+    en="The rule avoids every other node. Shorten its list: {command}; or remove it: {remove}",
+    fr="La règle évite tous les autres nœuds. Réduisez sa liste : {command} ; ou supprimez-la : {remove}",
+)
+OBSOLETE_RULE = Text(
+    code="remove.obsolete-rule",
+    en="The HA rule {rule} avoids only {node}, so it has no effect without that node",
+    fr="La règle HA {rule} n'évite que {node} : elle est sans effet sans ce nœud",
+)
+DELETE_JOBS = Text(
+    en="On a member: {commands} (with --force, since the node cannot clean up; without it, the jobs stay for ever)",
+    fr="Sur un membre : {commands} (avec --force, car le nœud ne peut pas nettoyer ; sans cela, les tâches restent à jamais)",
+)
+TAKE_OUT_OSDS = Text(
+    en="OSDs: out, wait until Ceph is healthy, `pveceph osd destroy`; monitors and the others: `pveceph mon destroy`, mgr, mds; "
+    "last, `ceph osd crush remove` the host",
+    fr="OSD : out, attendre que Ceph soit sain, `pveceph osd destroy` ; moniteurs et autres : `pveceph mon destroy`, mgr, mds ; "
+    "enfin `ceph osd crush remove` l'hôte",
+)
+FACT_GUESTS = Text(en="which guests are where", fr="quelles machines sont où")
+FACT_SERVICES = Text(en="where HA's services are", fr="où sont les services HA")
+FACT_RULES = Text(en="what HA's rules name", fr="ce que nomment les règles HA")
+FACT_JOBS = Text(en="what is replicated", fr="ce qui est répliqué")
+FACT_DAEMONS = Text(en="where Ceph's daemons are", fr="où sont les démons de Ceph")
+FACT_CONF_CHANGE = Text(en="whether corosync.conf is being changed", fr="si corosync.conf est en train d'être modifié")
+RUN_ON_MEMBER = Text(en="To type on a member: {command}", fr="À taper sur un membre : {command}")
+IN_RULE = Text(
+    code="remove.referenced-by-rule", en="The HA rule {rule} names {node}", fr="La règle HA {rule} nomme {node}"
+)
+IN_STORAGE = Text(
+    code="remove.referenced-by-storage",
+    en="The storage {storage} names {node}",
+    fr="Le stockage {storage} nomme {node}",
+)
+ONLY_IN_STORAGE = Text(
+    code="remove.only-node-of-storage",
+    en="The storage {storage} is for {node} alone",
+    fr="Le stockage {storage} est pour {node} seul",
+)
+REMOVE_STORAGE = Text(
+    en="Nobody else can use it; when nothing of it is needed any more: pvesm remove {storage}",
+    fr="Personne d'autre ne peut l'utiliser ; quand plus rien n'en sert : pvesm remove {storage}",
+)

@@ -1,0 +1,349 @@
+"""What forbids `reset NODE`: all of it at once; and what its approvers must know."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bot.actions.reset import stale
+from bot.actions.reset.facts import Args, Facts
+from bot.cluster.host.identity import Identity
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import votes_needed
+from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.i18n import Text, pluralize
+from bot.core.names import NodeName
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    node = args.node
+    if node not in facts.nodes:
+        return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)))]
+    if node not in facts.identity.by_node:
+        return [
+            blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), REPAIR_ACCESS.format(node=node))
+        ]
+    if facts.is_standalone(node):
+        return [blocker(ALREADY_STANDALONE.format(node=node))]
+    return [
+        *_check_identity(node, facts.identity_of(node), facts.other_views(node)),
+        *_check_guests(node, facts),
+        *_check_mounts(node, facts),
+        *_check_ha_services(node, facts),
+        *_check_membership(node, facts),
+        *_describe_impact(node, facts),
+    ]
+
+
+def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> list[Finding]:
+    """That it is the node that is meant: on another host, a member would vanish."""
+    found = (
+        [blocker(HOSTNAME_MISMATCH.format(node=node, host=identity.host), CHECK_CONFIG)]
+        if identity.host != node
+        else []
+    )
+    if identity.conf is None:
+        return [*found, blocker(PARTLY_SEPARATED.format(node=node), MANUAL_FIX)]
+    if rest.name and identity.cluster != rest.name:
+        found.append(blocker(OTHER_CLUSTER.format(node=node, own=identity.cluster, rest=rest.name), CHECK_CONFIG))
+    return found
+
+
+def _authoritative_nodes(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
+    """Whose copies of /etc/pve count: the node's and the quorate cluster's, or all if there is no quorum."""
+    return (node, *(stale.quorate_members(node, facts) or facts.nodes))
+
+
+def _is_quorate_member(node: NodeName, facts: Facts) -> bool:
+    view = facts.view(node)
+    return view is not None and view.quorate and len(view.members) > 1
+
+
+def _check_guests(node: NodeName, facts: Facts) -> list[Finding]:
+    own, moved, sources = facts.guests.by_node.get(node), stale.guests(node, facts), _authoritative_nodes(node, facts)
+    placed = {id_ for name, each in facts.guests.by_node.items() if name in sources for id_ in each.on(node)}
+    ids = ", ".join(map(str, sorted(placed - moved.keys())))
+    fix = MOVE_AWAY if _is_quorate_member(node, facts) else RECOVER_GUESTS
+    found = [blocker(GUESTS.format(node=node, ids=ids), fix.format(node=node))] if ids else []
+    if moved:
+        found.append(_moved_guests(node, facts, moved))
+    if own is not None and not own.mounted:
+        found.append(blocker(NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node)))
+    return found + _require_fact(node, facts.guests, FACT_GUESTS)
+
+
+def _moved_guests(node: NodeName, facts: Facts, moved: dict[int, str]) -> Finding:
+    """Refuse early if pvestatd reports a running guest. The guard checks the processes themselves."""
+    states = facts.guest_states.by_node.get(node)
+    guests = ", ".join(f"{id_} ({owner})" for id_, owner in moved.items())
+    if states and (count := states.on(node).running):
+        return blocker(RUNNING.format(node=node, count=count, guests=guests), STOP_GUESTS.format(node=node))
+    return Finding(Severity.WARNING, STALE_GUESTS.format(node=node, guests=guests))
+
+
+def _check_mounts(node: NodeName, facts: Facts) -> list[Finding]:
+    own, detached = facts.mounts.by_node.get(node), stale.storages(node, facts)
+    kept = [mount for mount in own.shared if mount.target not in detached] if own else []
+    shared = ", ".join(f"{mount.target} ({mount.type})" for mount in kept)
+    found = [blocker(SHARED.format(node=node, mounts=shared), DETACH.format(node=node))] if shared else []
+    if detached:
+        found.append(Finding(Severity.WARNING, STALE_STORAGES.format(node=node, storages=", ".join(detached.values()))))
+    return found + _require_fact(node, facts.mounts, FACT_MOUNTS)
+
+
+def _check_ha_services(node: NodeName, facts: Facts) -> list[Finding]:
+    placed = ", ".join(
+        sorted(stale.services_on(node, facts, *_authoritative_nodes(node, facts)) - stale.services(node, facts))
+    )
+    fix = MOVE_SERVICES.format(node=node) if _is_quorate_member(node, facts) else AWAIT_RECOVERY
+    found = [blocker(SERVICES.format(node=node, services=placed), fix)] if placed else []
+    return found + _require_fact(node, facts.ha, FACT_SERVICES)
+
+
+def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
+    view, best = facts.view(node), facts.other_views(node).best
+    # A replacement node may have been given the ID of a removed one.
+    is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.other_views(node).ids.items() if name != node)
+    is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
+    if _is_only_node(node, facts):
+        found = [Finding(Severity.NOTE, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
+    elif (view and view.quorate) or (best and best.quorate and is_member):
+        found = [blocker(HEALTHY.format(node=node), USE_REMOVE.format(node=node))]
+    elif view and len(view.members) > 1:
+        found = [blocker(IN_RING.format(node=node, count=len(view.members) - 1), RESTORE)]
+    else:
+        found = []
+    if best and best.quorate and is_member:
+        left = best.total - next(member.votes for member in best.members if member.id == facts.node_id(node))
+        if left < votes_needed(best.expected):
+            votes = pluralize(left, en=("vote", "votes"), fr=("voix", "voix"))
+            found.append(blocker(LOSES_QUORUM.format(node=node, left=votes, needed=votes_needed(best.expected))))
+    return found + _require_fact(node, facts.quorum, FACT_RING)
+
+
+def _is_only_node(node: NodeName, facts: Facts) -> bool:
+    """Whether the cluster has no other node, as right after `create`, of which this is the way back."""
+    conf = facts.identity_of(node).conf
+    return conf is not None and set(conf.nodes) == {node} and not facts.other_views(node).ids
+
+
+def _require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
+    """No answer is no answer: nothing is separated on a guess."""
+    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]))] if node in asked.silent else []
+
+
+def _kept_storages(node: NodeName, facts: Facts) -> Finding:
+    """Name the shared storages that stay usable. Block storage has no mount that would refuse the reset."""
+    config, detached = facts.storages.by_node.get(node), stale.storages(node, facts).values()
+    shared = [
+        id_
+        for id_, storage in (config.by_id.items() if config else ())
+        if storage.is_shared and not storage.is_disabled and id_ not in detached
+        if not storage.nodes or node in storage.nodes
+    ]
+    if not shared or _is_only_node(node, facts):
+        return Finding(Severity.NOTE, STORAGES.format(node=node))
+    return Finding(
+        Severity.WARNING, SHARED_KEPT.format(node=node, storages=", ".join(shared)), DISABLE.format(node=node)
+    )
+
+
+def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
+    rest = facts.other_views(node)
+    found = [
+        Finding(Severity.NOTE, BACKUP),
+        Finding(Severity.NOTE, CLUSTER_DATA_DELETED),
+        _kept_storages(node, facts),
+        Finding(Severity.NOTE, PAUSED.format(node=node)),
+    ]
+    if not rest.by_node:
+        return [Finding(Severity.WARNING, CLUSTER_UNREACHABLE.format(node=node)), *found]
+    if rest.best is not None and not rest.best.quorate:
+        found.insert(0, Finding(Severity.WARNING, REST_WITHOUT_QUORUM.format(node=node)))
+    if node in rest.ids:
+        found.append(Finding(Severity.NOTE, STILL_LISTED.format(node=node)))
+    return found
+
+
+NO_SUCH_NODE = Text(
+    code="reset.unknown-node",
+    en="This cluster has no node “{node}”: it has {known}",
+    fr="Ce cluster n'a pas de nœud « {node} » : il a {known}",
+)
+UNREACHABLE = Text(code="reset.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+REPAIR_ACCESS = Text(
+    en="Repair the bot's way to {node} first: all of this runs on it",
+    fr="Réparez d'abord l'accès du bot à {node} : tout se passe sur lui",
+)
+ALREADY_STANDALONE = Text(
+    code="reset.already-standalone",
+    en="{node} is in no cluster: there is nothing to separate",
+    fr="{node} n'est dans aucun cluster : rien à séparer",
+)
+HOSTNAME_MISMATCH = Text(
+    code="reset.hostname-mismatch",
+    en="The host that answers as {node} is named {host}",
+    fr="L'hôte qui répond comme {node} s'appelle {host}",
+)
+CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
+PARTLY_SEPARATED = Text(
+    code="reset.partly-separated",
+    en="{node} has no /etc/corosync/corosync.conf any more, but does not stand alone either",
+    fr="{node} n'a plus de /etc/corosync/corosync.conf, mais n'est pas autonome non plus",
+)
+MANUAL_FIX = Text(
+    en="Finish by hand what was begun: docs/actions.md, “reset”",
+    fr="Terminez à la main ce qui a été commencé : docs/actions.md, « reset »",
+)
+OTHER_CLUSTER = Text(
+    code="reset.cluster-mismatch",
+    en="{node} belongs to the cluster {own}, the others to {rest}",
+    fr="{node} appartient au cluster {own}, les autres à {rest}",
+)
+GUESTS = Text(code="reset.has-guests", en="{node} has guests: {ids}", fr="{node} a des machines : {ids}")
+MOVE_AWAY = Text(
+    en="Migrate them first: /pve-cluster evacuate {node}", fr="Migrez-les d'abord : /pve-cluster evacuate {node}"
+)
+RECOVER_GUESTS = Text(
+    en="No quorate member reports them on another node. Stop them on {node}, then restore them or move their configuration "
+    "files to another node of the quorate cluster. If they are no longer needed, reinstall {node}",
+    fr="Aucun membre ayant le quorum ne les signale sur un autre nœud. Arrêtez-les sur {node}, puis restaurez-les ou déplacez leurs "
+    "fichiers de configuration vers un autre nœud du cluster qui a le quorum. Si elles ne servent plus, réinstallez {node}",
+)
+STALE_GUESTS = Text(
+    code="reset.stale-guests",
+    en="{node} has outdated configuration files for guests that are now on other nodes: {guests}. The files are backed up and "
+    "deleted on {node} only. No disk is deleted, but local disks may hold data that was never replicated: "
+    "save it before {node} joins again",
+    fr="{node} a des fichiers de configuration périmés pour des machines désormais sur d'autres nœuds : {guests}. Ces fichiers "
+    "sont sauvegardés puis supprimés sur {node} uniquement. Aucun disque n'est supprimé, mais les disques locaux "
+    "peuvent contenir des données jamais répliquées : sauvegardez-les avant de réintégrer {node}",
+)
+RUNNING = Text(
+    code="reset.guests-running",
+    en="{node} reports {count} running {count:guest|guests}. These are on other nodes now and may be running twice: {guests}",
+    fr="{node} signale {count} {count:machine|machines} en marche. Celles-ci sont désormais sur d'autres nœuds et tournent "
+    "peut-être en double : {guests}",
+)
+STOP_GUESTS = Text(
+    en="Stop the guests on {node} or reboot it, then try again",
+    fr="Arrêtez les machines sur {node} ou redémarrez-le, puis réessayez",
+)
+STALE_STORAGES = Text(
+    code="reset.storage-detached",
+    en="{node} still mounts the cluster's shared storage: {storages}. The plan disables and unmounts it on {node} only",
+    fr="{node} monte encore le stockage partagé du cluster : {storages}. Le plan le désactive et le démonte sur {node} uniquement",
+)
+AWAIT_RECOVERY = Text(
+    en="Wait until the quorate cluster has recovered them on another node: /pve-cluster ha status",
+    fr="Attendez que le cluster qui a le quorum les ait repris sur un autre nœud : /pve-cluster ha status",
+)
+NO_PMXCFS = Text(
+    code="reset.pmxcfs-not-mounted",
+    en="/etc/pve is not mounted on {node}, so nobody knows whether it has guests",
+    fr="/etc/pve n'est pas monté sur {node} : personne ne sait s'il a des machines",
+)
+START_PMXCFS = Text(
+    en="On {node}: systemctl start pve-cluster, then ask again",
+    fr="Sur {node} : systemctl start pve-cluster, puis redemandez",
+)
+SHARED = Text(
+    code="reset.shared-storage-mounted",
+    en="{node} has shared storage mounted: {mounts}",
+    fr="{node} a du stockage partagé monté : {mounts}",
+)
+DETACH = Text(
+    en="Two clusters on one storage destroy each other's disks. Leave {node} out of that storage's nodes, then unmount it there",
+    fr="Deux clusters sur un même stockage détruisent leurs disques. Excluez {node} des nœuds de ce stockage, puis démontez-le",
+)
+SERVICES = Text(
+    code="reset.has-ha-services",
+    en="HA has services on {node}: {services}",
+    fr="La HA a des services sur {node} : {services}",
+)
+MOVE_SERVICES = Text(
+    en="Move them first, /pve-cluster maintenance enter {node} while it is in the ring; removing them from HA would lose their protection",
+    fr="Déplacez-les d'abord, /pve-cluster maintenance enter {node} tant qu'il est dans l'anneau ; les retirer de la HA leur ôterait sa protection",
+)
+LAST_NODE = Text(
+    code="reset.last-node",
+    en="{node} is all there is of the cluster {cluster}, which ends with this",
+    fr="{node} est tout le cluster {cluster}, qui prend fin avec ceci",
+)
+HEALTHY = Text(
+    code="reset.quorate-member",
+    en="{node} is a healthy member of a quorate ring",
+    fr="{node} est un membre sain d'un anneau qui a le quorum",
+)
+USE_REMOVE = Text(
+    en="To take it out for good: power it off, then run `remove {node}`. "
+    "This is for a node that is stuck or was removed",
+    fr="Pour le retirer : éteignez-le, puis lancez `remove {node}`. Ceci est pour un nœud bloqué ou déjà retiré",
+)
+IN_RING = Text(
+    code="reset.inquorate-member",
+    en="{node} is in a ring with {count} more, without quorum: its vote counts for getting it back",
+    fr="{node} est dans un anneau avec {count} autres, sans quorum : sa voix compte pour le retrouver",
+)
+RESTORE = Text(
+    en="Restore the quorum first: /pve-cluster expected", fr="Rétablissez d'abord le quorum : /pve-cluster expected"
+)
+LOSES_QUORUM = Text(
+    code="reset.would-lose-quorum",
+    en="Without {node} the rest loses the quorum: {left} would be left of {needed} needed",
+    fr="Sans {node} le reste perd le quorum : il resterait {left} sur les {needed} nécessaires",
+)
+READ_FAILED = Text(
+    code="reset.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
+)
+FACT_GUESTS = Text(en="which guests it has", fr="quelles machines il a")
+FACT_MOUNTS = Text(en="what is mounted there", fr="ce qui y est monté")
+FACT_SERVICES = Text(en="which HA services are there", fr="quels services HA y sont")
+FACT_RING = Text(en="whether its corosync is in a ring", fr="si son corosync est dans un anneau")
+BACKUP = Text(
+    code="reset.backup",
+    en="/etc/pve, /etc/corosync and the database are copied on the node first; the output says where",
+    fr="/etc/pve, /etc/corosync et la base sont d'abord copiés sur le nœud ; la sortie dit où",
+)
+CLUSTER_DATA_DELETED = Text(
+    code="reset.cluster-data-deleted",
+    en="Its copy of the other nodes' guests and of HA's list goes too: its own HA would take them over",
+    fr="Sa copie des machines des autres nœuds et de la liste de la HA part aussi : sa propre HA les reprendrait",
+)
+STORAGES = Text(
+    code="reset.storage-config-kept",
+    en="{node} keeps its storage.cfg: take shared storages out of it before guests are created there",
+    fr="{node} garde son storage.cfg : ôtez-en les stockages partagés avant d'y créer des machines",
+)
+SHARED_KEPT = Text(
+    code="reset.shared-storage-kept",
+    en="{node} keeps access to the cluster's shared storage: {storages}. Creating, destroying or backing up guests on {node} "
+    "can then destroy the cluster's disks or backups",
+    fr="{node} garde l'accès au stockage partagé du cluster : {storages}. Créer, détruire ou sauvegarder des machines sur {node} "
+    "peut alors détruire des disques ou des sauvegardes du cluster",
+)
+DISABLE = Text(
+    en="After the reset, join {node} again, or run `pvesm set ID --disable 1` there for each storage",
+    fr="Après la séparation, réintégrez {node} au cluster, ou lancez-y `pvesm set ID --disable 1` pour chaque stockage",
+)
+PAUSED = Text(
+    code="reset.services-paused",
+    en="HA, scheduled jobs and guest autostart are paused on {node} during the step, and new SSH logins as root fail. "
+    "The step does not start while the node's HA watchdog is armed",
+    fr="La HA, les tâches planifiées et le démarrage automatique des machines sont suspendus sur {node} pendant l'étape, et les "
+    "nouvelles connexions SSH de root échouent. L'étape ne démarre pas tant que le watchdog HA du nœud est armé",
+)
+CLUSTER_UNREACHABLE = Text(
+    code="reset.cluster-unreachable",
+    en="No other node says how the rest of the cluster is: {node} may be the last one that has its /etc/pve",
+    fr="Aucun autre nœud ne dit comment va le reste du cluster : {node} est peut-être le dernier à avoir son /etc/pve",
+)
+REST_WITHOUT_QUORUM = Text(
+    code="reset.cluster-not-quorate",
+    en="The rest has no quorum, which is needed to remove {node} afterwards",
+    fr="Le reste n'a pas de quorum, qu'il faut pour retirer {node} ensuite",
+)
+STILL_LISTED = Text(
+    code="reset.still-listed",
+    en="The rest still lists {node} and its vote: afterwards power it off, and /pve-cluster remove {node}",
+    fr="Le reste liste encore {node} et sa voix : ensuite éteignez-le, et /pve-cluster remove {node}",
+)

@@ -1,0 +1,210 @@
+"""reset NODE: take a node that is stuck or was removed out of its cluster, on its own side."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from shlex import quote
+
+from bot.actions.reset import stale
+from bot.actions.reset.facts import Args, Facts
+from bot.actions.reset.scripts import BACKUPS, separation_argv
+from bot.cluster.changes import guards
+from bot.cluster.host.identity import CONF
+from bot.cluster.host.mounts import SHARED
+from bot.cluster.quorum.votes import failure_tolerance
+from bot.core.action import Finding, Json, Report, Severity, Step, Votes
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+TIMEOUT_S = 300
+SETTLE_S = 30
+_NODE_ID = (
+    f"cat {CONF} | awk -v me=%s '"
+    '$1 == "node" { name = id = "" } $1 == "name:" { name = $2 } $1 == "nodeid:" { id = $2 } '
+    '$1 == "}" && name == me { print id; exit }'
+    "'"
+)
+# `find` fails where /etc/pve is away, and that ends the guard; findmnt(8): 1 is "nothing found".
+_FIND_GUESTS = """\
+vms=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
+cts=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
+found=$(printf '%%s\\n' $vms $cts)"""
+_NO_GUESTS = """\
+[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }
+! pgrep -x 'kvm|lxc-start' >/dev/null || { echo "guests run" >&2; exit 1; }"""
+_FIND_MOUNTS = f'found=$(findmnt --raw --noheadings --output TARGET --types {",".join(SHARED)}) || [ "$?" -eq 1 ]'
+_NO_MOUNTS = '[ -z "$found" ] || { echo "shared storage is mounted: $found" >&2; exit 1; }'
+_NO_SERVICES = """! grep -q '"node" *: *"%s"' /etc/pve/ha/manager_status 2>/dev/null || { echo "HA has services here" >&2; exit 1; }"""
+# watchdog-mux keeps this directory while it has a client, and resets the node once a client is silent for 60 s
+# (pve-ha-manager 5.2.0, watchdog-mux.c). The script silences both HA daemons.
+_NO_WATCHDOG = """[ ! -e /run/watchdog-mux.active ] || {
+  echo "the HA watchdog is armed and could reboot this node. With quorum: systemctl stop pve-ha-lrm pve-ha-crm." \\
+    "Without quorum: wait 2 minutes; the node may reboot. Then try again" >&2
+  exit 1
+}"""
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    return SUMMARY.format(node=args.node, cluster=facts.identity_of(args.node).cluster)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    title = SEPARATE.format(node=args.node)
+    guests, storages = stale.guests(args.node, facts), stale.storages(args.node, facts).values()
+    argv = separation_argv(args.node, *_bot_key(args.node, facts), guests=guests, storages=storages)
+    return (Step(args.node, title, argv, _guard(args.node, facts), timeout_s=TIMEOUT_S),)
+
+
+def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
+    """Of the bot, with which it is logged in there."""
+    logins = facts.keys.by_node.get(node)
+    return (logins.bot,) if logins and logins.bot else ()
+
+
+def _guard(node: NodeName, facts: Facts) -> str:
+    """That it is still the approved node, that nothing is on it, and that it is no quorate member."""
+    own, view = facts.identity_of(node), facts.view(node)
+    moved = stale.guests(node, facts)
+    return guards.build_guard(
+        guards.require_hostname(node),
+        *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF),
+        guards.require_output("node id", _NODE_ID % node, "" if own.node_id is None else own.node_id),
+        *(guards.require_ring(view) if view else (guards.require_corosync_stopped(),)),
+        _FIND_GUESTS % (node, node),
+        *_ignore(f".*/{id_}[.]conf" for id_ in moved),
+        _NO_GUESTS,
+        _FIND_MOUNTS,
+        *_ignore(target.replace(".", "[.]") for target in stale.storages(node, facts)),
+        _NO_MOUNTS,
+        # An outdated manager_status proves nothing; a new service would bring its guest's file.
+        *(() if stale.services(node, facts) else (_NO_SERVICES % node,)),
+        _NO_WATCHDOG,
+    )
+
+
+def _ignore(patterns: Iterable[str]) -> tuple[str, ...]:
+    """Return the guard line that drops the approved entries from $found, if there are any."""
+    approved = "|".join(patterns)
+    line = f"""found=$(printf '%s\\n' "$found" | grep -Evx {quote(approved)}) || [ "$?" -eq 1 ]"""
+    return (line,) if approved else ()
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    own, view, rest = facts.identity_of(args.node), facts.view(args.node), facts.other_views(args.node)
+    return {
+        "cluster": own.cluster,
+        "config_version": own.conf.version if own.conf else None,
+        "node": own.host,
+        "node_id": own.node_id,
+        "ring": [*sorted(view.member_ids)] if view else None,
+        "rest_quorate": rest.best.quorate if rest.best else None,
+        "rest_lists_it": args.node in rest.ids if rest.ids else None,
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    """Of the rest: the same before and after, for the node is not in its ring, and stays in its list."""
+    best = facts.other_views(args.node).best
+    if best is None:
+        return None, None
+    now = Votes(best.total, best.expected, best.needed, best.quorate, failure_tolerance(best))
+    return now, now
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node, backup=f"{BACKUPS}…")
+
+
+def confirmation_word(args: Args, _facts: Facts) -> str:
+    return args.node
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    node = args.node
+    if node not in after.identity.by_node:
+        return Report(
+            Severity.UNKNOWN, NO_ANSWER.format(node=node, why=after.identity.silent[node]), data={"standalone": None}
+        )
+    if not after.is_standalone(node):
+        return Report(Severity.BAD, NOT_STANDALONE.format(node=node), data={"standalone": False})
+    level, text = (
+        (Severity.GOOD, STANDALONE)
+        if _key_count(node, after) >= _key_count(node, before)
+        else (Severity.WARNING, FEWER_KEYS)
+    )
+    mounts = after.mounts.by_node.get(node)
+    if mounts and mounts.shared:
+        level, text = Severity.WARNING, STILL_MOUNTED.format(mounts=", ".join(mount.target for mount in mounts.shared))
+    listed = node in after.other_views(node).ids
+    return Report(
+        level,
+        text.format(node=node, keys=_key_count(node, after), before=_key_count(node, before)),
+        findings=_removal_findings(node, after) if listed else (),
+        next=(*(_removal_commands(node) if listed else ()), verbatim("/pve-cluster status")),
+        data={"standalone": True, "keys": _key_count(node, after), "still_listed": listed},
+    )
+
+
+def _key_count(node: NodeName, facts: Facts) -> int:
+    return facts.keys.by_node[node].count if node in facts.keys.by_node else 0
+
+
+def _removal_findings(node: NodeName, after: Facts) -> tuple[Finding, ...]:
+    best = after.other_views(node).best
+    found = (Finding(Severity.NOTE, LISTED.format(node=node)),)
+    return found if best and best.quorate else (*found, Finding(Severity.WARNING, FIRST_QUORUM))
+
+
+def _removal_commands(node: NodeName) -> tuple[Text, ...]:
+    return POWER_OFF.format(node=node), verbatim(f"/pve-cluster remove {node}")
+
+
+SUMMARY = Text(
+    en="Separate {node} from the cluster {cluster}: it will stand alone, without guests",
+    fr="Séparer {node} du cluster {cluster} : il sera autonome, sans machines",
+)
+SEPARATE = Text(
+    en="Back up, then take {node} out of its cluster, in one script that runs by itself",
+    fr="Sauvegarder, puis sortir {node} de son cluster, en un seul script autonome",
+)
+UNDO = Text(
+    en="As long as the others list it, on {node}, with the directory that the output names: systemctl stop pve-cluster; "
+    "cp -a {backup}/etc-corosync/. /etc/corosync/; rm -rf /var/lib/pve-cluster; cp -a {backup}/var-lib-pve-cluster "
+    "/var/lib/pve-cluster; systemctl start pve-cluster corosync. With a QDevice: systemctl enable --now corosync-qdevice",
+    fr="Tant que les autres le listent, sur {node}, avec le dossier que la sortie nomme : systemctl stop pve-cluster ; "
+    "cp -a {backup}/etc-corosync/. /etc/corosync/ ; rm -rf /var/lib/pve-cluster ; cp -a {backup}/var-lib-pve-cluster "
+    "/var/lib/pve-cluster ; systemctl start pve-cluster corosync. Avec un QDevice : systemctl enable --now corosync-qdevice",
+)
+NO_ANSWER = Text(
+    en="{node} gives no answer, so whether it stands alone is unknown: {why}",
+    fr="{node} ne répond pas, on ne sait donc pas s'il est autonome : {why}",
+)
+NOT_STANDALONE = Text(
+    en="{node} does not stand alone: the output of the step says where it stopped",
+    fr="{node} n'est pas autonome : la sortie de l'étape dit où elle s'est arrêtée",
+)
+STANDALONE = Text(
+    en="{node} stands alone, and {keys} keys may log in there", fr="{node} est autonome, et {keys} clés y donnent accès"
+)
+STILL_MOUNTED = Text(
+    en="{node} stands alone, but shared storage is still mounted: {mounts}. Unmount it before creating guests there",
+    fr="{node} est autonome, mais du stockage partagé est encore monté : {mounts}. Démontez-le avant d'y créer des machines",
+)
+FEWER_KEYS = Text(
+    en="{node} stands alone, but only {keys} keys may log in there; before, {before}",
+    fr="{node} est autonome, mais seulement {keys} clés y donnent accès ; avant, {before}",
+)
+LISTED = Text(
+    code="reset.removal-pending",
+    en="The others still list {node} and expect its vote",
+    fr="Les autres listent encore {node} et attendent sa voix",
+)
+FIRST_QUORUM = Text(
+    code="reset.removal-needs-quorum",
+    en="That needs quorum, which they do not have: /pve-cluster expected",
+    fr="Il y faut le quorum, qu'ils n'ont pas : /pve-cluster expected",
+)
+POWER_OFF = Text(
+    en="Power {node} off: a node that is up is not taken out of the list",
+    fr="Éteignez {node} : un nœud allumé n'est pas ôté de la liste",
+)

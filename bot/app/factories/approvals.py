@@ -1,0 +1,316 @@
+"""Builds what asks, decides and runs requests, of the real parts. With wiring, the only place that knows them all."""
+
+from __future__ import annotations
+
+import os
+import secrets
+import socket
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Protocol
+
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import attachments, base, signing
+from bot.app.factories.attachments import AttachmentBuilder
+from bot.app.factories.base import SHELL_TEAM, Connect, ShellDirectory
+from bot.app.verify_ledger import Verifier
+from bot.approvals.messages import InboundCommand
+from bot.approvals.request import Request
+from bot.approvals.requirements import ApprovalRequirements
+from bot.commands import policy
+from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
+from bot.commands.result import Response
+from bot.config.loader import Config, resolve_secret
+from bot.core.action import Json, Report
+from bot.core.events import Event, EventType
+from bot.core.i18n import Language, Text
+from bot.core.identity import Account, User
+from bot.core.names import ClusterName
+from bot.core.redact import redact
+from bot.services import requests_command
+from bot.services.approval_service import ApprovalService, UserLookup
+from bot.services.audit.action import NAME as AUDIT
+from bot.services.audit.service import AuditService
+from bot.services.clock import monotonic_us, now_us
+from bot.services.execution.local_dispatcher import LocalDispatcher
+from bot.services.execution.retry import RetryScheduler
+from bot.services.execution.runner import Runner
+from bot.services.execution.step_monitor import StepMonitor
+from bot.services.inbox_worker import CommandHandler, HandledCommand
+from bot.services.monitoring.post_run import INTERVAL_S, DriftCheck, Reminders, ReminderSchedule
+from bot.services.periodic import InterruptibleSleep, PeriodicTask
+from bot.services.request_timers import RequestTimers
+from bot.services.requests_command import CardPoster, RequestsHandler
+from bot.slack.api.client import sync_client
+from bot.slack.api.directory import DirectorySnapshot, SlackDirectory
+from bot.slack.outbound.notices import RequestNotices
+from bot.slack.outbound.uploads import FileGenerator
+from bot.slack.views.modals import fits_in_modal
+
+Clock = Callable[[], int]
+ID_ALPHABET = "23456789abcdefghjkmnpqrstuvwxyz"  # none is mistaken for another when read aloud
+
+
+@dataclass(frozen=True)
+class CombinedDirectory:
+    """People in Slack, and at the server's shell."""
+
+    slack: SlackDirectory
+    operators: ShellDirectory
+
+    def who(self, account: Account) -> User:
+        return self.operators.who(account) if account.team == SHELL_TEAM else self.slack.who(account)
+
+    def who_now(self, account: Account) -> User:
+        return self.operators.who(account) if account.team == SHELL_TEAM else self.slack.who_now(account)
+
+    def look_up(
+        self, workflow: CommandProcessor, request: Request, accounts: Sequence[Account], glass_group: str
+    ) -> UserLookup:
+        """Start uncached lookups of *accounts*, and of only those groups that a decision on *request* depends on."""
+        plan = request.plan
+        cluster = ClusterName(plan.cluster) if plan.cluster else None
+        groups = request.demand.groups | (workflow.demand_now(plan) or request.demand).groups | {glass_group}
+        groups |= policy.requester_groups(plan.action, plan.verb, cluster, workflow.rules)
+        snapshot = DirectorySnapshot(self.slack, groups, fresh=True)
+        snapshot.prefetch(account for account in accounts if account.team != SHELL_TEAM)
+        return lambda account: self.operators.who(account) if account.team == SHELL_TEAM else snapshot.who(account)
+
+
+class Dispatcher(Protocol):
+    """Has every approved request run, now and after whatever happened."""
+
+    def start(self) -> None: ...
+
+    def wake(self) -> None:
+        """Look now: something may have become due."""
+
+    def amiss(self) -> Text | None:
+        """Why no approved request is run now, or None."""
+
+    def end(self) -> None:
+        """Look no more, and wait for nothing; `close` follows."""
+
+    def close(self) -> None:
+        """Leave what runs to its node, and end."""
+
+
+@dataclass(frozen=True)
+class ApprovalServices:
+    docket: store.SqlRequestRepository
+    cards: store.SqlCards
+    judge: ApprovalService
+    clerk: CommandHandler
+    dispatcher: Dispatcher
+    sweep: RequestTimers
+    watch: PeriodicTask
+    people: CombinedDirectory
+    notices: RequestNotices
+    gate: store.RestoreGate
+    audit: AuditService
+    make: FileGenerator
+    drafts: store.SqlDrafts
+
+    def language_of(self, user: str) -> Language:
+        """What a Slack user reads, as far as Slack says."""
+        return self.people.slack.language_of(user)
+
+    def ask(self, asked: InboundCommand) -> Response:
+        """A read that a form wants to show: recorded like any other command."""
+        self.judge.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
+        done = self.clerk.handle(asked)
+        self.judge.record(done.event)
+        return done.answer
+
+
+@dataclass(frozen=True)
+class Dependencies:
+    """Where times, numbers, the docket and the judge come from."""
+
+    now_us: Clock = now_us
+    new_id: Callable[[], str] = field(default_factory=lambda: new_request_id)
+    docket: Callable[..., store.SqlRequestRepository] = store.SqlRequestRepository
+    judge: Callable[..., ApprovalService] = ApprovalService
+
+
+def build_approval_services(
+    config: Config,
+    engine: Engine,
+    clusters: Mapping[ClusterName, Cluster],
+    workflow: CommandProcessor,
+    slack: SlackDirectory,
+    origin: Dependencies | None = None,
+) -> ApprovalServices:
+    """Nothing is started yet."""
+    made = origin or Dependencies()
+    clock, glass, language = made.now_us, config.break_glass, config.slack.language
+    people = CombinedDirectory(slack, ShellDirectory(config, language))
+    notices = RequestNotices(clock, language, glass.channel if glass else "", slack.remembered_language_of)
+    gate = signing.build_restore_gate(config, engine)
+    docket = made.docket(
+        engine, clock, _approval_hook(engine), notices.ended, gate.require, stamp=signing.build_row_mac(config)
+    )
+    cards, pause = store.SqlCards(engine), InterruptibleSleep()
+    glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
+    look_up = partial(people.look_up, workflow)
+    judge = made.judge(
+        docket, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
+    )
+    audit = _build_audit_service(config, engine, workflow, slack, clock)
+    exports = attachments.build_export_service(config, engine, audit, people.who_now, gate.require_now)
+    workflow = with_local_handlers(
+        workflow, RequestsHandler(docket, judge, card_poster(cards, clock), workflow.rules), exports.answer
+    )
+    workflow = replace(workflow, carried_out={AUDIT: exports.execute})
+    clerk = CommandHandler(workflow, people, slack, judge, clock, made.new_id, language, fits_in_modal)
+    follower = _build_step_monitor(config, clusters, pause)
+    runner = Runner(
+        docket, workflow, people, notices.tell, follower, pause.sleep, new_worker_id(), glass_group, look_up
+    )
+    sweep = RequestTimers(docket, workflow, notices.remind, slack.called, cards.places)
+    dispatcher = _build_dispatcher(docket, RetryScheduler(runner.run, clock), sweep, pause)
+    watch = _build_post_run_task(config, docket, workflow, notices, clock, pause)
+    make, drafts = AttachmentBuilder(exports.write_files).make, store.SqlDrafts(engine, clock)
+    return ApprovalServices(
+        docket, cards, judge, clerk, dispatcher, sweep, watch, people, notices, gate, audit, make, drafts
+    )
+
+
+def _build_audit_service(
+    config: Config, engine: Engine, workflow: CommandProcessor, slack: SlackDirectory, clock: Clock
+) -> AuditService:
+    setting, record = base.audit_settings(config, workflow), store.SqlLedger(engine, clock).record
+    return AuditService(
+        store.SqlRecords(engine), record, setting, clock, slack.require_ours_now, build_verifier(config, engine)
+    )
+
+
+def build_verifier(config: Config, engine: Engine) -> Callable[[], Report]:
+    verifier = Verifier(engine.url.render_as_string(hide_password=False), partial(signing.load_trust, config))
+    return lambda: verifier.verify().report
+
+
+def _build_step_monitor(
+    config: Config, clusters: Mapping[ClusterName, Cluster], pause: InterruptibleSleep
+) -> StepMonitor:
+    hands = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
+    folder, language = config.folder, config.slack.language
+    return StepMonitor(hands, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language)
+
+
+def _build_post_run_task(
+    config: Config,
+    docket: store.SqlRequestRepository,
+    workflow: CommandProcessor,
+    notices: RequestNotices,
+    clock: Clock,
+    pause: InterruptibleSleep,
+) -> PeriodicTask:
+    """Whether what was done still holds, and who is reminded of what lasts."""
+    pace = ReminderSchedule(config.reminders.first_h * 3600, config.reminders.then_every_h * 3600)
+    reminders = Reminders(docket, workflow, notices.still, clock, pace, pause.sleep)
+    return PeriodicTask(
+        (DriftCheck(docket, workflow, notices.tell, clock, pause.sleep).check_all, reminders.check_all), INTERVAL_S
+    )
+
+
+def _approval_hook(engine: Engine) -> store.ApprovalHook:
+    """What happens to a request in the transaction that approves it."""
+    if engine.dialect.name == "sqlite":
+        return lambda _connection, _request: None
+    from bot.store.repositories.jobs import JobQueue  # of the extra `postgres`
+
+    return JobQueue().on_approved
+
+
+def _build_dispatcher(
+    docket: store.SqlRequestRepository, attempts: RetryScheduler, sweep: RequestTimers, pause: InterruptibleSleep
+) -> Dispatcher:
+    if docket.engine.dialect.name == "sqlite":
+        return LocalDispatcher(docket, attempts, sweep.fire_due_timers, pause)
+    from bot.app.postgres_dispatcher import PostgresDispatcher  # of the extra `postgres`
+
+    return PostgresDispatcher(docket.engine, attempts, sweep.fire_due_timers, pause)
+
+
+def run_shell_command(
+    config: Config, engine: Engine, asked: InboundCommand, language: Language, connect: Connect | None = None
+) -> HandledCommand:
+    """From the server's shell, beside a running bot: recorded, done, recorded again; only then is it shown."""
+    ledger = store.SqlLedger(engine, now_us)
+    docket = replace(build_shell_repository(config, engine), require=signing.build_restore_gate(config, engine).require)
+    ledger.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
+    operators = ShellDirectory(config, language)
+    outside = LazyApproverDirectory(config)
+    with base.open_clusters(config, connect) as known:
+        workflow = base.build_processor(config, known)
+        alarm = lambda _request, _said: ()  # noqa: E731 - one use: no glass is broken at the shell
+        judge = ApprovalService(docket, operators, ledger.record, alarm, rules=workflow, channels=outside)
+        setting = base.audit_settings(config, workflow)
+        audit = AuditService(
+            store.SqlRecords(engine),
+            ledger.record,
+            setting,
+            now_us,
+            outside.require_ours_now,
+            build_verifier(config, engine),
+        )
+        requests = RequestsHandler(docket, judge, card_poster(store.SqlCards(engine), now_us), workflow.rules)
+        workflow = with_local_handlers(workflow, requests, audit.answer)
+        done = CommandHandler(
+            workflow, operators, outside, judge, now_us, new_request_id, language, fits_in_modal
+        ).handle(asked)
+    if done.filing is None:
+        ledger.record(done.event)
+    else:
+        docket.file(done.filing, done.event)
+    return done
+
+
+def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:
+    """What is ended there is told in Slack by the bot that runs."""
+    tidings = RequestNotices(now_us, config.slack.language).ended
+    return store.SqlRequestRepository(engine, now_us, tidings=tidings, stamp=signing.build_row_mac(config))
+
+
+def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
+    """With what is answered from the bot's own records."""
+    answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit}
+    return replace(workflow, own={**answers, **workflow.own})
+
+
+def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:
+    return lambda id_, place: cards.put_up(id_, place, now_us=clock())
+
+
+@dataclass(frozen=True)
+class LazyApproverDirectory:
+    """Asks Slack only when somebody must approve: reading at the shell needs no token."""
+
+    config: Config
+
+    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
+        return self._slack().of(demand, channel)
+
+    def require_ours_now(self, channel: str) -> None:
+        self._slack().require_ours_now(channel)
+
+    def _slack(self) -> SlackDirectory:
+        settings = base.slack_settings(self.config)
+        return SlackDirectory(sync_client(settings), settings, now_us)
+
+
+def _received_detail(asked: InboundCommand) -> dict[str, Json]:
+    return {"key": asked.key, "line": redact(asked.line), "via": asked.via}
+
+
+def new_worker_id() -> str:
+    return f"{socket.gethostname()}:{os.getpid()}:{secrets.token_hex(3)}"
+
+
+def new_request_id() -> str:
+    """Ten letters and digits: it names units on nodes, and people read it to each other."""
+    return "".join(secrets.choice(ID_ALPHABET) for _ in range(10))

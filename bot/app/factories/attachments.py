@@ -1,0 +1,91 @@
+"""MERGED
+
+Makes the files that come with answers, each by who can: pictures are drawn, events are taken out of the ledger.
+
+Builds what takes events out of the ledger for people in Slack, of the configuration. With wiring, it knows the real parts.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from pathlib import Path
+
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import signing
+from bot.config.loader import Config
+from bot.connectors.charts.renderer import ChartRenderer
+from bot.core.i18n import Text, UserError
+from bot.core.identity import Account, User
+from bot.core.timeparse import format_iso_utc
+from bot.ledger.checkpoint import Signer
+from bot.services.audit.args import Format
+from bot.services.audit.export_service import ExportService, ExportSpec
+from bot.services.audit.service import AuditService
+from bot.slack.views.checkpoints import CheckpointNotices
+from bot.store.ledger.export import VERIFIER, write_plain, write_signed
+
+Export = Callable[[str, Path], Sequence[Path]]
+"""Writes what is wanted into a folder. Raises `Refused` for who may no longer have it, or if it cannot be written."""
+
+
+@dataclass(frozen=True)
+class AttachmentBuilder:
+    export: Export
+    drawings: ChartRenderer = field(default_factory=ChartRenderer)
+
+    def make(self, maker: str, of: str, folder: Path) -> Sequence[Path]:
+        return self.export(of, folder) if maker == "export" else self._draw(of, folder)
+
+    def _draw(self, of: str, folder: Path) -> Sequence[Path]:
+        file = folder / f"{json.loads(of)['picture']}.png"
+        file.write_bytes(self.drawings.png(of))
+        return (file,)
+
+
+def build_export_service(
+    config: Config, engine: Engine, audit: AuditService, who_now: Callable[[Account], User], require: Callable[[], None]
+) -> ExportService:
+    """*require* raises `Refused` while nothing may be signed."""
+    signer = signing.load_signer(config)
+    written = ExportFileWriter(engine, store.SqlCheckpoints(engine, audit.now_us), signer)
+    witness = CheckpointNotices(audit.now_us, config.slack.language, config.audit.channel or "")
+
+    def sign() -> int:
+        require()
+        assert signer is not None  # noqa: S101 - else nobody calls this
+        signed = written.checkpoints.sign(signer, witness.anchored)
+        assert signed is not None  # noqa: S101 - of no age, so there is one
+        return signed.checkpoint.number
+
+    return ExportService(audit, who_now, written.write, sign if signer else None)
+
+
+@dataclass(frozen=True)
+class ExportFileWriter:
+    engine: Engine
+    checkpoints: store.SqlCheckpoints
+    signer: Signer | None
+
+    def write(self, sealed: ExportSpec, folder: Path) -> Sequence[Path]:
+        """The events, and what verifies them where they are signed."""
+        moment = format_iso_utc(sealed.inquiry.until_us or 0).replace(":", "")
+        path = folder / f"audit-{moment}.{sealed.format.value}"
+        only = store.query_condition(sealed.inquiry)
+        if sealed.format is not Format.JSONL or self.signer is None:
+            write_plain(self.engine, path, sealed.format.value, only)
+            return (path,)
+        signed = self.checkpoints.by_number(sealed.checkpoint)
+        if signed.checkpoint.key_id != self.signer.key_id:
+            raise UserError(OTHER_KEY)
+        write_signed(self.engine, path, store.SignedExport(signed, self.signer.public, only))
+        return path, folder / VERIFIER
+
+
+OTHER_KEY = Text(
+    en="the ledger is signed by another key since: ask again",
+    fr="le registre est signé par une autre clé depuis : redemandez",
+)

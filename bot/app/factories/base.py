@@ -1,0 +1,356 @@
+"""MERGED
+
+People at the server's shell: `do` acts as the person to whom [people] maps the login.
+
+Build the real parts from the configuration and hand them to each other. The only place that knows them all.
+"""
+
+from __future__ import annotations
+
+import socket
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from bot import store
+from bot.actions import load_actions
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.gather import ApiReader
+from bot.commands.help import with_help
+from bot.commands.node_reads import NodeRead, list_node_reads
+from bot.commands.policy import Rule
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.config.loader import Config, database_url, load, resolve_token
+from bot.config.schema import (
+    ClusterSshTable,
+    ClusterTable,
+    GroupTable,
+    JumpHostTable,
+    NodeTable,
+    PersonTable,
+    PolicyTable,
+    QnetdTable,
+)
+from bot.connectors.ssh.nodes import Login, SshNodes, SshProbe
+from bot.core.action import Action, CommandResult, Json, NodeUnreachableError, RemoteCommand
+from bot.core.events import Event, EventType
+from bot.core.i18n import Language
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import ClusterName, NodeName
+from bot.ledger.config_events import FlatConfig, flatten
+from bot.services import requests_command
+from bot.services.audit.action import ACTION as AUDIT
+from bot.services.audit.permissions import ReadPermissions
+from bot.services.audit.service import AuditSettings
+from bot.services.clock import advance_to, now_us, system_time_us
+from bot.slack.api.settings import Group, SlackSettings
+
+SHELL_TEAM = "os"
+
+
+@dataclass(frozen=True)
+class ShellDirectory:
+    """Knows the configuration only: a Slack user group's members are not known here, so it opens nothing."""
+
+    config: Config
+    language: Language = "en"
+
+    def who(self, account: Account) -> User:
+        name = next((name for name, one in self.config.people.items() if account.user in one.logins), None)
+        if name is None:
+            return User(account, str(account), account.user, MembershipStatus.UNMAPPED, self.language)
+        groups = frozenset(group for group in self.config.groups if self._is_in(name, group))
+        return User(account, name, name, MembershipStatus.OPERATOR, self.language, groups)
+
+    def who_now(self, account: Account) -> User:
+        return self.who(account)
+
+    def _is_in(self, name: str, group: str) -> bool:
+        members = self.config.groups[group].people
+        return name in members or bool(self.config.people[name].accounts & members)
+
+
+Connect = Callable[[str, int, float], socket.socket]
+
+
+def load_config(path: Path) -> Config:
+    """Raise `BadConfig` with every mistake in the file, also a rule for an action that there is not."""
+    return load(path, with_help(all_actions()).keys())
+
+
+@contextmanager
+def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Mapping[ClusterName, Cluster]]:
+    """The configured clusters, their connections opened when first needed and all closed at the end."""
+    nodes = {name: _nodes(config, table, connect) for name, table in config.clusters.items()}
+    try:
+        yield {
+            ClusterName(name): Cluster(
+                ClusterName(name),
+                nodes[name],
+                table.channels,
+                _api(config, table, nodes[name]),
+                nodes[name],
+                _secrets(table),
+                table.default,
+                tuple(external_logins(config, table)),
+            )
+            for name, table in config.clusters.items()
+        }
+    finally:
+        for one in nodes.values():
+            one.close()
+
+
+def _nodes(config: Config, table: ClusterTable, connect: Connect | None) -> SshNodes:
+    return SshNodes(
+        node_logins(config, table), beside=external_logins(config, table), now_us=system_time_us, connect=connect
+    )
+
+
+def _secrets(table: ClusterTable) -> dict[str, str]:
+    """What steps may read, by name; the references, never the secrets."""
+    plugins = {
+        plugin: "\n".join(f"{key}={each}" for key, each in values.items()) for plugin, values in table.acme.items()
+    }
+    own = {"root_password": table.root_password} if table.root_password else {}
+    return {**own, **{f"acme.{plugin}": lines for plugin, lines in plugins.items()}}
+
+
+def _api(config: Config, table: ClusterTable, nodes: SshNodes) -> ApiReader | None:
+    """Raise `BadConfig` if its token is not where it is said to be."""
+    if table.api is None:
+        return None
+    # requests and proxmoxer take a while to load; most installations do without.
+    from bot.connectors.pve_api.nodes import ApiLogin, ApiNodes
+
+    api, own = table.api, resolve_token(table.api.token_secret, config.folder)
+    return ApiNodes(
+        {
+            NodeName(node.name): ApiLogin(
+                node.host,
+                api.token_id,
+                own,
+                api.fingerprints.get(node.name, ""),
+                connect=nodes.tunnel(NodeName(node.name)),
+            )
+            for node in table.nodes
+        }
+    )
+
+
+def node_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Login]:
+    return {NodeName(node.name): _login(config, cluster.ssh, node) for node in cluster.nodes}
+
+
+def external_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Login]:
+    """The hosts that are none of its nodes: that of its QDevice, if its login is configured."""
+    host = cluster.qnetd
+    if host is None:
+        return {}
+    given = {key: value for key in ClusterSshTable.model_fields if (value := getattr(host, key)) is not None}
+    return {NodeName(host.name): _login(config, cluster.ssh.model_copy(update=given), host)}
+
+
+def _login(config: Config, own: ClusterSshTable, node: NodeTable | QnetdTable | JumpHostTable) -> Login:
+    general = config.ssh
+    jump = general.jump if own.jump is None else own.jump
+    return Login(
+        host=node.host,
+        port=node.port,
+        user=own.user or general.user,
+        key=own.key or general.key,
+        known_hosts=own.known_hosts or general.known_hosts,
+        fingerprints=node.fingerprints,
+        sudo=general.sudo if own.sudo is None else own.sudo,
+        connect_timeout_s=general.connect_timeout_s,
+        auth_timeout_s=general.login_timeout_s,
+        keepalive_s=round(general.keepalive_s),
+        channels=general.max_sessions,
+        jump=_jump_login(config, general.jump_hosts[jump]) if jump else None,
+        agent=general.agent if own.agent is None else own.agent,
+        agent_socket=general.agent_socket,
+        any_agent_key=own.key is None and "key" not in general.model_fields_set,
+    )
+
+
+def _jump_login(config: Config, host: JumpHostTable) -> Login:
+    own = host.model_dump(include=set(ClusterSshTable.model_fields))
+    return _login(config, ClusterSshTable().model_copy(update=own), host)
+
+
+Answers = dict[NodeRead, CommandResult | NodeUnreachableError]
+
+
+def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[tuple[str, SshProbe, Answers]]:
+    """For `check`: each cluster's nodes, looked at side by side, and what a sound one answers to all that is needed;
+    and the hosts beside it.
+    """
+    for name, table in config.clusters.items():
+        nodes = _nodes(config, table, connect)
+        try:
+            yield from ((name, probe, answers) for probe, answers in _probe_nodes(nodes))
+        finally:
+            nodes.close()
+
+
+def _probe_nodes(nodes: SshNodes) -> list[tuple[SshProbe, Answers]]:
+    questions, probes = list_node_reads(load_actions()), nodes.probes()
+    sound = [(probe.node, one) for probe in probes if _is_reachable_node(nodes, probe) for one in questions]
+    answers = nodes.ask([RemoteCommand(node, one.argv) for node, one in sound])
+    by_node: dict[NodeName, Answers] = {probe.node: {} for probe in probes}
+    for (node, one), answer in zip(sound, answers, strict=True):
+        by_node[node][one] = answer
+    return [(probe, by_node[probe.node]) for probe in probes]
+
+
+def _is_reachable_node(nodes: SshNodes, probe: SshProbe) -> bool:
+    return probe.problem is None and probe.node in nodes.names
+
+
+def all_actions() -> dict[str, Action]:
+    own = (requests_command.ACTION, AUDIT)
+    return {**load_actions(), **{action.name: action for action in own}}
+
+
+def build_processor(config: Config, known: Mapping[ClusterName, Cluster]) -> CommandProcessor:
+    return CommandProcessor(known, with_help(all_actions()), tuple(_rule(rule) for rule in config.policy))
+
+
+def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
+    people = {name: _accounts(person) for name, person in config.people.items()}
+    rights = ReadPermissions(config.audit.reading.everybody, config.audit.reading.groups)
+    clusters, actions = frozenset(flow.clusters), frozenset(flow.actions)
+    channels = frozenset({config.audit.channel or ""} - {""}).union(*(one.channels for one in flow.clusters.values()))
+    return AuditSettings(clusters, actions, people, rights, config.audit.reading.timezone, flow.rules, channels)
+
+
+def config_snapshot(config: Config) -> FlatConfig:
+    """All that it says, each value under its key; secrets stand there as references."""
+    return flatten({key: _json(value) for key, value in config.model_dump(exclude={"folder"}).items()})
+
+
+def _json(value: object) -> Json:
+    """What stands in no order, in one order."""
+    match value:
+        case None | bool() | int():
+            return value
+        case Mapping():
+            return {str(key): _json(one) for key, one in value.items()}
+        case set() | frozenset():
+            return sorted((_json(one) for one in value), key=str)
+        case list() | tuple():
+            return [_json(one) for one in value]
+    return str(value)
+
+
+def _accounts(person: PersonTable) -> frozenset[str]:
+    """All names under which the ledger may have them."""
+    return frozenset(map(_short, person.accounts)) | {f"os/{login}" for login in person.logins}
+
+
+def _rule(table: PolicyTable) -> Rule:
+    return Rule(
+        actions=table.actions,
+        clusters=table.clusters,
+        risks=table.risks,
+        groups=table.groups,
+        approvals=tuple(ApproverQuota(one.group, one.count) for one in table.approvals),
+        reason=table.reason,
+        ticket=table.ticket,
+        typed=table.typed,
+        hours=table.hours,
+        approve_within_s=_seconds(table.approve_within_min),
+        execute_within_s=_seconds(table.execute_within_min),
+        cooldown_s=table.cooldown_min * 60,
+        escalate_to=table.escalate_to,
+    )
+
+
+def _seconds(minutes: int | None) -> int | None:
+    return None if minutes is None else minutes * 60
+
+
+def slack_settings(config: Config) -> SlackSettings:
+    """Raise `BadConfig` if a secret is not where it is said to be."""
+    slack, folder = config.slack, config.folder
+    needed = slack.app_token if slack.transport == "socket" else slack.signing_secret
+    people = {_short(account): name for name, person in config.people.items() for account in person.accounts}
+    return SlackSettings(
+        bot_token=resolve_token(slack.bot_token, folder),
+        app_token=resolve_token(needed, folder) if needed and slack.transport == "socket" else None,
+        signing_secret=resolve_token(needed, folder) if needed and slack.transport == "http" else None,
+        base_url=slack.base_url,
+        language=slack.language,
+        teams=slack.teams,
+        people=people,
+        groups={name: _group(config, group) for name, group in config.groups.items()},
+        channels=_channels(config),
+        unused_groups=frozenset(config.groups) - _permission_groups(config),
+    )
+
+
+def _permission_groups(config: Config) -> set[str]:
+    """Return the groups on which a Slack user's permissions depend."""
+    used = {*config.audit.reading.groups, *([config.break_glass.group] if config.break_glass else [])}
+    for table in config.policy:
+        used |= {*table.groups, *(approval.group for approval in table.approvals)}
+    return used
+
+
+def _channels(config: Config) -> frozenset[str]:
+    """All where the bot says something."""
+    watches = (cluster.watch.channel for cluster in config.clusters.values() if cluster.watch)
+    told = frozenset(filter(None, (*oversight_channels(config), *watches)))
+    return told.union(*(cluster.channels for cluster in config.clusters.values()))
+
+
+def oversight_channels(config: Config) -> tuple[str, ...]:
+    """The channels whose people watch over the bot: of a broken glass, and of the ledger."""
+    return tuple(table.channel for table in (config.break_glass, config.audit) if table and table.channel)
+
+
+def _group(config: Config, group: GroupTable) -> Group:
+    by_name = {
+        _short(account) for name in group.people & config.people.keys() for account in config.people[name].accounts
+    }
+    return Group(
+        frozenset(by_name | {_short(account) for account in group.people - config.people.keys()}), group.usergroups
+    )
+
+
+def _short(account: str) -> str:
+    """`TEAM/USER` of `ENTERPRISE/TEAM/USER`."""
+    return "/".join(account.split("/")[-2:])
+
+
+def upgrade(config: Config) -> None:
+    store.upgrade(database_url(config), now_us)
+
+
+def require_head(config: Config) -> None:
+    """Raise `Refused` unless the database has the tables and guards of this version."""
+    store.require_current_schema(database_url(config))
+
+
+@dataclass(frozen=True)
+class LedgerSession:
+    """What `do` and `audit` need beside a running bot: they insert and read, nothing else."""
+
+    config: Config
+    ledger: store.SqlLedger
+
+    @classmethod
+    @contextmanager
+    def open(cls, config: Config) -> Iterator[LedgerSession]:
+        """Raise `Refused` unless the database is at this version and can be written."""
+        engine = store.open_checked_engine(database_url(config))
+        try:
+            advance_to(store.last_event_us(engine))
+            yield cls(config, store.SqlLedger(engine, now_us))
+        finally:
+            engine.dispose()
+
+    def record_read(self, account: Account, what: str) -> None:
+        """Reading the ledger is in the ledger."""
+        self.ledger.record(Event(EventType.AUDIT_READ, str(account), outcome="answered", detail={"what": what}))

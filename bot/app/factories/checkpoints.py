@@ -1,0 +1,73 @@
+"""Builds what seals the ledger, of the configuration. With wiring, the only place that knows the real parts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import structlog
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import signing
+from bot.approvals.repository import RequestRepository
+from bot.config.loader import Config, resolve_token
+from bot.connectors.anchors import WebhookAnchor
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text
+from bot.core.units import MINUTE_US
+from bot.services.checkpointer import Checkpointer, CheckpointMessages
+from bot.services.clock import now_us
+from bot.services.periodic import PeriodicTask
+from bot.slack.views.checkpoints import CheckpointNotices
+from bot.store.ledger.restore_gate import READ_ONLY
+
+log = structlog.get_logger()
+INTERVAL_S = 5.0  # how soon after a run its receipt is there
+
+
+def build_checkpointer(
+    config: Config, engine: Engine, docket: RequestRepository, is_open: Callable[[], bool] | None = None
+) -> Checkpointer | None:
+    """None: nothing is signed here. *is_open*: of a gate that is there already."""
+    own, table = signing.load_signer(config), config.audit
+    if own is None:
+        return None
+    witness = CheckpointNotices(now_us, config.slack.language, table.channel or "")
+    return Checkpointer(
+        checkpoints=store.SqlCheckpoints(engine, now_us),
+        anchoring=store.SqlAnchoring(engine, now_us),
+        docket=docket,
+        signer=own,
+        every_us=table.every_min * MINUTE_US,
+        words=CheckpointMessages(witness.anchored, witness.receipt, witness.broken),
+        record=store.SqlLedger(engine, now_us).record,
+        file=signing.file_anchor(config),
+        webhook=WebhookAnchor(resolve_token(table.webhook, config.folder)) if table.webhook else None,
+        is_open=is_open or signing.build_restore_gate(config, engine).is_open,
+    )
+
+
+def build_task(made: Checkpointer | None) -> PeriodicTask:
+    return PeriodicTask(made.periodic_jobs if made else (), INTERVAL_S)
+
+
+def health_error(made: Checkpointer | None) -> str | None:
+    """What keeps checkpoints from where they must be, if anything does, or somebody who tried."""
+    if made is None:
+        return None
+    waiting = [WAITS.format(place=place, why=why) for place, why in sorted(made.why.items())]
+    return "; ".join(one.render("en") for one in [*waiting, *made.anchoring.altered.values()]) or None
+
+
+def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> None:
+    """That the database is in doubt is in its ledger, in the log, and in the audit channel."""
+    log.error("nothing can be changed, only read", why=reason.render("en"))
+    event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="doubt", detail={"problem": reason.render("en")})
+    witness = CheckpointNotices(now_us, config.slack.language, config.audit.channel or "")
+    store.SqlLedger(engine, now_us).record(event, witness.broken(READ_ONLY.format(why=reason)))
+
+
+WAITS = Text(
+    en="No new checkpoint in the {place} of [audit]: {why}",
+    fr="Pas de nouveau point de contrôle ({place} de [audit]) : {why}",
+)

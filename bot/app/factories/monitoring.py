@@ -1,0 +1,70 @@
+"""Builds the lookout and the watches of the configuration."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from functools import partial
+
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import base
+from bot.approvals.repository import RequestRepository
+from bot.commands.processor import Cluster
+from bot.config.loader import Config
+from bot.config.schema import ClusterTable, WatchTable
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName
+from bot.core.units import SECOND_US
+from bot.services.clock import now_us
+from bot.services.monitoring.health_monitor import HealthMonitor, WatchSettings
+from bot.services.periodic import PeriodicTask
+from bot.slack.api.client import sync_client
+from bot.slack.api.directory import SlackDirectory
+from bot.slack.outbound.incidents import IncidentPublisher
+
+OFTEN = 4  # asked whether it is time: of several bots, one that looked has the turn only for a while
+
+
+def build_health_monitor(
+    config: Config,
+    engine: Engine,
+    clusters: Mapping[ClusterName, Cluster],
+    docket: RequestRepository,
+    slack: SlackDirectory,
+) -> HealthMonitor:
+    settings = base.slack_settings(config)
+    bulletins = IncidentPublisher(sync_client(settings), slack.require_ours_now, settings.language)
+    watched = {
+        ClusterName(name): _watch_settings(table, table.watch) for name, table in config.clusters.items() if table.watch
+    }
+    return HealthMonitor(
+        clusters, watched, store.SqlSnapshotRepository(engine, now_us), docket, bulletins.publish, now_us
+    )
+
+
+def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
+    """A thread for each cluster that is watched: none waits for another's nodes."""
+    for name, watched in made.watched.items():
+        yield PeriodicTask((partial(made.watch, name),), watched.every_s / OFTEN)
+
+
+def _watch_settings(table: ClusterTable, watch: WatchTable) -> WatchSettings:
+    return WatchSettings(watch.channel or min(table.channels), watch.every_s, watch.hours)
+
+
+def age_s(made: HealthMonitor, name: str) -> float:
+    """Since the last look at that cluster, whichever bot looked; not a number where there was none, or nobody says."""
+    try:
+        seen = made.sights.last().get(name)
+    except UserError:
+        return float("nan")
+    return (now_us() - seen.at_us) / SECOND_US if seen else float("nan")
+
+
+def health_error(made: HealthMonitor) -> str | None:
+    """What keeps the watch from looking or telling, if anything does."""
+    return "; ".join(WAITS.format(cluster=name, why=why).render("en") for name, why in sorted(made.why.items())) or None
+
+
+WAITS = Text(en="The watch of {cluster} waits: {why}", fr="La surveillance de {cluster} attend : {why}")

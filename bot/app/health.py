@@ -1,0 +1,170 @@
+"""MERGED
+
+Looks whether each part of the bot does its work: whether a command that arrived now would be recorded and answered.
+
+Says of the real parts how they are: what /readyz and /metrics tell.
+"""
+
+from __future__ import annotations
+
+import math
+import time
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from threading import Lock
+
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import checkpoints, feeds, monitoring
+from bot.app.factories.approvals import ApprovalServices
+from bot.app.web.health import COMPONENTS, Health
+from bot.app.web.metrics import Metrics
+from bot.approvals.request import OPEN
+from bot.connectors.event_sinks import EventForwarder
+from bot.core.i18n import Text, UserError
+from bot.core.units import SECOND_US
+from bot.services.checkpointer import Checkpointer
+from bot.services.clock import system_time_us
+from bot.services.monitoring.health_monitor import HealthMonitor
+from bot.slack.api.socket_mode import SocketConnection
+from bot.store import SqlInbox, check_head, clock_lag_us
+from bot.store.db.stalls import detect_write_stall
+
+CHECK_INTERVAL_S = 1.0  # however often somebody asks
+CLOCK_OFF_US = SECOND_US  # of a clock behind the ledger: less is what hosts differ by
+HealthCheck = Callable[[], str | Text | None]
+"""Why a part does not do its work, or None. May raise `Refused` with that."""
+
+
+@dataclass
+class Readiness:
+    """*others*: the parts beside the database, by their names. *machine_us*: a clock that may jump."""
+
+    inbox: SqlInbox
+    machine_us: Callable[[], int]
+    others: Mapping[str, HealthCheck] = field(default_factory=dict)
+    monotonic: Callable[[], float] = time.monotonic
+    _lock: Lock = field(default_factory=Lock)
+    _looked_at: float = float("-inf")
+    _health: Health = field(default_factory=lambda: Health({}))
+
+    def __call__(self) -> Health:
+        """It may take its time."""
+        with self._lock:
+            if self.monotonic() - self._looked_at >= CHECK_INTERVAL_S:
+                self._health = Health(self._errors())
+                self._looked_at = self.monotonic()
+            return self._health
+
+    def _errors(self) -> dict[str, str]:
+        """A database that does not answer is not asked for more."""
+        database = _run_check(self.inbox.probe_write)
+        own: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
+        found = {"database": database} if database else {part: _run_check(why) for part, why in own.items()}
+        found |= {part: _run_check(why) for part, why in self.others.items()}
+        return {part: why for part, why in found.items() if why}
+
+    def _ledger(self) -> Text | None:
+        return check_head(self.inbox.engine) or detect_write_stall(self.inbox.engine)
+
+    def _clock(self) -> Text | None:
+        late_us = clock_lag_us(self.inbox.engine, self.machine_us)
+        return CLOCK_BEHIND.format(seconds=late_us // SECOND_US) if late_us >= CLOCK_OFF_US else None
+
+
+def _run_check(why: HealthCheck) -> str | None:
+    try:
+        said = why()
+    except UserError as refused:
+        return str(refused)
+    return said.render("en") if isinstance(said, Text) else said
+
+
+CLOCK_BEHIND = Text(
+    code="check.clock-behind",
+    en="The machine's clock is {seconds} s behind the last event of the ledger",
+    fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
+)
+
+
+@dataclass(frozen=True)
+class BackgroundServices:
+    """What works beside the commands. *notary* is None where nothing is signed. *channels*: those that must hear of it."""
+
+    feeders: Sequence[EventForwarder]
+    lookout: HealthMonitor
+    notary: Checkpointer | None
+    channels: tuple[str, ...] = ()
+
+
+def build_readiness(
+    inbox: store.SqlInbox,
+    slack: SocketConnection | None,
+    office: ApprovalServices,
+    beside: BackgroundServices,
+    token: HealthCheck = lambda: None,
+) -> Readiness:
+    """*slack* is None where Slack calls us: then only the bot *token* is checked."""
+    others = {
+        "slack": lambda: token() or (slack.health_error() if slack else None),
+        "changes": office.gate.reason,
+        "dispatcher": office.dispatcher.amiss,
+        "anchors": lambda: checkpoints.health_error(beside.notary),
+        "feeds": lambda: feeds.health_error(beside.feeders),
+        "watch": lambda: monitoring.health_error(beside.lookout),
+        "channels": lambda: delivery_error(store.SqlOutbox(inbox.engine), beside.channels),
+    }
+    return Readiness(inbox, system_time_us, others)
+
+
+def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | None:
+    """Which of *channels* did not get the last that was said to them, and why."""
+    given_up = ((channel, outbox.delivery_error(channel)) for channel in channels)
+    return (
+        "; ".join(UNDELIVERED.format(channel=channel, why=why).render("en") for channel, why in given_up if why) or None
+    )
+
+
+def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: BackgroundServices) -> None:
+    """From now on each reading of *metrics* asks the parts."""
+    for part in COMPONENTS:
+        metrics.amiss.labels(part).set_function(partial(_is_unhealthy, ready, part))
+    for one in beside.feeders:
+        metrics.feed_behind.labels(one.name).set_function(partial(feeds.backlog, one))
+    for name in beside.lookout.watched:
+        metrics.watch_age.labels(name).set_function(partial(monitoring.age_s, beside.lookout, name))
+    vitals = store.StoreMetrics(engine)
+    for state in OPEN:
+        metrics.requests.labels(state).set_function(_nan_on_error(partial(vitals.requests, state)))
+    metrics.connections.labels("used").set_function(lambda: vitals.connections()[0])
+    metrics.connections.labels("free").set_function(lambda: vitals.connections()[1])
+    metrics.outbox_behind.set_function(_nan_on_error(vitals.outbox_backlog))
+    metrics.verified_at.set_function(_nan_on_error(lambda: vitals.verified_us() / SECOND_US))
+    is_signed = beside.notary is not None
+    metrics.checkpoint_at.set_function(
+        _nan_on_error(lambda: vitals.checkpoint_us() / SECOND_US if is_signed else math.nan)
+    )
+
+
+def _is_unhealthy(ready: Readiness, part: str) -> float:
+    return float(part in ready().amiss)
+
+
+def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
+    """Not a number where the database does not say."""
+
+    def told() -> float:
+        try:
+            return ask()
+        except UserError:
+            return math.nan
+
+    return told
+
+
+UNDELIVERED = Text(
+    en="The last message did not get into {channel}: {why}",
+    fr="Le dernier message n'est pas arrivé dans {channel} : {why}",
+)

@@ -1,0 +1,212 @@
+"""What `serve` starts: a bot that goes on with another configuration when it is told to, and ends in order and in time."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, asynccontextmanager, contextmanager, suppress
+
+import structlog
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app import heap
+from bot.app.container import SharedResources
+from bot.app.factories import base
+from bot.app.factories.base import Connect
+from bot.app.instance import Instance
+from bot.app.signals import ProcessSignals, wait_for_any
+from bot.app.web.app import build_server
+from bot.app.web.reloadable import ReloadableApp
+from bot.config.loader import Config, ConfigError, database_url
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.services.clock import advance_to, now_us
+from bot.slack.api.check import check_tokens
+from bot.slack.api.client import sync_client
+from bot.store.db.engine import parse_url
+
+log = structlog.get_logger()
+AT_ONCE = 32  # calls beside the loop: windows that ask a node which hangs must leave room for all that answers people
+
+
+async def serve(
+    config: Config,
+    ready: Callable[[int], None],
+    connect: Connect | None = None,
+    again: Callable[[], Config] | None = None,
+) -> None:
+    """Until SIGINT or SIGTERM. *ready* is told the HTTP port. On SIGHUP it goes on with what *again* reads then.
+
+    Raise `Refused` if it cannot listen or record.
+    """
+    told = ProcessSignals.install()
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(AT_ONCE, "beside"))
+    with ExitStack() as last:
+        last.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
+        listening = last.enter_context(_listen(config))
+        engine = last.enter_context(_open_database(config))
+        bot = Instance.build(
+            config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), told.stop.set
+        )
+        try:
+            await bot.run()
+            bot.open()
+            async with _serve_http(bot.ground.front, listening, told):
+                is_said = False
+                while await told.wait_and_continue(*([] if is_said else [bot.connected])):
+                    if not told.consume_reload():
+                        ready(listening.getsockname()[1])
+                        is_said = True
+                    elif new := await _try_reload(bot, again or (lambda: config)):
+                        old, bot = bot, new
+                        await _replace(old, new, told.stop)
+        finally:
+            await bot.shut_down()
+
+
+@asynccontextmanager
+async def _serve_http(front: ReloadableApp, listening: socket.socket, told: ProcessSignals) -> AsyncIterator[None]:
+    """HTTP is served; at the end, what was asked is still answered."""
+    http = build_server(front)
+    serving = asyncio.create_task(http.serve(sockets=[listening]))
+    serving.add_done_callback(lambda _task: told.stop.set())
+    try:
+        yield
+    finally:
+        http.should_exit = True
+        await serving
+
+
+async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | None:
+    """Built and recorded, not begun. None: that is nothing to work with, as the log and the ledger say; *bot* goes on."""
+    try:
+        return await _build_instance(bot, read)
+    except ConfigError as bad:
+        why = bad.mistakes
+    except UserError as refused:
+        why = (refused.text,)
+    except Exception:
+        log.exception("a configuration could not be taken")
+        why = (INTERNAL_ERROR,)
+    bot.parts.metrics.config_taken.set(0)
+    await asyncio.to_thread(_record_refused, bot.ground.engine, [one.render("en") for one in why])
+    return None
+
+
+async def _build_instance(bot: Instance, read: Callable[[], Config]) -> Instance:
+    """Raise `Refused` for what cannot be worked with, or not be recorded."""
+    config = await asyncio.to_thread(read)
+    await asyncio.to_thread(_require_usable, bot, config)
+    if await asyncio.to_thread(read) != config:
+        raise UserError(UNFINISHED)
+    with ExitStack() as unless_recorded:
+        new = Instance.build(config, bot.ground, bot.failed)
+        unless_recorded.callback(new.last.close)
+        await asyncio.to_thread(store.record_config_changes, bot.ground.engine, base.config_snapshot(config), now_us)
+        unless_recorded.pop_all()
+    return new
+
+
+def _require_usable(bot: Instance, new: Config) -> None:
+    """Raise `Refused` for what no running bot can change, and for tokens that Slack does not take."""
+    # Not as the old one says it now: the file to which it points may have another address since.
+    if (bot.config.http, bot.ground.engine.url) != (new.http, parse_url(database_url(new))):
+        raise UserError(RESTART)
+    settings = base.slack_settings(new)
+    for finding in check_tokens(sync_client(settings), settings):
+        raise UserError(finding.text)
+
+
+def _record_refused(engine: Engine, why: list[str]) -> None:
+    log.error("the configuration is not taken, the one before stays", why=why)
+    with suppress(UserError):  # a database that is away: the log has it
+        event = Event(EventType.CONFIG_REFUSED, "bot", outcome="refused", detail={"why": [*why]})
+        store.SqlLedger(engine, now_us).record(event)
+
+
+async def _replace(old: Instance, new: Instance, stop: asyncio.Event) -> None:
+    """Both take commands for a moment, so that none finds nobody; only one of them runs requests, and what *old* still
+    lets people approve is held to the new rules there.
+    """
+    try:
+        new.open()
+        await old.stop_background_tasks()
+        await start_when_database_ready(new.run, stop)
+        await wait_for_any(stop, new.connected)
+    finally:
+        await old.shut_down()
+    if not stop.is_set():
+        log.info("another configuration is in force")
+
+
+async def start_when_database_ready(
+    run: Callable[[], Awaitable[None]], stop: asyncio.Event, again_s: float = 1.0
+) -> None:
+    """As soon as the database answers: nobody runs requests now, and it is the new configuration that was recorded."""
+    while not stop.is_set():
+        try:
+            await run()
+            break
+        except UserError as refused:
+            log.warning("another configuration waits", why=refused.text.render("en"))
+        with suppress(TimeoutError):
+            await asyncio.wait_for(stop.wait(), again_s)
+
+
+@contextmanager
+def _open_database(config: Config) -> Iterator[Engine]:
+    """The database, with the start and the end of this bot in the ledger."""
+    engine = store.open_checked_engine(database_url(config))
+    advance_to(store.last_event_us(engine))
+    ledger = store.SqlLedger(engine, now_us)
+    try:
+        with _exclusive_access(engine):
+            store.require_not_moved(engine)
+            store.record_config_changes(engine, base.config_snapshot(config), now_us)
+            ledger.record(Event(EventType.BOT_STARTED, "bot", detail={"clusters": [*sorted(config.clusters)]}))
+            yield engine
+            ledger.record(Event(EventType.BOT_STOPPED, "bot"))
+    finally:
+        engine.dispose()
+
+
+@contextmanager
+def _exclusive_access(engine: Engine) -> Iterator[None]:
+    """On SQLite: the only bot on this file, and the heir of one that was killed."""
+    sole = store.ProcessLock.of(engine)
+    if sole is None:
+        yield
+        return
+    with sole.held():
+        store.release_claims(engine)
+        yield
+
+
+def _listen(config: Config) -> socket.socket:
+    http = config.http
+    try:
+        return socket.create_server((http.host, http.port))
+    except OSError as error:
+        raise UserError(NO_PORT.format(host=http.host, port=http.port, reason=error.strerror)) from None
+
+
+RESTART = Text(
+    en="[http] and database.url are others: for that, stop the bot and start it again",
+    fr="[http] et database.url ont changé : pour cela, arrêtez le bot et redémarrez-le",
+)
+UNFINISHED = Text(
+    en="the configuration changed while it was looked through: once it is written, tell the bot again",
+    fr="la configuration a changé pendant sa vérification : une fois écrite, prévenez à nouveau le bot",
+)
+INTERNAL_ERROR = Text(
+    en="a mistake in the bot; its log has the reason", fr="une erreur du bot ; son journal en dit la raison"
+)
+NO_PORT = Text(
+    en="http.host and http.port: cannot listen on {host}, port {port} ({reason}). "
+    "Stop what listens there (ss -ltnp), or change them",
+    fr="http.host et http.port : impossible d'écouter sur {host}, port {port} ({reason}). "
+    "Arrêtez ce qui y écoute (ss -ltnp), ou changez-les",
+)

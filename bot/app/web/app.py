@@ -1,0 +1,81 @@
+"""POST /slack/events, GET /healthz, /readyz, /metrics."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+
+import structlog
+import uvicorn
+from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
+from slack_bolt.adapter.starlette.async_handler import AsyncSlackRequestHandler
+from slack_bolt.async_app import AsyncApp
+from starlette.applications import Starlette
+from starlette.concurrency import run_in_threadpool
+from starlette.requests import Request
+from starlette.responses import PlainTextResponse, Response
+from starlette.routing import Route
+from starlette.types import ASGIApp
+
+from bot.app.web.health import Health
+from bot.app.web.metrics import Metrics
+from bot.app.web.signature import SignatureGuard
+
+log = structlog.get_logger()
+
+
+@dataclass(frozen=True)
+class SlackEndpoint:
+    """Where Slack calls us: nothing gets to *bolt* but past *guard*."""
+
+    bolt: AsyncApp
+    guard: SignatureGuard
+
+
+def build_web_app(metrics: Metrics, health: Callable[[], Health], door: SlackEndpoint | None) -> Starlette:
+    """*health* may take its time. *door*: unless Socket Mode is used."""
+
+    async def healthz(_request: Request) -> Response:
+        return PlainTextResponse("ok")
+
+    async def readyz(_request: Request) -> Response:
+        found = await run_in_threadpool(health)
+        return PlainTextResponse(str(found), 200 if found.is_ready else 503)
+
+    async def numbers(_request: Request) -> Response:
+        told = await run_in_threadpool(generate_latest, metrics.registry)  # some of them ask the database
+        return Response(told, media_type=CONTENT_TYPE_LATEST)
+
+    routes = [Route("/healthz", healthz), Route("/readyz", readyz), Route("/metrics", numbers)]
+    return Starlette(routes=[*routes, *([_slack_route(door)] if door else [])])
+
+
+def build_server(app: ASGIApp) -> uvicorn.Server:
+    """Serves on a socket that is handed to it; ends when `should_exit` is set."""
+    return _Server(
+        uvicorn.Config(app, lifespan="off", log_config=None, access_log=False, ws="none", timeout_graceful_shutdown=5)
+    )
+
+
+class _Server(uvicorn.Server):
+    @contextmanager
+    def capture_signals(self) -> Iterator[None]:
+        """Signals are the bot's, not one server's."""
+        yield
+
+
+def _slack_route(door: SlackEndpoint) -> Route:
+    handler = AsyncSlackRequestHandler(door.bolt)
+
+    async def events(request: Request) -> Response:
+        refusal = await door.guard.intercept(request)
+        if refusal is not None:
+            return refusal
+        try:
+            return await handler.handle(request)
+        except Exception as error:  # noqa: BLE001 - whatever Bolt's parser says of what is not as Slack writes it
+            log.warning("signed, but not understood", error=type(error).__name__)
+            return PlainTextResponse("not understood", 400)
+
+    return Route("/slack/events", events, methods=["POST"])

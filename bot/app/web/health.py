@@ -1,0 +1,25 @@
+"""What /readyz says: which parts of the bot do their work, and why the others do not. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+REQUIRED_COMPONENTS = ("database", "ledger", "slack")
+COMPONENTS = (*REQUIRED_COMPONENTS, "changes", "dispatcher", "anchors", "feeds", "watch", "channels", "clock")
+
+
+@dataclass(frozen=True)
+class Health:
+    """*amiss*: why a part does not do its work, by its name in PARTS."""
+
+    amiss: Mapping[str, str]
+
+    @property
+    def is_ready(self) -> bool:
+        """Whether a command that arrived now would be recorded and answered."""
+        return not self.amiss.keys() & set(REQUIRED_COMPONENTS)
+
+    def __str__(self) -> str:
+        lines = (f"{part}: {self.amiss.get(part, 'ok')}" for part in COMPONENTS)
+        return "\n".join(["ready" if self.is_ready else "not ready", *lines, ""])

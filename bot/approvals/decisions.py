@@ -1,0 +1,368 @@
+"""MERGED
+
+What people hear of what they do to a request: that it counts, or why not. Pure.
+
+The one decision behind every door: may this person do this to this request, now? Pure.
+
+Button, modal, typed command, App Home and command line all come here; nothing else moves a request for a person.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass, replace
+
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.request import BUSY, REVIEW_WAIVED, Progress, Request, State, Transition, Trigger, Verdict, Vote
+from bot.approvals.requirements import (
+    ApprovalRequirements,
+    can_approve,
+    can_run_in_window,
+    can_view,
+    describe_approvers,
+    describe_viewers,
+    missing_approvals,
+)
+from bot.core.free_text import require_short
+from bot.core.i18n import Text, UserError
+from bot.core.identity import MembershipStatus, User, check_membership
+from bot.core.plan import hash_plan
+from bot.core.time_windows import is_within
+from bot.core.units import SECOND_US
+
+NOT_A_MEMBER: Mapping[MembershipStatus, Text] = {
+    MembershipStatus.GUEST: Text(
+        en="{name} is a guest in this workspace: only full members decide",
+        fr="{name} est un invité de cet espace de travail : seuls les membres à part entière décident",
+    ),
+    MembershipStatus.INVITED: Text(
+        en="{name} has not joined this workspace yet: accept the invitation first",
+        fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
+    ),
+    MembershipStatus.BOT: Text(
+        en="{name} is a bot: only people decide", fr="{name} est un bot : seules des personnes décident"
+    ),
+    MembershipStatus.DEACTIVATED: Text(
+        en="The account of {name} is deactivated", fr="Le compte de {name} est désactivé"
+    ),
+    MembershipStatus.EXTERNAL: Text(
+        en="{name} belongs to another organisation: only our own members decide",
+        fr="{name} appartient à une autre organisation : seuls nos propres membres décident",
+    ),
+    MembershipStatus.OPERATOR: Text(
+        en="At the shell nobody can prove who they are to Slack: {name}, decide in Slack",
+        fr="Au shell, personne ne prouve à Slack qui il est : {name}, décidez dans Slack",
+    ),
+    MembershipStatus.UNMAPPED: Text(
+        en="The login {name} is not in [people] of the configuration, so it may only read",
+        fr="Le compte système {name} n'est pas dans [people] de la configuration : il peut seulement lire",
+    ),
+}
+ACCESS_DENIED = Text(
+    en="Request {id} is closed to you: only members of {groups} decide about it",
+    fr="La demande {id} vous est fermée : seuls les membres de {groups} en décident",
+)
+BECAUSE = Text(en=": {reason}", fr=" : {reason}")
+COUNTED = Text(en="Your vote is counted", fr="Votre voix est comptée")
+DENIED = Text(en="Denied: it will not run", fr="Rejetée : elle ne sera pas exécutée")
+DENIED_BY = Text(en="Denied by {name} ({account}){because}", fr="Rejetée par {name} ({account}){because}")
+EXPLAINED = Text(en="Your reason is recorded", fr="Votre raison est enregistrée")
+CANCELLED = Text(en="Cancelled: it will not run", fr="Annulée : elle ne sera pas exécutée")
+CANCELLED_BY = Text(en="Cancelled by {name} ({account}){because}", fr="Annulée par {name} ({account}){because}")
+STOPPED = Text(en="Stopped: nothing of it was started", fr="Arrêtée : rien n'en a été lancé")
+STOPPED_BY = Text(en="Stopped by {name} ({account}){because}", fr="Arrêtée par {name} ({account}){because}")
+STOPPING = Text(
+    en="It stops before its next step; the step that runs now cannot be called back",
+    fr="Elle s'arrête avant l'étape suivante ; l'étape en cours ne peut être rappelée",
+)
+BREAK_GLASS_USED = Text(
+    en="Glass broken: it runs now, and everybody was told", fr="Bris de glace : elle s'exécute, et tous sont avertis"
+)
+BREAK_GLASS_BY = Text(
+    en="Break-glass by {name} ({account}){because}", fr="Bris de glace par {name} ({account}){because}"
+)
+REVIEWED = Text(en="Reviewed: break-glass can be used again", fr="Examiné : le bris de glace peut resservir")
+CONFIRMED_RAN = Text(en="It did run, say {names}", fr="Elle a bien été exécutée, disent {names}")
+CONFIRMED_NOT_RUN = Text(en="It did not run, say {names}", fr="Elle n'a pas été exécutée, disent {names}")
+SELF_APPROVAL = Text(
+    en="Someone else must approve your request, whichever account you use",
+    fr="Quelqu'un d'autre doit approuver votre demande, quel que soit votre compte",
+)
+NOT_ELIGIBLE = Text(en="This takes: {groups}", fr="Il faut pour cela : {groups}")
+ALREADY_VOTED = Text(en="You have said so already: it counts once", fr="Vous l'avez déjà dit : cela compte une fois")
+NOT_YOURS = Text(en="Only who asked for it can cancel it", fr="Seul son demandeur peut l'annuler")
+NOT_YOUR_DENIAL = Text(en="Only who denied it can say why", fr="Seul qui l'a rejetée peut dire pourquoi")
+TOO_LATE = Text(en="Too late: this request is {state}", fr="Trop tard : cette demande est {state}")
+RUNNING_NOW = Text(en="Too late: it is running", fr="Trop tard : elle est en cours")
+OUTCOME_UNKNOWN = Text(
+    en="It was started and its outcome is not known: look at the node, then say whether it did",
+    fr="Elle a été lancée et son issue n'est pas connue : regardez le nœud, puis dites si elle a eu lieu",
+)
+LAST_STEP_STARTED = Text(
+    en="Its last step has been started: there is no way back",
+    fr="Sa dernière étape est lancée : il n'y a plus de retour",
+)
+PLAN_MISMATCH = Text(
+    en="What you were shown is not this plan: open its card again with /pve-cluster requests",
+    fr="Ce qui vous a été montré n'est pas ce plan : rouvrez sa carte avec /pve-cluster requests",
+)
+CONFIRMATION_REQUIRED = Text(en="Type “{word}” to confirm", fr="Tapez « {word} » pour confirmer")
+ATTESTATION_REQUIRED = Text(en="An answer is needed: {question}", fr="Il faut une réponse : {question}")
+OUTSIDE_WINDOW = Text(
+    en="This may be approved and run only at: {hours}", fr="Ceci ne s'approuve et ne s'exécute que : {hours}"
+)
+RUN_OUTSIDE_WINDOW = Text(
+    en="Not now: it runs {minutes} min after its approval, and may run only at: {hours}",
+    fr="Pas maintenant : elle s'exécute {minutes} min après son approbation, et seulement : {hours}",
+)
+BREAK_GLASS_DISABLED = Text(en="Break-glass is not configured", fr="Le bris de glace n'est pas configuré")
+BREAK_GLASS_FORBIDDEN = Text(
+    en="Break-glass is for requesters who are members of {group}, on their own request",
+    fr="Le bris de glace est pour les demandeurs membres de {group}, sur leur propre demande",
+)
+UNREVIEWED = Text(
+    en="The last break-glass ({id}) waits for its review: no other one until then",
+    fr="Le dernier bris de glace ({id}) attend son examen : pas d'autre d'ici là",
+)
+BREAK_GLASS_NEEDS_REASON = Text(en="Break-glass needs a reason", fr="Le bris de glace exige une raison")
+NOTHING_TO_REVIEW = Text(en="There is nothing to review here", fr="Il n'y a rien à examiner ici")
+REVIEWED_BY = Text(en="Already reviewed by {name}", fr="Déjà examiné par {name}")
+
+
+@dataclass(frozen=True)
+class BreakGlassPolicy:
+    """Break-glass as it is configured. *group*: who may; "" for nobody. *unreviewed*: the request that blocks it."""
+
+    group: str = ""
+    unreviewed: str = ""
+
+
+@dataclass(frozen=True)
+class Decision:
+    """What follows from an act. *moved* None: the state stays. *said*: one sentence for whoever acted."""
+
+    said: Text
+    vote: Vote | None = None
+    moved: Transition | None = None
+    fields: Mapping[str, object] | None = None
+
+
+def decide(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
+    """Raise `Refused`, with the reason, if *who* may not. *at_us*: the database's clock, read under the lock."""
+    if not (who.is_member or _is_own_cli_cancel(request, act, who)):
+        raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
+    if act.deed is not InteractionType.CANCEL:  # which is for who asked alone: they may leave what they see no more
+        _require_visible(request, who)
+    if act.plan_hash and act.plan_hash != request.plan_hash:
+        raise UserError(PLAN_MISMATCH)
+    require_short(act.typed, act.statement, act.reason)
+    return _HANDLERS[act.deed](request, act, who, at_us, glass)
+
+
+def _is_own_cli_cancel(request: Request, act: Interaction, who: User) -> bool:
+    """Whether somebody at the shell takes back what they asked for themselves: it needs no proof to leave a thing."""
+    is_own = who.standing is MembershipStatus.OPERATOR and who.person == request.person
+    return is_own and act.deed is InteractionType.CANCEL
+
+
+def _require_visible(request: Request, who: User) -> None:
+    if not check_membership(lambda one: can_view(one, request.demand), who):
+        raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.demand)))
+
+
+def _approve(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    _require_pending(request, at_us)
+    _require_plan_acknowledged(request, act)
+    if who.person != request.person:  # who typed the command knows what it is about
+        _require_confirmation(request, act)
+    _require_time_window(request.demand, at_us)
+    if not _is_eligible(request, who):
+        raise UserError(
+            SELF_APPROVAL
+            if who.person == request.person
+            else NOT_ELIGIBLE.format(groups=describe_approvers(request.demand))
+        )
+    if any(vote.person == who.person for vote in request.votes_for(Verdict.APPROVE)):
+        raise UserError(ALREADY_VOTED)
+    return Decision(COUNTED, vote=_build_vote(Verdict.APPROVE, request, act, who, at_us))
+
+
+def approval_transition(request: Request, voters: tuple[User, ...], at_us: int) -> Transition | None:
+    """The move that the votes make, *voters* being those who cast them as they are now; None while some are missing.
+
+    Raise `Refused` if it hangs on a group of which nobody says who is in it: a vote that made no move is never heard again.
+    """
+    if not has_enough_approvers(request, voters):
+        return None
+    return Transition(Trigger.APPROVE, fields=_execution_window(request.demand, at_us))
+
+
+def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
+    """Whether they fill all places, as they are now. Raise `Refused` as `surely` does."""
+    return check_membership(lambda *people: not missing_approvals(request.demand, people, request.person), *voters)
+
+
+def _execution_window(demand: ApprovalRequirements, at_us: int) -> dict[str, object]:
+    not_before_us = at_us + demand.cooldown_s * SECOND_US
+    execute_by_us = not_before_us + demand.execute_within_s * SECOND_US
+    return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
+
+
+def _deny(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    _require_pending(request, at_us)
+    _require_eligible(request, who)
+    return Decision(DENIED, moved=_final_transition(Trigger.DENY, DENIED_BY, who, act))
+
+
+def _explain(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if request.state is not State.DENIED or request.ended_by != who.person:
+        raise UserError(NOT_YOUR_DENIAL)
+    said = DENIED_BY if request.approved_us is None else STOPPED_BY  # only what was approved can be stopped
+    return Decision(EXPLAINED, fields={"why": _with_reason(said, who, act.reason)})
+
+
+def _cancel(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if who.person != request.person:
+        raise UserError(NOT_YOURS)
+    if request.state not in {State.PENDING, State.APPROVED}:
+        raise UserError(_too_late_message(request))
+    return Decision(CANCELLED, moved=_final_transition(Trigger.CANCEL, CANCELLED_BY, who, act))
+
+
+def _stop(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if who.person != request.person:
+        _require_eligible(request, who)
+    if request.state is State.APPROVED:
+        return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, who, act))
+    if request.state is not State.RUNNING:
+        raise UserError(_too_late_message(request))
+    if not any(step.progress is Progress.TODO for step in request.steps):
+        raise UserError(LAST_STEP_STARTED)
+    return Decision(STOPPING, fields={"stop_by": who.name})
+
+
+def _report_outcome(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if request.state is not State.INDETERMINATE:
+        raise UserError(_too_late_message(request))
+    _require_eligible(request, who)
+    verdict = Verdict(act.deed)
+    if any(vote.person == who.person for vote in request.current_votes_for(verdict)):
+        raise UserError(ALREADY_VOTED)
+    return Decision(COUNTED, vote=_build_vote(verdict, request, act, who, at_us))
+
+
+def reconcile_transition(request: Request, verdict: Verdict, voters: tuple[User, ...]) -> Transition | None:
+    """The move that those make who say *verdict*, as they are now; it takes the same people as an approval, and raises as `approved` does."""
+    if not has_enough_approvers(request, voters):
+        return None
+    names = ", ".join(who.name for who in voters)
+    why = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
+    return Transition(Trigger.RECONCILE, why=why, fields={"did": verdict is Verdict.DID})
+
+
+def _break_glass(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
+    if not glass.group:
+        raise UserError(BREAK_GLASS_DISABLED)
+    _require_pending(request, at_us)
+    _require_plan_acknowledged(request, act)
+    _require_confirmation(request, act)
+    if who.person != request.person or not check_membership(lambda one: glass.group in one.groups, who):
+        raise UserError(BREAK_GLASS_FORBIDDEN.format(group=glass.group))
+    if glass.unreviewed:
+        raise UserError(UNREVIEWED.format(id=glass.unreviewed))
+    if not act.reason.strip():
+        raise UserError(BREAK_GLASS_NEEDS_REASON)
+    fields = {**_execution_window(replace(request.demand, cooldown_s=0), at_us), "by_glass": True}
+    moved = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, who, act.reason), fields=fields)
+    return Decision(BREAK_GLASS_USED, vote=_build_vote(Verdict.APPROVE, request, act, who, at_us), moved=moved)
+
+
+def _review(request: Request, _act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if not request.by_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
+        raise UserError(NOTHING_TO_REVIEW)
+    if request.reviewed_by:
+        raise UserError(REVIEWED_BY.format(name=request.reviewed_by))
+    _require_eligible(request, who)
+    return Decision(REVIEWED, fields={"reviewed_by": who.name})
+
+
+def _require_pending(request: Request, at_us: int) -> None:
+    if request.state is not State.PENDING:
+        raise UserError(_too_late_message(request))
+    if at_us >= request.approve_by_us:
+        raise UserError(TOO_LATE.format(state=STATE_LABELS[State.EXPIRED]))
+
+
+def _require_plan_acknowledged(request: Request, act: Interaction) -> None:
+    """What was shown there is what stands in the database, and what it asks is answered."""
+    if act.plan_hash != request.plan_hash or hash_plan(request.plan_text) != request.plan_hash:
+        raise UserError(PLAN_MISMATCH)
+    question = request.plan.statement
+    if question and not act.statement.strip():
+        raise UserError(ATTESTATION_REQUIRED.format(question=question))
+
+
+def _require_confirmation(request: Request, act: Interaction) -> None:
+    word = request.plan.confirm
+    if word and act.typed.strip() != word:
+        raise UserError(CONFIRMATION_REQUIRED.format(word=word))
+
+
+def _require_time_window(demand: ApprovalRequirements, at_us: int) -> None:
+    for hours in demand.hours:
+        if not is_within(hours, at_us):
+            raise UserError(OUTSIDE_WINDOW.format(hours=hours))
+    if not can_run_in_window(demand, at_us):
+        raise UserError(RUN_OUTSIDE_WINDOW.format(minutes=demand.cooldown_s // 60, hours=" · ".join(demand.hours)))
+
+
+def _require_eligible(request: Request, who: User) -> None:
+    """One of those who may approve; never the requester of what another must approve."""
+    if not _is_eligible(request, who):
+        raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.demand)))
+
+
+def _is_eligible(request: Request, who: User) -> bool:
+    return check_membership(lambda one: can_approve(one, request.demand, request.person), who)
+
+
+def _build_vote(verdict: Verdict, request: Request, act: Interaction, who: User, at_us: int) -> Vote:
+    typed, statement = act.typed.strip(), act.statement.strip()
+    cast = (verdict, who.account, who.person, who.name, request.plan_hash, at_us, act.via, typed, statement)
+    return Vote(*cast, who.groups, _vote_number(verdict, request, who))
+
+
+def _vote_number(verdict: Verdict, request: Request, who: User) -> int:
+    """Approving is said once; what happened is said anew by who has thought better of it."""
+    earlier = [vote for vote in request.votes if vote.person == who.person and vote.verdict is not Verdict.APPROVE]
+    return 0 if verdict is Verdict.APPROVE else len(earlier) + 1
+
+
+def _final_transition(move: Trigger, text: Text, who: User, act: Interaction) -> Transition:
+    return Transition(move, why=_with_reason(text, who, act.reason), fields={"ended_by": who.person})
+
+
+def _with_reason(text: Text, who: User, reason: str) -> Text:
+    said = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("", "")
+    return text.format(name=who.name, account=str(who.account), because=said)
+
+
+def _too_late_message(request: Request) -> Text:
+    if request.state in BUSY:
+        return RUNNING_NOW if request.state is State.RUNNING else OUTCOME_UNKNOWN
+    return TOO_LATE.format(state=STATE_LABELS[request.state])
+
+
+DecisionHandler = Callable[[Request, Interaction, User, int, BreakGlassPolicy], Decision]
+_HANDLERS: Mapping[InteractionType, DecisionHandler] = {
+    InteractionType.APPROVE: _approve,
+    InteractionType.DENY: _deny,
+    InteractionType.EXPLAIN: _explain,
+    InteractionType.CANCEL: _cancel,
+    InteractionType.STOP: _stop,
+    InteractionType.DID: _report_outcome,
+    InteractionType.DID_NOT: _report_outcome,
+    InteractionType.BREAK_GLASS: _break_glass,
+    InteractionType.REVIEW: _review,
+}

@@ -1,0 +1,96 @@
+"""Whether a request is what the ledger says it is: the plan that was shown, the people who said yes. Pure.
+
+Who can write the database can change a row; the ledger is the second witness, and it is chained.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from bot.approvals.request import STATE_EVENTS, Progress, Request, State, Verdict, Vote
+from bot.core.events import EventType
+from bot.core.i18n import Text
+from bot.core.plan import hash_plan
+
+
+@dataclass(frozen=True)
+class RequestEvent:
+    """One event of a request, as the ledger has it. *is_own*: whether the bot wrote it, as far as it has a key to tell."""
+
+    kind: str
+    actor: str
+    outcome: str | None
+    detail: Mapping[str, Any]
+    is_own: bool = True
+
+
+def integrity_error(request: Request, story: Sequence[RequestEvent]) -> Text | None:
+    """What of *request* is not as *story*, all that the ledger says of it, has it; None if all of it is."""
+    if any(told.kind in AUTHENTICATED_EVENTS and not told.is_own for told in story):
+        return INVALID_MAC
+    created = [told for told in story if told.kind == EventType.REQUEST_CREATED]
+    if len(created) != 1:
+        return NEVER_CREATED
+    first = created[0]
+    if not (hash_plan(request.plan_text) == request.plan_hash == first.detail.get("plan_hash")):
+        return PLAN_MISMATCH
+    same = {"plan": request.plan_text, "demand": request.demand.text, "person": request.person}
+    is_other = first.actor != str(request.requester) or request.plan.cluster != request.cluster
+    if is_other or any(first.detail.get(key) != value for key, value in same.items()):
+        return PLAN_MISMATCH
+    unheard = [vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, story)]
+    if unheard:
+        return VOTE_NOT_RECORDED.format(names=", ".join(unheard))
+    return STATE_MISMATCH if request.state in RUNNABLE_STATES and not _is_state_recorded(request, story) else None
+
+
+def _is_vote_recorded(request: Request, vote: Vote, story: Sequence[RequestEvent]) -> bool:
+    wanted = (EventType.VOTE_RECORDED, Verdict.APPROVE, str(vote.account), vote.person, request.plan_hash)
+    return vote.plan_hash == request.plan_hash and any(
+        (t.kind, t.outcome, t.actor, t.detail.get("person"), t.detail.get("plan_hash")) == wanted for t in story
+    )
+
+
+def _is_state_recorded(request: Request, story: Sequence[RequestEvent]) -> bool:
+    """Whether it was approved, so and for that time, has not ended since, and each step was begun or ended as told."""
+    approved = [told.detail.get("set") or {} for told in story if told.kind == EventType.REQUEST_APPROVED]
+    steps = {(told.detail.get("step"), told.outcome) for told in story if told.kind in STEP_EVENTS}
+    return (
+        len(approved) == 1
+        and all((approved[0].get(name) or None) == (getattr(request, name) or None) for name in APPROVAL_FIELDS)
+        and not any(told.kind in TERMINAL_EVENTS for told in story)
+        and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
+    )
+
+
+APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass")  # by the approval
+STEP_EVENTS = frozenset({EventType.RUN_STARTED, EventType.RUN_FINISHED})
+AUTHENTICATED_EVENTS = STEP_EVENTS | {EventType.REQUEST_CREATED, EventType.VOTE_RECORDED, EventType.REQUEST_APPROVED}
+RUNNABLE_STATES = frozenset({State.APPROVED, State.RUNNING})
+TERMINAL_EVENTS = frozenset(STATE_EVENTS[state] for state in State if state not in {State.PENDING, *RUNNABLE_STATES})
+
+
+INVALID_MAC = Text(
+    en="What the ledger says of it has not this bot's stamp: somebody wrote to the database, or audit.key is another one "
+    "since. If it is the key, ask again; else find out who",
+    fr="Ce que le registre en dit n'a pas le tampon de ce bot : quelqu'un a écrit dans la base, ou audit.key a changé "
+    "depuis. Si c'est la clé, redemandez ; sinon, cherchez qui",
+)
+NEVER_CREATED = Text(
+    en="The ledger knows of no such request: somebody wrote to the database. Find out who",
+    fr="Le registre ne connaît pas cette demande : quelqu'un a écrit dans la base. Cherchez qui",
+)
+PLAN_MISMATCH = Text(
+    en="The plan in the database is not the one in the ledger: somebody changed it. Find out who",
+    fr="Le plan dans la base n'est pas celui du registre : quelqu'un l'a modifié. Cherchez qui",
+)
+VOTE_NOT_RECORDED = Text(
+    en="The ledger knows of no approval by {names}: somebody wrote to the database. Find out who",
+    fr="Le registre ne connaît aucune approbation de {names} : quelqu'un a écrit dans la base. Cherchez qui",
+)
+STATE_MISMATCH = Text(
+    en="The ledger does not know that it was approved, or has come so far: somebody wrote to the database. Find out who",
+    fr="Le registre ne sait pas qu'elle fut approuvée, ou en est là : quelqu'un a écrit dans la base. Cherchez qui",
+)

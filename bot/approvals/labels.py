@@ -1,0 +1,54 @@
+"""The word and the mark of each state of a request, and the word of each level. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from bot.approvals.request import State
+from bot.core.action import Severity
+from bot.core.i18n import Text
+
+
+def with_severity(level: Severity, said: Text) -> Text:
+    """With its level as a word, for who does not see the mark; a note is a plain sentence."""
+    return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], said=said) if level in SEVERITY_LABELS else said
+
+
+WITH_SEVERITY = Text(en="{level} · {said}", fr="{level} · {said}")
+SEVERITY_LABELS: Mapping[Severity, Text] = {
+    Severity.GOOD: Text(en="OK", fr="OK"),
+    Severity.WARNING: Text(en="Warning", fr="Attention"),
+    Severity.BAD: Text(en="Problem", fr="Problème"),
+    Severity.UNKNOWN: Text(en="Unknown", fr="Inconnu"),
+}
+STATE_LABELS: Mapping[State, Text] = {
+    State.PENDING: Text(en="waiting for approval", fr="en attente d'approbation"),
+    State.APPROVED: Text(en="approved, in line to run", fr="approuvée, en file d'attente"),
+    State.RUNNING: Text(en="running", fr="en cours"),
+    State.SUCCEEDED: Text(en="done", fr="faite"),
+    State.FAILED: Text(en="failed", fr="échouée"),
+    State.ABORTED: Text(en="stopped on the way", fr="arrêtée en route"),
+    State.DENIED: Text(en="denied", fr="rejetée"),
+    State.CANCELLED: Text(en="cancelled by the requester", fr="annulée par le demandeur"),
+    State.EXPIRED: Text(en="expired", fr="expirée"),
+    State.SUPERSEDED: Text(en="overtaken by other facts", fr="dépassée par les faits"),
+    State.INDETERMINATE: Text(en="of unknown outcome", fr="d'issue inconnue"),
+    State.RECONCILED: Text(en="settled by people", fr="tranchée par des personnes"),
+    State.REFUSED: Text(en="refused by a check", fr="refusée par un contrôle"),
+}
+# Never colour or sign alone: the word stands beside it.
+STATE_ICONS: Mapping[State, str] = {
+    State.PENDING: "🟡",
+    State.APPROVED: "🔵",
+    State.RUNNING: "🔄",
+    State.SUCCEEDED: "✅",
+    State.FAILED: "❌",
+    State.ABORTED: "🟠",
+    State.DENIED: "🚫",
+    State.CANCELLED: "↩️",
+    State.EXPIRED: "⌛",
+    State.SUPERSEDED: "🔀",
+    State.INDETERMINATE: "❓",
+    State.RECONCILED: "⚖️",
+    State.REFUSED: "⛔",
+}

@@ -1,0 +1,48 @@
+"""What may be asked for now: not too much at once, for in a flood of cards one is overlooked, and nothing that could only
+expire. Pure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.approvals.request import Request
+from bot.approvals.requirements import can_run_in_window
+from bot.core.i18n import Text, UserError
+from bot.core.plan import Plan
+from bot.core.time_windows import windows_open_between
+from bot.core.units import MINUTE_US
+
+MAX_PENDING_PER_PERSON = 5
+
+
+def require_pending_capacity(waiting: Sequence[Request], asked: Plan) -> None:
+    """Raise `Refused` if the same waits already, or too much does. *waiting*: what this person asked for, undecided."""
+    for request in waiting:
+        if (request.cluster, request.plan_text) == (asked.cluster, asked.text):
+            raise UserError(ALREADY_PENDING.format(id=request.id))
+    if len(waiting) >= MAX_PENDING_PER_PERSON:
+        raise UserError(TOO_MANY.format(number=len(waiting)))
+
+
+def require_approvable_in_time(request: Request) -> None:
+    """Raise `Refused` if nobody may approve it before it expires, or it could not run then."""
+    hours, moments = request.demand.hours, range(request.created_us, request.approve_by_us, MINUTE_US)
+    if not any(
+        windows_open_between(hours, at_us, at_us + 1) and can_run_in_window(request.demand, at_us) for at_us in moments
+    ):
+        raise UserError(OUTSIDE_WINDOW.format(hours=" · ".join(hours)))
+
+
+OUTSIDE_WINDOW = Text(
+    en="Nobody may approve this before it would expire: that is allowed only at {hours}. Ask for it again then",
+    fr="Personne ne peut l'approuver avant son expiration : ce n'est permis que {hours}. Redemandez-la alors",
+)
+ALREADY_PENDING = Text(
+    en="The same waits for approval already, as request {id}. Its card: /pve-cluster requests {id}",
+    fr="La même attend déjà d'être approuvée : demande {id}. Sa carte : /pve-cluster requests {id}",
+)
+TOO_MANY = Text(
+    en="{number} of your requests wait already: have them decided, or cancel some (/pve-cluster requests mine)",
+    fr="{number} de vos demandes attendent déjà : faites-les décider, ou annulez-en (/pve-cluster requests mine)",
+)

@@ -1,0 +1,111 @@
+"""How a run ends: the move that follows from what was seen of it, and why, in words. Pure."""
+
+from __future__ import annotations
+
+from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger
+from bot.approvals.timers import NOT_RUN
+from bot.core.action import Report, Severity
+from bot.core.i18n import Text
+
+
+def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
+    """The first step that does not succeed ends the run."""
+    values = {"number": ended.number + 1, "node": request.plan.steps[ended.number].on, "exit": ended.exit}
+    moves = {
+        Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
+        Progress.REFUSED: (Trigger.ABORT, STEP_REFUSED),
+        Progress.NEVER: (Trigger.ABORT, STEP_NOT_STARTED),
+        Progress.UNKNOWN: (Trigger.LOSE, STEP_UNKNOWN),
+    }
+    if ended.progress not in moves:
+        return None
+    move, text = moves[ended.progress]
+    return Transition(move, text.format(**values))
+
+
+def _failure_message(ended: StepRun) -> Text:
+    if ended.exit is None:
+        return STEP_TOO_SLOW
+    return STEP_FAILED if ended.exit else STEP_MARKER_MISSING
+
+
+def transition_for_report(report: Report) -> Transition:
+    """Only what was seen to be good has succeeded."""
+    if report.level is Severity.UNKNOWN:
+        return Transition(Trigger.FAIL, NOT_CONFIRMED.format(what=report.headline))
+    return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline)
+
+
+def transition_for_unstarted(request: Request, why: Text, approved: Trigger = Trigger.SUPERSEDE) -> Transition:
+    """Nothing of it was begun, and nothing will be. *approved*: the move where it was claimed by nobody yet."""
+    return Transition(Trigger.ABORT if request.state is State.RUNNING else approved, why)
+
+
+def transition_for_orphan(request: Request, at_us: int) -> Transition | None:
+    """What ends a run that somebody claimed and has not begun, whatever its nodes and people say now."""
+    if request.state is not State.RUNNING or not request.is_unstarted:
+        return None
+    if request.stop_by:
+        return transition_for_unstarted(request, stopped_message(request, 0))
+    return transition_for_unstarted(request, NOT_RUN) if at_us >= (request.execute_by_us or 0) else None
+
+
+def stopped_message(request: Request, number: int) -> Text:
+    """*number*: of the step that was not begun."""
+    return STOPPED.format(name=request.stop_by, number=number + 1)
+
+
+def transition_for_removed_cluster(request: Request) -> Transition:
+    """Its cluster was taken out of the configuration while it ran."""
+    begun = next((step for step in request.steps if step.progress is Progress.STARTED), None)
+    if begun is not None:
+        node = request.plan.steps[begun.number].on
+        return Transition(
+            Trigger.LOSE, CLUSTER_REMOVED_MID_STEP.format(cluster=request.cluster, number=begun.number + 1, node=node)
+        )
+    done = sum(step.progress is Progress.DONE for step in request.steps)
+    return Transition(Trigger.ABORT, CLUSTER_REMOVED.format(cluster=request.cluster, done=done, all=len(request.steps)))
+
+
+STEP_FAILED = Text(
+    en="Step {number} on {node} ended with exit code {exit}; the rest was not started",
+    fr="L'étape {number} sur {node} s'est terminée avec le code {exit} ; la suite n'a pas été lancée",
+)
+STEP_MARKER_MISSING = Text(
+    en="Step {number} on {node} ended without a word of success, its exit code {exit} proves nothing; "
+    "the rest was not started",
+    fr="L'étape {number} sur {node} s'est terminée sans annoncer de succès, son code {exit} ne prouve rien ; "
+    "la suite n'a pas été lancée",
+)
+STEP_TOO_SLOW = Text(
+    en="Step {number} on {node} was killed or ran out of time; the rest was not started",
+    fr="L'étape {number} sur {node} a été tuée ou a dépassé son délai ; la suite n'a pas été lancée",
+)
+STEP_REFUSED = Text(
+    en="{node} refused step {number}, so it never ran: the facts are not those approved, or its clock is off",
+    fr="{node} a refusé l'étape {number}, qui n'a donc pas eu lieu : les faits ne sont plus ceux approuvés, "
+    "ou son horloge est fausse",
+)
+STEP_NOT_STARTED = Text(
+    en="Step {number} was not started on {node}: it never ran, nor can it any more. Ask again",
+    fr="L'étape {number} n'a pas été lancée sur {node} : elle n'a jamais eu lieu et ne le peut plus. Redemandez",
+)
+STEP_UNKNOWN = Text(
+    en="Nobody can tell whether step {number} ran on {node}: look there, then say so below",
+    fr="Personne ne peut dire si l'étape {number} a eu lieu sur {node} : regardez, puis dites-le ci-dessous",
+)
+STOPPED = Text(en="Stopped by {name} before step {number}", fr="Arrêtée par {name} avant l'étape {number}")
+CLUSTER_REMOVED_MID_STEP = Text(
+    en="{cluster} is no longer configured, so nobody can tell whether step {number} ran: look on {node}, "
+    "then say so below",
+    fr="{cluster} n'est plus configuré, donc personne ne peut dire si l'étape {number} a eu lieu : regardez sur {node}, "
+    "puis dites-le ci-dessous",
+)
+CLUSTER_REMOVED = Text(
+    en="{cluster} is no longer configured: {done} of {all} steps ran, and no other was started",
+    fr="{cluster} n'est plus configuré : {done} étapes sur {all} ont eu lieu, et aucune autre n'a été lancée",
+)
+NOT_CONFIRMED = Text(
+    en="Counted as failed, for nobody could see that it worked. {what}",
+    fr="Comptée comme échouée, car personne n'a pu voir que cela a marché. {what}",
+)

@@ -1,0 +1,70 @@
+"""What time does to a request: reminders, escalation, expiry. Times are data; nothing here waits. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from enum import StrEnum
+
+from bot.approvals.request import Request, State, Transition, Trigger
+from bot.core.i18n import Text
+
+REMIND_AT = (0.5, 0.8)  # of the time to approve
+
+
+class TimerType(StrEnum):
+    """ESCALATE: the last reminder, which others get too."""
+
+    REMIND = "remind"
+    ESCALATE = "escalate"
+    EXPIRE = "expire"
+
+
+@dataclass(frozen=True)
+class Timer:
+    """What is due; *reminded*: how many reminders there are then."""
+
+    due: TimerType
+    moved: Transition | None = None
+    reminded: int = 0
+
+
+def due_timer(request: Request, at_us: int) -> Timer | None:
+    """What *at_us* makes due, the gravest first; None for nothing."""
+    if request.state is State.PENDING:
+        if at_us >= request.approve_by_us:
+            return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_APPROVED))
+        return _due_reminder(request, at_us)
+    if request.state is State.APPROVED and at_us >= (request.execute_by_us or 0):
+        return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_RUN))
+    return None
+
+
+def next_timer_us(request: Request) -> int | None:
+    """When to look at it again; None: never."""
+    if request.state is State.PENDING:
+        left = [reminder_us(request, number) for number in range(request.reminded, len(REMIND_AT))]
+        return min([*left, request.approve_by_us])
+    return request.execute_by_us if request.state is State.APPROVED else None
+
+
+def _due_reminder(request: Request, at_us: int) -> Timer | None:
+    passed = sum(at_us >= reminder_us(request, number) for number in range(len(REMIND_AT)))
+    if passed <= request.reminded:
+        return None
+    is_last = passed == len(REMIND_AT)
+    return Timer(TimerType.ESCALATE if is_last and request.demand.escalate_to else TimerType.REMIND, reminded=passed)
+
+
+def reminder_us(request: Request, number: int) -> int:
+    """When reminder *number*, from 0 on, is due."""
+    whole_us = request.approve_by_us - request.created_us
+    return request.created_us + round(whole_us * REMIND_AT[number])
+
+
+def escalation_deadline_us(request: Request) -> int:
+    """How long the last reminder waits for Slack to say whom it escalates to: half of what is left then."""
+    return (reminder_us(request, len(REMIND_AT) - 1) + request.approve_by_us) // 2
+
+
+NOT_APPROVED = Text(en="Nobody approved it in time", fr="Personne ne l'a approuvée à temps")
+NOT_RUN = Text(en="It could not be run in time", fr="Elle n'a pas pu être exécutée à temps")

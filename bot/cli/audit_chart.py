@@ -1,0 +1,69 @@
+"""`pve-cluster-bot audit chart`: the picture that `/pve-cluster audit chart` sends, as a file."""
+
+from __future__ import annotations
+
+import errno
+import os
+from pathlib import Path
+from typing import Annotated
+
+import typer
+
+from bot import store
+from bot.app.factories import base
+from bot.cli.audit_list import build_query
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile, Filters
+from bot.cli.output import language, print_json, print_report
+from bot.connectors.charts.renderer import ChartRenderer
+from bot.core.i18n import Text, UserError
+from bot.services.audit import chart_report
+from bot.services.audit.args import ListArgs
+from bot.services.audit.listing import DisplayContext
+from bot.services.audit.service import format_command
+from bot.services.clock import now_us
+
+ALL = 2**62  # nobody waits in a chat
+
+
+def chart(
+    config: ConfigFile,
+    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="Where to, as PNG; it must not be there yet.")],
+    filters: Filters = None,
+    *,
+    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
+    as_json: AsJson = False,
+) -> None:
+    """Draw who did what, and when."""
+    which = ListArgs(tuple(filters or ()), mine=mine)
+    with base.LedgerSession.open(base.load_config(config)) as books:
+        records = store.SqlRecords(books.ledger.engine)
+        inquiry = build_query(books, records, which)
+        activity = records.activity(inquiry, ALL)
+        books.record_read(shell_account(), format_command(which, None, inquiry, "chart"))
+        reader = DisplayContext(None, records.names({deed.actor for deed in activity.deeds}))
+    drawn = chart_report.chart_activity(activity, inquiry, reader, now_us())
+    told = chart_report.build_report(drawn, activity, reader)
+    if drawn is None:
+        raise UserError(told.headline)
+    _write(to, ChartRenderer().png(chart_report.picture_spec(drawn, language())))
+    if as_json:
+        print_json({"ok": True, "file": str(to), **told.data})
+    else:
+        print_report(told, language())
+
+
+def _write(path: Path, png: bytes) -> None:
+    """All of it or nothing."""
+    part = path.with_name(f"{path.name}.part")
+    try:
+        if path.exists():
+            raise FileExistsError(errno.EEXIST, os.strerror(errno.EEXIST))
+        part.write_bytes(png)
+        part.rename(path)
+    except OSError as error:
+        part.unlink(missing_ok=True)
+        raise UserError(NOT_WRITTEN.format(path=path, why=error.strerror)) from None
+
+
+NOT_WRITTEN = Text(en="{path} cannot be written: {why}", fr="Impossible d'écrire {path} : {why}")

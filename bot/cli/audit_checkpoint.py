@@ -1,0 +1,46 @@
+"""`pve-cluster-bot audit checkpoint`: sign the ledger now."""
+
+from __future__ import annotations
+
+import typer
+
+from bot.app.factories import base
+from bot.cli.options import AsJson, ConfigFile
+from bot.cli.output import print_json
+from bot.core.action import Json
+from bot.core.i18n import Text, UserError
+from bot.services.clock import now_us
+
+
+def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
+    """Sign what the ledger is now, and bring it to the file and the channel of the configuration."""
+    from bot import store  # with all its parts; the other commands start without
+    from bot.app.factories import checkpoints  # with all its parts; the other commands start without
+
+    with base.LedgerSession.open(base.load_config(config)) as books:
+        made = checkpoints.build_checkpointer(
+            books.config, books.ledger.engine, store.SqlRequestRepository(books.ledger.engine, now_us)
+        )
+        if made is None:
+            raise UserError(NO_KEY)
+        signed = made.sign()
+        if signed is None:
+            raise UserError(NOT_SIGNED)
+        made.write_file()
+    shown: dict[str, Json] = {**signed.document, "public": made.signer.public.hex()}
+    if as_json:
+        print_json({"ok": True, **shown})
+        return
+    for name, value in shown.items():
+        typer.echo(f"{name:<12} {value}")
+
+
+NOT_SIGNED = Text(
+    en="Nothing is signed now: the database is older than its checkpoints. An owner runs pve-cluster-bot audit recover",
+    fr="Rien n'est signé pour l'instant : la base est plus ancienne que ses points de contrôle. Un responsable lance "
+    "pve-cluster-bot audit recover",
+)
+NO_KEY = Text(
+    en='Nobody signs this ledger: write key = "file:audit.key" in [audit], and make it with openssl rand -base64 32',
+    fr='Personne ne signe ce registre : écrivez key = "file:audit.key" dans [audit], et créez-la par openssl rand -base64 32',
+)

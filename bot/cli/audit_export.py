@@ -1,0 +1,125 @@
+"""`pve-cluster-bot audit export`: events into a file, for people who verify it, look at it, or feed it to something."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from pathlib import Path
+from typing import TYPE_CHECKING, Annotated
+
+import typer
+
+from bot.app.factories import base
+from bot.cli.audit_checkpoint import NO_KEY, NOT_SIGNED
+from bot.cli.audit_list import build_query
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile, Filters
+from bot.cli.output import language, print_json, print_stderr
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.query import AuditQuery
+from bot.services.audit.args import Format, ListArgs
+from bot.services.clock import now_us
+
+if TYPE_CHECKING:
+    from bot.services.checkpointer import Checkpointer
+
+
+def export(
+    config: ConfigFile,
+    to: Annotated[Path, typer.Option("--to", metavar="FILE", help="Where to; it must not be there yet.")],
+    filters: Filters = None,
+    as_format: Annotated[Format, typer.Option("--format", help="jsonl can be verified by anybody.")] = Format.JSONL,
+    *,
+    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
+    output: Annotated[bool, typer.Option("--output", help="With what steps printed; only jsonl has it.")] = False,
+    as_json: AsJson = False,
+) -> None:
+    """Write events into a file; jsonl is signed, with verify_audit.py beside it."""
+    from bot import store  # with all its parts; the other commands start without
+    from bot.store.ledger.export import VERIFIER
+
+    which = ListArgs(tuple(filters or ()), mine=mine)
+    with base.LedgerSession.open(base.load_config(config)) as books:
+        inquiry = build_query(books, store.SqlRecords(books.ledger.engine), which)
+        if inquiry.request and not books.ledger.page(request=inquiry.request, limit=1):
+            raise UserError(NO_EVENT.format(request=inquiry.request))
+        what: dict[str, Json] = {"format": as_format.value, "filters": [*which.filters], "mine": mine, "output": output}
+        what["file"] = to.name
+        only = None if inquiry == AuditQuery() else inquiry
+        told = (
+            _export_signed(books, to, only, what)
+            if as_format is Format.JSONL
+            else _export_unsigned(books, to, as_format, only, what)
+        )
+    if as_json:
+        print_json({"ok": True, "file": str(to), **told.as_json})
+    print_stderr(told.said.format(events=told.events, path=to, verifier=to.parent / VERIFIER).render(language()))
+
+
+@dataclass(frozen=True)
+class _ExportResult:
+    events: int
+    said: Text
+    checkpoint: dict[str, Json] | None = None
+
+    @property
+    def as_json(self) -> dict[str, Json]:
+        return {"events": self.events, **({"checkpoint": self.checkpoint} if self.checkpoint else {})}
+
+
+def _export_signed(
+    books: base.LedgerSession, to: Path, only: AuditQuery | None, what: dict[str, Json]
+) -> _ExportResult:
+    from bot import store
+    from bot.store.ledger.export import write_signed
+
+    engine, notary = books.ledger.engine, _require_checkpointer(books)
+    _record(books, what)
+    signed = notary.sign()
+    if signed is None:
+        raise UserError(NOT_SIGNED)
+    condition = store.query_condition(only) if only else None
+    exported = store.SignedExport(signed, notary.signer.public, condition, bool(what["output"]))
+    return _ExportResult(write_signed(engine, to, exported), WRITTEN, signed.document)
+
+
+def _require_checkpointer(books: base.LedgerSession) -> Checkpointer:
+    from bot import store
+    from bot.app.factories import checkpoints
+
+    engine = books.ledger.engine
+    made = checkpoints.build_checkpointer(books.config, engine, store.SqlRequestRepository(engine, now_us))
+    if made is None:
+        raise UserError(NO_KEY)
+    return made
+
+
+def _export_unsigned(
+    books: base.LedgerSession, to: Path, form: Format, only: AuditQuery | None, what: dict[str, Json]
+) -> _ExportResult:
+    from bot import store
+    from bot.store.ledger.export import write_plain
+
+    if what["output"]:
+        raise typer.BadParameter(ONLY_JSONL.render(language()), param_hint="--output")
+    _record(books, what)
+    return _ExportResult(
+        write_plain(books.ledger.engine, to, form.value, store.query_condition(only or AuditQuery())), PLAIN
+    )
+
+
+def _record(books: base.LedgerSession, what: dict[str, Json]) -> None:
+    books.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=what))
+
+
+WRITTEN = Text(
+    en="{events} {events:event|events} in {path}. To verify it, anywhere: python3 -I {verifier} {path}",
+    fr="{events} {events:événement|événements} dans {path}. Pour le vérifier, n'importe où : python3 -I {verifier} {path}",
+)
+PLAIN = Text(
+    en="{events} {events:event|events} in {path}. Only --format jsonl can be verified without the bot",
+    fr="{events} {events:événement|événements} dans {path}. Seul --format jsonl se vérifie sans le bot",
+)
+ONLY_JSONL = Text(en="only --format jsonl has it", fr="seul --format jsonl en dispose")
+NO_EVENT = Text(en="The ledger knows no request {request}", fr="Le registre ne connaît pas de demande {request}")

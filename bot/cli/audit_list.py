@@ -1,0 +1,113 @@
+"""`pve-cluster-bot audit list`: the same filters as in Slack, for whoever can read the database."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from typing import Annotated
+
+import typer
+
+from bot import store
+from bot.app.factories import base
+from bot.app.factories.base import ShellDirectory
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile, Filters, LimitOption
+from bot.cli.output import language, print_json, print_report
+from bot.core.action import Cell, Json, Report, Severity, Table
+from bot.core.i18n import Text
+from bot.core.timeparse import Calendar
+from bot.ledger.query import FULL_ACCESS, AuditQuery, Entry, LedgerReader, Scope
+from bot.services.audit.args import ListArgs
+from bot.services.audit.filters import Caller, resolve_filters
+from bot.services.audit.listing import DisplayContext
+from bot.services.audit.service import KnownFilterValues, format_command
+from bot.services.clock import now_us
+
+
+def list_(
+    config: ConfigFile,
+    filters: Filters = None,
+    limit: LimitOption = 50,
+    *,
+    mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
+    as_json: AsJson = False,
+) -> None:
+    """The newest events, oldest of them first."""
+    which = ListArgs(tuple(filters or ()), mine=mine)
+    with base.LedgerSession.open(base.load_config(config)) as books:
+        entries, question = select_events(books, which, limit, "list")
+        books.record_read(shell_account(), question)  # afterwards, so that no search finds itself
+        reader = DisplayContext(None, store.SqlRecords(books.ledger.engine).names({entry.actor for entry in entries}))
+    _show(entries, reader, as_json=as_json)
+
+
+def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> None:
+    if as_json:
+        print_json({"ok": True, "events": [_event_json(entry) for entry in entries]})
+    else:
+        print_report(
+            Report(Severity.NOTE, EVENTS.format(count=len(entries)), tables=(_table(entries, reader),)), language()
+        )
+
+
+def select_events(books: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
+    """The newest *limit* that it means, oldest of them first; and what was asked, as the ledger says it."""
+    records = store.SqlRecords(books.ledger.engine)
+    inquiry = build_query(books, records, which)
+    return _fetch(records, inquiry, limit), format_command(which, None, inquiry, verb)
+
+
+def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
+    """What its filters mean to who is at this shell. Raise `Refused` for what is unknown."""
+    config, own = books.config, shell_account()
+    setting = base.audit_settings(config, base.build_processor(config, {}))
+    person = ShellDirectory(config).who(own).person
+    mine = setting.people.get(person, frozenset()) | {str(own)}
+    asker = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
+    return resolve_filters(
+        which, None, asker, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
+    )
+
+
+def _fetch(records: LedgerReader, inquiry: AuditQuery, limit: int) -> list[Entry]:
+    """Oldest first. Here nobody waits in a chat: all of it is looked at."""
+    found: list[Entry] = []
+    before: int | None = None
+    while len(found) < limit:
+        page = records.page(inquiry, before=before, limit=limit - len(found))
+        found += page.entries
+        before = page.older
+        if before is None:
+            break
+    return found[::-1]
+
+
+def _event_json(entry: Entry) -> dict[str, Json]:
+    """The body, or what stands in its place."""
+    try:
+        told = json.loads(entry.body)
+    except (ValueError, TypeError, RecursionError):
+        told = None
+    return told if isinstance(told, dict) else {"seq": entry.seq, "body": str(entry.body)}
+
+
+def _table(entries: list[Entry], reader: DisplayContext) -> Table:
+    return Table(COLUMNS, tuple(_row(entry, reader) for entry in entries))
+
+
+def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
+    more = (entry.cluster or "", entry.action or "", entry.outcome or "")
+    return (str(entry.seq), reader.time(entry.at_us), entry.kind, reader.name(entry.actor), *more)
+
+
+EVENTS = Text(en="{count} {count:event|events}", fr="{count} {count:événement|événements}")
+COLUMNS = (
+    Text(en="No.", fr="N°"),
+    Text(en="When", fr="Quand"),
+    Text(en="What", fr="Quoi"),
+    Text(en="Who", fr="Qui"),
+    Text(en="Cluster", fr="Cluster"),
+    Text(en="Action", fr="Action"),
+    Text(en="Outcome", fr="Issue"),
+)

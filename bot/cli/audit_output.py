@@ -1,0 +1,64 @@
+"""What steps printed: `audit show --output` has all of it, `audit erase` takes it out for good."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import typer
+from sqlalchemy import Engine
+
+from bot.app.factories import base, signing
+from bot.cli.do import shell_account
+from bot.cli.options import ConfigFile, EventOrRequest, ReasonOption
+from bot.cli.output import language, print_json, print_stderr
+from bot.cli.permissions import require_owner
+from bot.core.action import Json
+from bot.core.i18n import Text, UserError
+from bot.services.clock import now_us
+from bot.store import LedgerRow
+from bot.store.admin.erase import NOTHING_TO_ERASE, erase_output
+from bot.store.db.engine import read_tx
+from bot.store.ledger.outputs import load_output
+
+
+def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
+    """Take what a request printed, or the step that ended with that event, out of the database for good. The events stay."""
+    conf, who = base.load_config(config), shell_account()
+    require_owner(conf, who)
+    with base.LedgerSession.open(conf) as books:
+        signing.build_restore_gate(conf, books.ledger.engine).require()
+        is_gone = erase_output(books.ledger.engine, what, reason, str(who), now_us)
+    print_stderr((ERASED if is_gone else STILL_IN_LOG).format(what=what).render(language()))
+
+
+def load_outputs(engine: Engine, rows: Iterable[LedgerRow]) -> dict[LedgerRow, str]:
+    """All that the steps printed whose ends are among *rows*."""
+    with read_tx(engine) as connection:
+        found = ((row, load_output(connection, row.detail)) for row in rows)
+        return {row: text for row, text in found if text}
+
+
+def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> None:
+    """Of a single event just as it was printed. Raise `Refused` if there is nothing."""
+    if not found:
+        raise UserError(NOTHING_TO_ERASE.format(what=what))
+    if as_json:
+        told: list[Json] = [{"seq": row.seq, "printed": text} for row, text in found.items()]
+        print_json({"ok": True, "outputs": told})
+        return
+    for row, text in found.items():
+        typer.echo(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # as tail(1) has several files
+
+
+ERASED = Text(
+    en="What {what} printed is gone from the database. The nodes have their own files of it (docs/run-once.md), and so have "
+    "backups of the database",
+    fr="Ce que {what} a affiché n'est plus dans la base. Les nœuds en ont leurs propres fichiers (docs/run-once.md), et les "
+    "sauvegardes de la base aussi",
+)
+STILL_IN_LOG = Text(
+    en="What {what} printed is erased, but its old pages are in the log of the database (the file that ends with -wal) until the "
+    "bot is stopped and started: somebody else reads it",
+    fr="Ce que {what} a affiché est effacé, mais ses anciennes pages restent dans le journal de la base (le fichier en -wal) "
+    "jusqu'à ce que le bot soit arrêté et relancé : quelqu'un d'autre la lit",
+)

@@ -1,0 +1,176 @@
+"""`pve-cluster-bot audit prune`, `hold` and `release`: what stays in the database, and what lies in files."""
+
+from __future__ import annotations
+
+import os
+from datetime import datetime, timedelta
+from hashlib import sha256
+from pathlib import Path
+from typing import Annotated
+
+import typer
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import base, signing
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile, EventOrRequest, ReasonOption
+from bot.cli.output import language, print_json, print_stderr
+from bot.cli.permissions import require_owner
+from bot.config.loader import Config
+from bot.core.action import Json
+from bot.core.i18n import Text, UserError
+from bot.core.units import SECOND_US
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import Signer
+from bot.services.clock import now_us
+from bot.store.ledger.archives import hash_file
+from bot.store.ledger.export import write_atomically
+from bot.store.ledger.holds import place_hold, release_hold
+from bot.store.ledger.retention import Segment, SqlPruning
+
+Moment = Annotated[
+    datetime | None, typer.Option(formats=["%Y-%m-%d", "%Y-%m-%dT%H:%M"], help="Only what happened before then.")
+]
+
+
+def prune(
+    config: ConfigFile,
+    to: Annotated[Path, typer.Option("--to", metavar="DIR", help="Where the sealed file goes; best on another host.")],
+    before: Moment = None,
+    keep: Annotated[
+        int | None, typer.Option(min=0, max=36_500, metavar="DAYS", help="Only what is older than so many days.")
+    ] = None,
+    *,
+    as_json: AsJson = False,
+) -> None:
+    """Take the oldest events out of the database into a sealed file, which is read back before anything is deleted."""
+    from bot.app.factories import feeds  # with all its parts; the other commands start without
+
+    if (before is None) == (keep is None):
+        raise typer.BadParameter(ONE_OF.render(language()), param_hint="--before, --keep")
+    conf, who = base.load_config(config), shell_account()
+    require_owner(conf, who)
+    signer = _signer(conf)
+    with base.LedgerSession.open(conf) as books:
+        engine = books.ledger.engine
+        signing.build_restore_gate(conf, engine).require()
+        if problem := store.verify_database(engine, signing.load_trust(conf)).problem:
+            raise UserError(BROKEN.format(problem=problem))
+        names = [name for name, _ in feeds.build_sinks(conf)]
+        pruning = SqlPruning(engine, now_us, signer, names)
+        segment = pruning.segment(_moment_us(before, keep or 0))
+        path = to.resolve() / segment.file_name
+        digest = _write_archive(conf, engine, segment, path)
+        pruning.seal(segment, path, digest, str(who))
+    _print_result(segment, path, digest, as_json=as_json)
+
+
+def _signer(conf: Config) -> Signer:
+    """Raise `Refused` if nothing is signed here: `audit verify` takes no archive that nobody signed."""
+    if signer := signing.load_signer(conf):
+        return signer
+    raise UserError(NO_SIGNER)
+
+
+def _print_result(segment: Segment, path: Path, digest: str, *, as_json: bool) -> None:
+    if as_json:
+        told: dict[str, Json] = {"from": segment.from_seq, "to": segment.to_seq, "events": segment.events}
+        print_json({"ok": True, **told, "file": str(path), "sha256": digest})
+    print_stderr(
+        PRUNED.format(events=segment.events, first=segment.from_seq, last=segment.to_seq, path=path).render(language())
+    )
+
+
+def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
+    """Keep a request or an event, and all that came after it, in the database until it is released."""
+    conf, who = base.load_config(config), shell_account()
+    require_owner(conf, who)
+    with base.LedgerSession.open(conf) as books:
+        signing.build_restore_gate(conf, books.ledger.engine).require()
+        place_hold(books.ledger.engine, what, reason, str(who), now_us)
+    print_stderr(IS_HELD.format(what=what).render(language()))
+
+
+def release(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
+    """Let it go again, when its time comes."""
+    conf, who = base.load_config(config), shell_account()
+    require_owner(conf, who)
+    with base.LedgerSession.open(conf) as books:
+        signing.build_restore_gate(conf, books.ledger.engine).require()
+        release_hold(books.ledger.engine, what, reason, str(who), now_us)
+    print_stderr(IS_RELEASED.format(what=what).render(language()))
+
+
+def _moment_us(before: datetime | None, keep: int) -> int:
+    """Raise `Refused` if there is no such moment."""
+    if before is None:
+        return now_us() - int(timedelta(days=keep).total_seconds()) * SECOND_US
+    try:
+        return int(before.timestamp() * SECOND_US)
+    except (ValueError, OverflowError):
+        raise UserError(NO_MOMENT.format(moment=before.isoformat())) from None
+
+
+def _write_archive(conf: Config, engine: Engine, segment: Segment, path: Path) -> str:
+    """Its digest. What an earlier run had written is used if it is what would be written now.
+
+    Raise `Refused` unless the file says, when it is read back, what the database says.
+    """
+    key_id = segment.signed.checkpoint.key_id
+    public = signing.load_keyring(conf).keys.get(key_id)
+    if public is None:
+        raise UserError(NO_KEY.format(key=key_id))
+    export = store.SignedExport(segment.signed, public)
+    if not path.exists():
+        write_atomically(path, export.lines(engine), verifier=True)
+        _sync_directory(path.parent)
+    wanted = sha256()
+    for line in export.lines(engine):
+        wanted.update(f"{line}\n".encode())
+    code, said = verify_audit.verify(str(path), [public.hex()])
+    if code != verify_audit.INTACT or hash_file(path) != wanted.hexdigest():
+        raise UserError(DIFFERS.format(path=path, why=said))
+    return wanted.hexdigest()
+
+
+def _sync_directory(folder: Path) -> None:
+    """A file is on the disk only with the entry that names it (fsync(2))."""
+    descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+ONE_OF = Text(en="name one of them", fr="indiquez l'une des deux")
+BROKEN = Text(
+    en="Nothing is taken out: the ledger is not as it was written: {problem}",
+    fr="Rien n'est retiré : le registre n'est pas tel qu'il fut écrit : {problem}",
+)
+PRUNED = Text(
+    en="{events} events, {first} to {last}, are in {path} and no longer in the database. Keep that file: audit verify reads it "
+    "there, and verify_audit.py beside it verifies it alone",
+    fr="{events} événements, de {first} à {last}, sont dans {path} et plus dans la base. Gardez ce fichier : audit verify l'y "
+    "lit, et verify_audit.py à côté le vérifie seul",
+)
+NO_MOMENT = Text(en="{moment} is no moment of this calendar", fr="{moment} n'est pas un moment de ce calendrier")
+NO_SIGNER = Text(
+    en="Nothing is taken out: [audit] names no key, and what is taken out must be signed",
+    fr="Rien n'est retiré : [audit] n'indique pas de clé, et ce qui est retiré doit être signé",
+)
+NO_KEY = Text(
+    en="Nothing is taken out: the checkpoint was signed by key {key}, which the configuration does not know: add its public key to "
+    "audit.former_keys",
+    fr="Rien n'est retiré : le point de contrôle fut signé par la clé {key}, que la configuration ne connaît pas : ajoutez sa "
+    "clé publique à audit.former_keys",
+)
+DIFFERS = Text(
+    en="Nothing is taken out: {path} does not say what the database says ({why}). Move it away, or name another directory",
+    fr="Rien n'est retiré : {path} ne dit pas ce que dit la base ({why}). Déplacez-le, ou indiquez un autre répertoire",
+)
+IS_HELD = Text(
+    en="{what} is held: it stays in the database, and all that came after it",
+    fr="{what} est retenu : il reste dans la base, et tout ce qui suit",
+)
+IS_RELEASED = Text(en="{what} is held no longer", fr="{what} n'est plus retenu")

@@ -1,0 +1,91 @@
+"""`pve-cluster-bot audit recover`: an owner takes an older database into use."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import typer
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import base, signing
+from bot.cli.audit_checkpoint import NO_KEY
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile
+from bot.cli.output import language, print_json
+from bot.cli.permissions import require_owner
+from bot.config.loader import Config, database_url
+from bot.core.action import Json
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import Signer
+from bot.services.clock import now_us
+
+
+def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
+    """Take a database into use that is older than its checkpoints. What was open in it ends; nothing old runs."""
+    read, who = base.load_config(config), shell_account()
+    require_owner(read, who)
+    signer, file = signing.load_signer(read), signing.file_anchor(read)
+    if signer is None or file is None:
+        raise UserError(NO_KEY if signer is None else NO_FILE)
+    told: dict[str, Json] = {}
+    with _engine(read) as engine:
+        if signing.build_restore_gate(read, engine).is_open():
+            said = NOTHING.render(language())
+        else:
+            said, told = _recover(read, engine, signer, str(who))
+    if as_json:
+        print_json({"ok": True, "said": said, **told})
+    else:
+        typer.echo(said)
+
+
+def _recover(config: Config, engine: Engine, signer: Signer, who: str) -> tuple[str, dict[str, Json]]:
+    """Raise `Refused` if the database itself is not as it was written: then it is no backup of ours."""
+    file = signing.file_anchor(config)
+    assert file is not None  # noqa: S101 - seen before
+    if missing := file.missing:
+        raise UserError(missing)
+    if problem := store.verify_database(engine, store.TrustSources(signing.load_keyring(config))).problem:
+        raise UserError(BROKEN.format(problem=problem))
+    anchors = [*file.all()]
+    from bot.app.factories.approvals import (
+        build_shell_repository,  # with all its parts; the other commands start without
+    )
+
+    made = store.Recovery(engine, now_us, build_shell_repository(config, engine), anchors).recover(who, signer)
+    file.append([made])
+    one, lost = made.checkpoint, anchors[-1].checkpoint
+    text = RECOVERED.format(lost=lost.number, size=lost.size, number=one.number, now=one.size)
+    return text.render(language()), {"checkpoint": made.document}
+
+
+@contextmanager
+def _engine(config: Config) -> Iterator[Engine]:
+    engine = store.open_checked_engine(database_url(config))
+    try:
+        yield engine
+    finally:
+        engine.dispose()
+
+
+NO_FILE = Text(
+    en="Nothing is kept elsewhere (audit.file), so there is nothing to compare this database with",
+    fr="Rien n'est gardé ailleurs (audit.file), donc rien à quoi comparer cette base",
+)
+NOTHING = Text(
+    en="This database has all that is kept elsewhere: there is nothing to recover",
+    fr="Cette base a tout ce qui est gardé ailleurs : il n'y a rien à récupérer",
+)
+BROKEN = Text(
+    en="This database is not as it was written ({problem}), so it is no backup that can be relied upon: put another one back",
+    fr="Cette base n'est pas telle qu'elle fut écrite ({problem}), ce n'est donc pas une sauvegarde fiable : remettez-en une autre",
+)
+RECOVERED = Text(
+    en="In use again, with {now} events; what came after, up to checkpoint {lost} of {size} events, is lost, and the ledger says so "
+    "(checkpoint {number}). Requests that were open have ended; what was running, people must say what became of",
+    fr="De nouveau en service, avec {now} événements ; la suite, jusqu'au point de contrôle {lost} de {size} événements, est perdue, "
+    "et le registre le dit (point de contrôle {number}). Les demandes ouvertes sont closes ; pour ce qui était en cours, "
+    "on doit dire ce qu'il en est advenu",
+)

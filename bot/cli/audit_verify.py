@@ -1,0 +1,126 @@
+"""`pve-cluster-bot audit verify`: whether the ledger is as it was written, and if not, where."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import Annotated
+
+import typer
+
+from bot import store
+from bot.app.factories import base, signing
+from bot.app.verify_ledger import EXIT_BROKEN, EXIT_INTACT, EXIT_UNKNOWN, Verification, verify_database
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson
+from bot.cli.output import language, print_json, print_stderr
+from bot.cli.progress import progress_bar
+from bot.config.loader import Config, database_url
+from bot.connectors.anchors import FileAnchor, fetch_checkpoints
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_public_key
+
+One = typer.Option
+
+
+def verify(
+    config: Annotated[Path | None, One("--config", metavar="FILE", help="The configuration, a TOML file.")] = None,
+    db: Annotated[str | None, One("--db", metavar="URL", help="A database, without any configuration.")] = None,
+    jsonl: Annotated[Path | None, One("--jsonl", metavar="FILE", help="An export.")] = None,
+    pubkey: Annotated[list[str] | None, One("--pubkey", help="A public key that counts; several may be named.")] = None,
+    anchor: Annotated[
+        list[str] | None, One("--anchor", metavar="FILE|URL", help="Checkpoints that were kept elsewhere.")
+    ] = None,
+    *,
+    as_json: AsJson = False,
+) -> None:
+    """Read everything again. Exit code 0: as it was written; 1: it is not, here; 3: cannot tell."""
+    if sum(one is not None for one in (config, db, jsonl)) != 1:
+        raise typer.BadParameter(ONE_OF.render(language()), param_hint="--config, --db, --jsonl")
+    try:
+        found = _verify_source(config, db, jsonl, pubkey or [], anchor or [])
+    except UserError as refused:
+        found = Verification(EXIT_UNKNOWN, CANNOT_TELL.format(why=refused.text))
+    if as_json:
+        said = found.said.render(language())
+        print_json(
+            {"ok": found.code == EXIT_INTACT, "code": found.code, "said": said, "problem": found.problem or None}
+        )
+    else:
+        print_stderr(found.said.render(language()))
+    sys.exit(found.code)
+
+
+def _verify_source(
+    config: Path | None, db: str | None, jsonl: Path | None, pubkeys: list[str], anchors: list[str]
+) -> Verification:
+    """Raise `Refused` for what makes it impossible to tell."""
+    if jsonl is not None:
+        return _verify_export(jsonl, pubkeys, anchors)
+    keys = [parse_public_key(one) for one in pubkeys]
+    kept = [signed for one in anchors for signed in _load_anchor(one)]
+    if db is not None:
+        return _verify_database(db, store.TrustSources(Keyring.of(keys) if keys else None, kept))
+    assert config is not None  # noqa: S101 - one of the three is there
+    return _verify_configured(base.load_config(config), keys, kept)
+
+
+def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheckpoint]) -> Verification:
+    """With the keys and the file of the configuration; that somebody looked is recorded, if it can be."""
+    file, url = signing.file_anchor(config), database_url(config)
+    known = {**signing.load_keyring(config).keys, **Keyring.of(keys).keys}
+    anchors = [*kept, *(file.all() if file else ())]
+    missing = file.missing if file and not kept else None
+    found = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
+    with suppress(UserError), base.LedgerSession.open(config) as books:
+        outcome = "answered" if found.code == EXIT_INTACT else "broken"
+        detail = {"what": "verify", "problem": found.problem or None}
+        books.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
+    return found
+
+
+def _verify_database(url: str, trust: store.TrustSources) -> Verification:
+    with progress_bar(READING.render(language())) as read:
+        return verify_database(url, trust, read)
+
+
+def _verify_export(path: Path, pubkeys: list[str], anchors: list[str]) -> Verification:
+    with _files(anchors) as files:
+        code, said = verify_audit.verify(str(path), pubkeys, files)
+    return Verification(code, Text(said, said), said if code == EXIT_BROKEN else "")
+
+
+@contextmanager
+def _files(anchors: list[str]) -> Iterator[list[str]]:
+    with TemporaryDirectory() as folder:
+        yield [_file(Path(folder) / str(number), one) for number, one in enumerate(anchors)]
+
+
+def _file(path: Path, anchor: str) -> str:
+    if not _is_url(anchor):
+        return anchor
+    path.write_text("".join(f"{one.line}\n" for one in fetch_checkpoints(anchor)))
+    return str(path)
+
+
+def _load_anchor(anchor: str) -> list[SignedCheckpoint]:
+    if _is_url(anchor):
+        return fetch_checkpoints(anchor)
+    if not Path(anchor).exists():
+        raise UserError(NO_ANCHOR.format(path=anchor))
+    return [*FileAnchor(Path(anchor)).all()]
+
+
+def _is_url(anchor: str) -> bool:
+    return anchor.startswith(("http://", "https://"))
+
+
+READING = Text(en="The ledger is read again", fr="Le registre est relu")
+ONE_OF = Text(en="name one of them", fr="indiquez-en un")
+CANNOT_TELL = Text(en="Cannot tell: {why}", fr="Impossible à dire : {why}")
+NO_ANCHOR = Text(en="{path} is not there", fr="{path} n'existe pas")

@@ -1,0 +1,96 @@
+"""`pve-cluster-bot db`: the tables, and their move to another database."""
+
+from __future__ import annotations
+
+from typing import Annotated
+
+import typer
+
+from bot import store
+from bot.app.factories import base
+from bot.cli.do import shell_account
+from bot.cli.options import AsJson, ConfigFile
+from bot.cli.output import language, print_json, print_stderr
+from bot.cli.permissions import require_owner
+from bot.cli.progress import notice_if_slow
+from bot.config.loader import database_url, resolve_database_url
+from bot.core.action import Json
+from bot.core.i18n import Text
+from bot.services.clock import now_us
+
+app = typer.Typer(
+    help="Bring the database's tables to this version, say whether they are, or bring all to another database.",
+    no_args_is_help=True,
+)
+
+
+@app.command()
+@notice_if_slow()
+def upgrade(config: ConfigFile) -> None:
+    """Create the tables, or bring them to this version."""
+    base.upgrade(base.load_config(config))
+    print_stderr(AT_HEAD.render(language()))
+
+
+@app.command()
+@notice_if_slow()
+def check(config: ConfigFile) -> None:
+    """Say whether the tables, and the guards of the ledger, are those of this version."""
+    base.require_head(base.load_config(config))
+    print_stderr(AT_HEAD.render(language()))
+
+
+@app.command()
+@notice_if_slow()
+def copy(
+    config: ConfigFile,
+    to: Annotated[
+        str, typer.Option(metavar="URL", help="An empty PostgreSQL database; with a password as env:NAME or file:PATH.")
+    ],
+    *,
+    as_json: AsJson = False,
+) -> None:
+    """Bring everything from the SQLite file of the configuration to PostgreSQL, verified on both sides."""
+    from bot.app.factories import signing  # with all its parts; the other commands start without
+    from bot.store.admin.copy import copy_database
+
+    conf = base.load_config(config)
+    trust = signing.load_trust(conf)
+    copied = copy_database(
+        database_url(conf), resolve_database_url(to, conf.folder), str(shell_account()), now_us, trust
+    )
+    if as_json:
+        told: dict[str, Json] = {"to": copied.to, "events": copied.events, "hash": copied.hash, "rows": {**copied.rows}}
+        print_json({"ok": True, **told, "was_there": copied.was_there})
+    rows = sum(copied.rows.values())
+    said = (WAS_THERE if copied.was_there else COPIED).format(to=copied.to, events=copied.events, rows=rows)
+    print_stderr(said.render(language()))
+
+
+@app.command()
+def reopen(config: ConfigFile) -> None:
+    """Take a ledger up again that db copy had brought elsewhere: only where that copy was never used and will not be."""
+    conf, who = base.load_config(config), shell_account()
+    require_owner(conf, who)
+    with base.LedgerSession.open(conf) as books:
+        to = store.reopen(books.ledger.engine, str(who), now_us)
+    print_stderr(REOPENED.format(to=to).render(language()))
+
+
+AT_HEAD = Text(en="The database is at this version", fr="La base de données est à la bonne version")
+COPIED = Text(
+    en="{rows} rows, among them all {events} events of the ledger, are in {to} and were verified there. Write that address as "
+    "database.url and start the bot; on the file that was copied no bot starts any more",
+    fr="{rows} lignes, dont les {events} événements du registre, sont dans {to} et y ont été vérifiées. Indiquez cette adresse "
+    "dans database.url et démarrez le bot ; sur le fichier copié aucun bot ne démarre plus",
+)
+WAS_THERE = Text(
+    en="An earlier run had brought all {events} events to {to}: write that address as database.url and start the bot; on the "
+    "file that was copied no bot starts any more",
+    fr="Une exécution précédente avait amené les {events} événements dans {to} : indiquez cette adresse dans database.url et "
+    "démarrez le bot ; sur le fichier copié aucun bot ne démarre plus",
+)
+REOPENED = Text(
+    en="The ledger goes on here. Never start a bot on {to}: each would then have a part of what happened",
+    fr="Le registre continue ici. Ne démarrez jamais de bot sur {to} : chacun n'aurait alors qu'une partie de ce qui s'est passé",
+)

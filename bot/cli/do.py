@@ -1,0 +1,203 @@
+"""MERGED
+
+`do --follow`: what becomes of a request, from the database, until it has ended.
+
+`pve-cluster-bot do`: what follows /pve-cluster, from the server's shell.
+"""
+
+from __future__ import annotations
+
+import os
+import pwd
+import shlex
+import sys
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from typing import Annotated
+from uuid import uuid4
+
+import typer
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import base
+from bot.app.factories.base import SHELL_TEAM
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.messages import InboundCommand
+from bot.approvals.repository import RequestRepository
+from bot.approvals.request import Progress, Request, State
+from bot.cli.options import AsJson, ConfigFile
+from bot.cli.output import language, print_json, print_report, print_stderr
+from bot.cli.progress import notice_if_slow, status_line
+from bot.commands.result import Response
+from bot.commands.tokenizer import truncate_line
+from bot.core import progress
+from bot.core.action import Finding, Json, Severity
+from bot.core.i18n import Language, Text
+from bot.core.identity import Account
+from bot.core.names import truncate
+from bot.core.units import SECOND_US
+from bot.services.clock import now_us
+from bot.services.inbox_worker import HandledCommand
+from bot.store import StorageError
+
+POLL_S = 1.0
+LINE_MAX = 100
+OPEN = frozenset({State.PENDING, State.APPROVED, State.RUNNING})
+
+
+def follow_request(
+    docket: RequestRepository, asked: Request, tell: Callable[[Request], None], sleep: Callable[[float], object]
+) -> Request:
+    """As it ended, or as nobody knows how it ended."""
+    request = asked
+    while True:
+        tell(request)
+        if request.state not in OPEN:
+            return request
+        sleep(POLL_S)
+        with suppress(StorageError):  # a database that is away for a while ends nothing
+            request = docket.get(request.id) or request
+
+
+def describe_stage(request: Request, now_us: int, spoken: Language) -> tuple[str, str]:
+    """What is being done, and how it goes just now."""
+    begun = [run for run in request.steps if run.progress is not Progress.TODO]
+    if request.state is not State.RUNNING or not begun:
+        doing = BECAME.format(
+            id=request.id, state=STATE_LABELS[request.state], why=WHY.format(why=request.why) if request.why else ""
+        )
+        return doing.render(spoken), _seconds(request.approved_us or request.created_us, now_us)
+    run = begun[-1]
+    step, last = request.plan.steps[run.number], (run.said.strip().splitlines() or [""])[-1]
+    doing = STEP.format(number=run.number + 1, all=len(request.steps), node=step.on, title=step.title)
+    now = _seconds(run.started_us or now_us, now_us)
+    return doing.render(spoken), f"{now} · {truncate(last, LINE_MAX)}" if last else now
+
+
+def _seconds(since_us: int, now_us: int) -> str:
+    return f"{max(0, now_us - since_us) // SECOND_US} s"
+
+
+BECAME = Text(en="Request {id}: {state}{why}", fr="Demande {id} : {state}{why}")
+WHY = Text(en=". {why}", fr=". {why}")
+STEP = Text(en="Step {number} of {all}, on {node}: {title}", fr="Étape {number} sur {all}, sur {node} : {title}")
+
+
+Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="What follows /pve-cluster.")]
+Follow = Annotated[bool, typer.Option("--follow", help="Wait until what was asked for has ended, and say how it goes.")]
+ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Which cluster.")]
+EXIT_UNKNOWN = 3
+
+
+def do(
+    config: ConfigFile,
+    words: Words = None,
+    cluster: ClusterOption = None,
+    *,
+    as_json: AsJson = False,
+    follow: Follow = False,
+) -> None:
+    """Do what follows /pve-cluster, through the same door and into the same ledger."""
+    from bot.app.factories import approvals  # all parts at once; the other commands start without them
+
+    line = shlex.join([*(words or []), *(("--cluster", cluster) if cluster else ())])
+    # A shell passes any bytes; those that are no text have no place in the ledger either.
+    asked = InboundCommand(
+        str(uuid4()), truncate_line(os.fsencode(line).decode(errors="replace")), shell_account(), "cli", now_us()
+    )
+    with base.LedgerSession.open(base.load_config(config)) as books:
+        store.require_not_moved(books.ledger.engine)
+        with notice_if_slow(), progress.reporting_to(_print_progress):
+            done = approvals.run_shell_command(books.config, books.ledger.engine, asked, language())
+        if not as_json:
+            _print(done.answer)
+        asked_for = done.filing.request if done.filing else None
+        ended = _follow_with_progress(books.ledger.engine, asked_for) if follow and asked_for else None
+    if as_json:
+        print_json(_json(done) | ({"state": ended.state} if ended else {}))
+    sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
+
+
+def _print_progress(notice: Text) -> None:
+    sys.stderr.write(f"{notice.render(language())}\n")
+
+
+def _print(answer: Response) -> None:
+    if answer.report:
+        print_report(answer.report, language())
+        if answer.report.enclosed:
+            print_stderr(IN_SLACK.render(language()))
+    elif said := answer.refusal or answer.said:
+        print_stderr(said.render(language()))
+
+
+def _follow_with_progress(engine: Engine, asked: Request) -> Request:
+    with status_line() as tell:
+        return follow_request(
+            store.SqlRequestRepository(engine, now_us),
+            asked,
+            lambda now: tell(*describe_stage(now, now_us(), language())),
+            time.sleep,
+        )
+
+
+def shell_account() -> Account:
+    """The person at the keyboard: with sudo, who invoked it. Only root could have had sudo set it truly."""
+    invoker = os.environ.get("SUDO_UID", "") if os.getuid() == os.geteuid() == 0 else ""
+    return Account(SHELL_TEAM, _login(int(invoker) if invoker.isascii() and invoker.isdecimal() else os.getuid()))
+
+
+def _login(uid: int) -> str:
+    try:
+        return pwd.getpwuid(uid).pw_name
+    except (KeyError, OverflowError):
+        return f"uid:{uid}"  # as in a container; no login can be called so (passwd(5))
+
+
+def _exit_code(done: HandledCommand) -> int:
+    if done.answer.report is None and (done.answer.refusal or not done.answer.said):
+        return EXIT_UNKNOWN if done.answer.unknown else 1
+    if done.answer.report is None or done.answer.blocked:
+        return int(done.answer.blocked)
+    return EXIT_UNKNOWN if done.answer.report.level is Severity.UNKNOWN else 0
+
+
+def exit_code_of(ended: Request) -> int:
+    if ended.state is State.INDETERMINATE:
+        return EXIT_UNKNOWN
+    return int(ended.state is not State.SUCCEEDED and not ended.did)
+
+
+def _json(done: HandledCommand, spoken: Language = "en") -> dict[str, Json]:
+    answer = done.answer
+    said = answer.report.headline if answer.report else answer.refusal or answer.said
+    return {
+        "ok": answer.refusal is None and not answer.blocked,
+        "request": done.filing.request.id if done.filing else None,
+        "action": answer.action,
+        "verb": answer.verb,
+        "cluster": answer.cluster,
+        "level": answer.report.level if answer.report else None,
+        "said": said.render(spoken) if said else None,
+        "findings": [_finding(one, spoken) for one in answer.report.findings] if answer.report else [],
+        "data": dict(answer.report.data) if answer.report else {},
+    }
+
+
+def _finding(finding: Finding, spoken: Language) -> dict[str, Json]:
+    fix = finding.fix.render(spoken) if finding.fix else None
+    return {
+        "code": finding.code,
+        "level": finding.level,
+        "text": finding.text.render(spoken),
+        "fix": fix,
+        "ask": finding.ask,
+    }
+
+
+IN_SLACK = Text(
+    en="What comes with this answer is sent in Slack only",
+    fr="Ce qui accompagne cette réponse n'est envoyé que dans Slack",
+)

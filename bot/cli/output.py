@@ -1,0 +1,86 @@
+"""What a command prints: a report for a person's terminal, or one JSON object for a program."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from collections.abc import Mapping
+
+from rich.console import Console
+from rich.markup import escape
+from rich.table import Table as Grid
+
+from bot.approvals.labels import with_severity
+from bot.commands.parser import SLASH
+from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
+from bot.core.i18n import Language, Text, replace_surrogates
+
+MARKS = {Severity.GOOD: "✅", Severity.NOTE: "•", Severity.WARNING: "⚠️ ", Severity.BAD: "⛔", Severity.UNKNOWN: "❔"}
+
+UNBOUNDED = 100_000
+
+LABEL = Text(en="{label}: ", fr="{label} : ")
+
+
+def language() -> Language:
+    """The terminal's, as its environment says."""
+    spoken = next((os.environ[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if os.environ.get(name)), "")
+    return "fr" if spoken.startswith("fr") else "en"
+
+
+def print_stderr(line: str) -> None:
+    """To the person, never to the program that reads stdout."""
+    Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False).print(escape(line))
+
+
+def print_json(value: Mapping[str, Json]) -> None:
+    sys.stdout.write(replace_surrogates(json.dumps(value, ensure_ascii=False, indent=2)) + "\n")
+
+
+def print_report(report: Report, spoken: Language) -> None:
+    """The same parts in the same order as in Slack."""
+    console = _console()
+    console.print(
+        f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]\n"
+    )
+    for label, value in report.pairs:
+        console.print(f"  {escape(LABEL.format(label=label).render(spoken))}{escape(render_cell(value, spoken))}")
+    for finding in report.findings:
+        console.print(f"\n{escape(format_finding(finding, spoken))}")
+    for table in report.tables:
+        console.print(_grid(table, spoken), soft_wrap=False)
+    for code in report.code:
+        _print_code(console, code, spoken)
+    for step in report.next:
+        console.print(f"→ {escape(step.render(spoken))}")
+
+
+def _console() -> Console:
+    """What reads a pipe has no width: there a table is as wide as its words."""
+    wide = None if sys.stdout.isatty() else UNBOUNDED
+    return Console(soft_wrap=True, highlight=False, emoji=False, width=wide)
+
+
+def format_finding(finding: Finding, spoken: Language) -> str:
+    fix = f"\n   → {finding.fix.render(spoken)}" if finding.fix else ""
+    ask = f"\n   → {SLASH} {finding.ask}" if finding.ask else ""
+    return f"{MARKS[finding.level]} {with_severity(finding.level, finding.text).render(spoken)}{fix}{ask}"
+
+
+def render_cell(cell: Cell, spoken: Language) -> str:
+    return cell.render(spoken) if isinstance(cell, Text) else replace_surrogates(cell)
+
+
+def _grid(table: Table, spoken: Language) -> Grid:
+    grid = Grid(title=escape(table.title.render(spoken)) if table.title else None, title_justify="left")
+    for column in table.columns:
+        grid.add_column(escape(column.render(spoken)), overflow="fold")
+    for row in table.rows:
+        grid.add_row(*(escape(render_cell(cell, spoken)) for cell in row))
+    return grid
+
+
+def _print_code(console: Console, code: CodeBlock, spoken: Language) -> None:
+    console.print(f"\n[bold]{escape(code.title.render(spoken))}[/bold]")
+    console.print(escape(render_cell(code.lines, spoken)))

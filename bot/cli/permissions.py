@@ -1,0 +1,25 @@
+"""Who may do at the server's shell what nobody else may: the owners of the ledger."""
+
+from __future__ import annotations
+
+from bot.app.factories.base import ShellDirectory
+from bot.config.loader import Config
+from bot.core.i18n import Text, UserError
+from bot.core.identity import Account, MembershipStatus
+
+
+def require_owner(config: Config, who: Account) -> None:
+    """Raise `Refused` unless they are in `audit.owners`, or, where it names no group, a person of the configuration."""
+    found, group = ShellDirectory(config).who(who), config.audit.owners
+    if found.standing is not MembershipStatus.OPERATOR or (group and group not in found.groups):
+        raise UserError((NOT_IN.format(group=group) if group else NOT_MAPPED).format(login=who.user))
+
+
+NOT_IN = Text(
+    en="{login} is not in {group} (audit.owners): somebody of that group must do this",
+    fr="{login} n'est pas dans {group} (audit.owners) : quelqu'un de ce groupe doit le faire",
+)
+NOT_MAPPED = Text(
+    en="{login} is nobody's login in [people]: only a known person may do this",
+    fr="{login} n'est le compte de personne dans [people] : seule une personne connue peut le faire",
+)

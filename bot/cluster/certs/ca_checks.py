@@ -1,0 +1,45 @@
+"""What keeps a cluster's CA from signing: `updatecerts` then makes no certificate, and a node that joins gets none."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from bot.cluster.certs.checks import CA_SIGNS_DAYS, format_days
+from bot.cluster.certs.facts import CA, Certificates
+from bot.core.action import Finding, blocker
+from bot.core.i18n import Text
+
+MIN_CA_DAYS = CA_SIGNS_DAYS
+
+
+def check_ca_valid(seen: Iterable[Certificates]) -> Iterator[Finding]:
+    why = next((each.broken_ca for each in seen if each.broken_ca), "")
+    if why:
+        yield blocker(CA_BROKEN.format(why=why), RENEW_CA)
+
+
+def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:
+    left = min((each.days_left(each.by_file[CA]) for each in seen if CA in each.by_file), default=MIN_CA_DAYS)
+    if left < MIN_CA_DAYS:
+        yield blocker((CA_EXPIRED if left < 0 else CA_EXPIRING).format(days=format_days(abs(left))), RENEW_CA)
+
+
+CA_BROKEN = Text(
+    code="cert.signing-ca-invalid",
+    en="The cluster's CA is no certificate, and Proxmox VE leaves it as it is: {why}",
+    fr="La CA du cluster n'est pas un certificat, et Proxmox VE la laisse telle quelle : {why}",
+)
+CA_EXPIRING = Text(
+    code="cert.signing-ca-expiring",
+    en="The cluster's CA ends in {days}: with less than 14 days left Proxmox VE makes no certificate of it",
+    fr="La CA du cluster expire dans {days} : à moins de 14 jours Proxmox VE n'en fait plus de certificat",
+)
+CA_EXPIRED = Text(
+    code="cert.signing-ca-expired",
+    en="The cluster's CA expired {days} ago: Proxmox VE makes no certificate of it",
+    fr="La CA du cluster a expiré il y a {days} : Proxmox VE n'en fait plus de certificat",
+)
+RENEW_CA = Text(
+    en="A new CA, and with it all certificates: /pve-cluster certs renew-ca",
+    fr="Une nouvelle CA, et avec elle tous les certificats : /pve-cluster certs renew-ca",
+)

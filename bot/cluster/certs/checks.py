@@ -1,0 +1,216 @@
+"""What is wrong with the certificates of a cluster: those that end, a node without one, more than one authority. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from bot.cluster.certs.acme import NodeAcme
+from bot.cluster.certs.facts import CA, CUSTOM, Certificate, Certificates
+from bot.cluster.certs.facts import NODE as OWN
+from bot.cluster.pve.members import Members
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+from bot.core.i18n import Text, pluralize
+from bot.core.names import NodeName
+
+# Proxmox VE renews its own 14 days before the end, ACME's 30 days, but only when its daily timer runs (pveupdate): up to 29 h later.
+SOON_DAYS, URGENT_DAYS = 30, 12
+CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
+
+
+def check_certificates(
+    by_node: Mapping[NodeName, Certificates], acme: PerNode[NodeAcme], members: PerNode[Members] = NOT_QUERIED
+) -> Iterator[Finding]:
+    """*acme*: of the nodes of `maybe_ordered`. Without *members*, the nodes are taken to be one quorate cluster.
+
+    Nodes where /etc/pve is not mounted are skipped: the caller reports that cause.
+    """
+    clusters: dict[str, dict[NodeName, Certificates]] = {}
+    for node, found in by_node.items():
+        state = members.by_node.get(node)
+        if state is None or state.mounted:
+            yield from (_with_usable_fix(each, node, found, state) for each in _check_node(node, found, acme))
+            if state is not None and not state.cluster:
+                yield from _check_standalone_ca(node, found)
+            else:
+                clusters.setdefault(state.cluster if state else "", {})[node] = found
+    told: list[Finding] = []
+    for name, nodes in clusters.items():
+        states = [members.by_node[node] for node in nodes if node in members.by_node]
+        is_whole = all(state.quorate and all(peer.online for peer in state.nodes.values()) for state in states)
+        for each in _check_cas(nodes, is_one_cluster=bool(name) or members is NOT_QUERIED):
+            if all(each.text != earlier.text for earlier in told):
+                told.append(each if is_whole or each.code == DIFFERENT_CA.code else replace(each, fix=ALL_NODES_FIRST))
+    yield from told
+
+
+def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) -> Iterator[Finding]:
+    settings = acme.by_node.get(node)
+    is_ordered = settings is not None and bool(settings.plugin_of)
+    for certificate in found.by_file.values():
+        if certificate.file != CA:
+            yield from check_expiry(node, certificate, found, is_ordered=is_ordered)
+    ask = f"certs renew --node {node}"
+    if found.signed is False:
+        yield Finding(Severity.BAD, UNSIGNED.format(node=node), UNSIGNED_FIX.format(node=node), ask=ask)
+    if found.served is None:
+        yield Finding(Severity.BAD, NONE_SERVED.format(node=node), NONE_SERVED_FIX.format(node=node), ask=ask)
+
+
+def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
+    """The bot renews certificates only on a quorate cluster member, and pve-ssl.pem only while the CA can sign."""
+    is_custom = finding.text.values.get("file") == CUSTOM
+    if state is not None and state.cluster and not state.quorate:
+        fix = QUORUM_FIRST
+    elif not is_custom and (CA not in found.by_file or found.days_left(found.by_file[CA]) < CA_SIGNS_DAYS):
+        fix = CA_FIRST
+    elif state is not None and not state.cluster:
+        fix = STANDALONE_CUSTOM_FIX if is_custom else STANDALONE_FIX
+    else:
+        return finding
+    return replace(finding, fix=fix.format(node=node), ask="")
+
+
+def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Finding]:
+    for each in _check_cas({node: found}, is_one_cluster=False):
+        text = ON_NODE.format(**{**each.text.values, "node": node, "problem": each.text}).with_code(each.code)
+        yield replace(each, text=text, fix=STANDALONE_CA_FIX.format(node=node))
+
+
+def acme_queries(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
+    """What is asked of nodes with a certificate from elsewhere: whether it is one that ACME orders."""
+    return {node: NodeAcme.ARGV for node, found in by_node.items() if CUSTOM in found.by_file}
+
+
+def check_expiry(
+    node: NodeName, certificate: Certificate, found: Certificates, *, is_ordered: bool = False
+) -> Iterator[Finding]:
+    """The CA is the cluster's, not the node's on which it was read, and is renewed in another way.
+
+    *is_ordered*: the node has domains for which ACME orders a certificate.
+    """
+    left = found.days_left(certificate)
+    if left < SOON_DAYS:
+        expired, ending = (CA_EXPIRED, CA_EXPIRING) if certificate.file == CA else (EXPIRED, EXPIRING)
+        level = Severity.BAD if left < URGENT_DAYS else Severity.WARNING
+        said = (expired if left < 0 else ending).format(node=node, file=certificate.file, days=format_days(abs(left)))
+        ask = f"certs renew --node {node}" if certificate.file == OWN else ""
+        fix = ACME_FIX if certificate.file == CUSTOM and is_ordered else FIXES[certificate.file]
+        yield Finding(level, said, fix.format(node=node), ask=ask)
+
+
+def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
+    """The cluster's CA is one file in /etc/pve: that nodes see different ones means that they are not in one cluster."""
+    broken = next((found.broken_ca for found in by_node.values() if found.broken_ca), "")
+    if broken:
+        yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX)
+    missing = [node for node, found in by_node.items() if CA not in found.by_file and not found.broken_ca]
+    if missing:
+        yield Finding(Severity.BAD, CA_MISSING.format(file=CA, nodes=", ".join(missing)), CA_MISSING_FIX)
+    seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
+    if is_one_cluster and len(seen) > 1:
+        yield Finding(Severity.BAD, DIFFERENT_CA, DIFFERENT_CA_FIX)
+    once = {found.by_file[CA].fingerprint: (node, found) for node, found in by_node.items() if CA in found.by_file}
+    for node, found in once.values():
+        yield from check_expiry(node, found.by_file[CA], found)
+
+
+def format_days(n: int) -> Text:
+    return pluralize(n, en=("day", "days"), fr=("jour", "jours"))
+
+
+EXPIRED = Text(code="cert.expired", en="{node}: {file} expired {days} ago", fr="{node} : {file} a expiré il y a {days}")
+EXPIRING = Text(code="cert.expiring", en="{node}: {file} ends in {days}", fr="{node} : {file} expire dans {days}")
+CA_EXPIRED = Text(
+    code="cert.ca-expired",
+    en="The cluster's CA ({file}) expired {days} ago",
+    fr="La CA du cluster ({file}) a expiré il y a {days}",
+)
+CA_EXPIRING = Text(
+    code="cert.ca-expiring",
+    en="The cluster's CA ({file}) ends in {days}",
+    fr="La CA du cluster ({file}) expire dans {days}",
+)
+CA_BROKEN = Text(
+    code="cert.ca-invalid",
+    en="The cluster's CA is no certificate: {why}",
+    fr="La CA du cluster n'est pas un certificat : {why}",
+)
+NODE_CERT_FIX = Text(
+    en="/pve-cluster certs renew --node {node}. It is renewed by itself 14 days before the end where pve-daily-update.timer runs",
+    fr="/pve-cluster certs renew --node {node}. Il se renouvelle seul 14 jours avant la fin là où pve-daily-update.timer tourne",
+)
+CUSTOM_FIX = Text(
+    en="Renew it where it came from: pvecm never touches pveproxy-ssl.pem. To have ACME order one: /pve-cluster certs acme domain "
+    "DOMAIN… --node {node}",
+    fr="Renouvelez-le là d'où il vient : pvecm ne touche jamais à pveproxy-ssl.pem. Pour qu'ACME en commande un : /pve-cluster certs "
+    "acme domain DOMAINE… --node {node}",
+)
+ACME_FIX = Text(
+    en="/pve-cluster certs acme order --node {node} --force. It is renewed by itself 30 days before the end where "
+    "pve-daily-update.timer runs",
+    fr="/pve-cluster certs acme order --node {node} --force. Il se renouvelle seul 30 jours avant la fin là où "
+    "pve-daily-update.timer tourne",
+)
+CA_FIX = Text(
+    en="Nothing renews it by itself, and updatecerts keeps one that exists: /pve-cluster certs renew-ca. Every fingerprint changes",
+    fr="Rien ne la renouvelle d'elle-même, et updatecerts garde celle qui existe : /pve-cluster certs renew-ca. Toutes les empreintes "
+    "changent",
+)
+FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, OWN: NODE_CERT_FIX}
+NONE_SERVED = Text(
+    code="cert.missing",
+    en="{node} has no certificate for its web server",
+    fr="{node} n'a aucun certificat pour son serveur web",
+)
+NONE_SERVED_FIX = Text(
+    en="With quorum: /pve-cluster certs renew --node {node}", fr="Avec quorum : /pve-cluster certs renew --node {node}"
+)
+UNSIGNED = Text(
+    code="cert.not-signed-by-ca",
+    en="{node}: pve-ssl.pem is not signed by the CA that the cluster has now",
+    fr="{node} : pve-ssl.pem n'est pas signé par la CA actuelle du cluster",
+)
+UNSIGNED_FIX = Text(en="/pve-cluster certs renew --node {node}", fr="À faire : /pve-cluster certs renew --node {node}")
+DIFFERENT_CA = Text(
+    code="cert.ca-mismatch",
+    en="The nodes do not have the same CA: they do not see the same /etc/pve",
+    fr="Les nœuds n'ont pas la même CA : ils ne voient pas le même /etc/pve",
+)
+DIFFERENT_CA_FIX = Text(en="Look at /pve-cluster status first", fr="Regardez d'abord /pve-cluster status")
+CA_MISSING = Text(
+    code="cert.ca-missing",
+    en="The CA certificate /etc/pve/{file} is missing on {nodes}",
+    fr="Le certificat de la CA /etc/pve/{file} est absent sur {nodes}",
+)
+CA_MISSING_FIX = Text(
+    en="Restore the file from a backup, or create a new CA, which changes every fingerprint: /pve-cluster certs renew-ca",
+    fr="Restaurez le fichier depuis une sauvegarde, ou créez une nouvelle CA, ce qui change toutes les empreintes : "
+    "/pve-cluster certs renew-ca",
+)
+ON_NODE = Text(en="{node} (standalone): {problem}", fr="{node} (autonome) : {problem}")
+CA_FIRST = Text(
+    en="Fix the CA first: it cannot sign a new certificate",
+    fr="Corrigez d'abord la CA : elle ne peut pas signer de nouveau certificat",
+)
+QUORUM_FIRST = Text(
+    en="Restore quorum on {node}, then renew the certificate",
+    fr="Rétablissez le quorum sur {node}, puis renouvelez le certificat",
+)
+ALL_NODES_FIRST = Text(
+    en="Bring all nodes online, then renew the CA", fr="Remettez tous les nœuds en ligne, puis renouvelez la CA"
+)
+STANDALONE_FIX = Text(
+    en="On {node}: pvecm updatecerts --force; systemctl reload-or-restart pveproxy",
+    fr="Sur {node} : pvecm updatecerts --force ; systemctl reload-or-restart pveproxy",
+)
+STANDALONE_CUSTOM_FIX = Text(
+    en="Upload or order a new certificate in the web interface of {node}",
+    fr="Téléversez ou commandez un nouveau certificat dans l'interface web de {node}",
+)
+STANDALONE_CA_FIX = Text(
+    en="On {node}, move /etc/pve/pve-root-ca.pem aside if it exists, then run: pvecm updatecerts --force; "
+    "systemctl reload-or-restart pveproxy",
+    fr="Sur {node}, déplacez /etc/pve/pve-root-ca.pem s'il existe, puis lancez : pvecm updatecerts --force ; "
+    "systemctl reload-or-restart pveproxy",
+)

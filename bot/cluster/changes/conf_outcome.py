@@ -1,0 +1,183 @@
+"""What became of a change of corosync.conf, from what every node says afterwards: in force, not everywhere, or gone back on."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Protocol
+
+from bot.cluster.changes.conf_update import RELOAD, ConfUpdate, ConfUpdateFacts
+from bot.cluster.conf.files import config_version
+from bot.cluster.conf.parser import ConfSyntaxError, parse, render, with_version_bumped
+from bot.cluster.ha.watchdog import check_left_disarmed
+from bot.core.action import Cell, CodeBlock, Finding, Json, Severity
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+SETTLE_S = 30  # HA arms again in ten seconds and some
+
+
+class UpdateGoal(Protocol):
+    """What was wanted. *what*: in a few words. *candidate*: the file that it makes of one; of one that says it, the next version."""
+
+    @property
+    def what(self) -> str: ...
+    def candidate(self, old: str) -> str: ...
+
+
+@dataclass(frozen=True)
+class UpdateOutcome:
+    """*before* is *after* where whoever saw the cluster before the change has died."""
+
+    aim: UpdateGoal
+    before: ConfUpdateFacts
+    after: ConfUpdateFacts
+
+    @property
+    def headline(self) -> tuple[Severity, Text]:
+        """After all steps succeeded."""
+        if self.after.views.best is None:
+            return Severity.UNKNOWN, STATE_UNKNOWN
+        level, text = self._level_and_text()
+        nodes = ", ".join(self.lagging)
+        return level, text.format(what=self.aim.what, version=config_version(self.after.text), nodes=nodes)
+
+    @property
+    def failure_headline(self) -> tuple[Severity, Text]:
+        """After a step that did not succeed: the script goes back by itself, but may have been ended before that."""
+        if not self.after.text or self.after.views.best is None:
+            return Severity.UNKNOWN, STATE_UNKNOWN
+        level, text = self._failure_status()
+        return level, text.format(version=config_version(self.after.text))
+
+    @property
+    def findings(self) -> tuple[Finding, ...]:
+        return (*self._check_lagging(), *self._check_disarmed())
+
+    @property
+    def lagging(self) -> list[NodeName]:
+        """The members whose corosync runs another version than the file that most nodes have, or does not run."""
+        version = config_version(self.after.text)
+        return sorted(node for node in self.after.views.ids if self.loaded_version(node) != version)
+
+    def loaded_version(self, node: NodeName) -> int | None:
+        own = self.after.loaded.by_node.get(node)
+        return own.version if own else None
+
+    def version_cell(self, node: NodeName) -> str:
+        loaded = self.loaded_version(node)
+        return "–" if loaded is None else str(loaded)
+
+    def view_cells(self, node: NodeName) -> tuple[Cell, str]:
+        """Whether it has quorum, and how many members it sees."""
+        view = self.after.views.by_node.get(node)
+        if view is None:
+            return "–", "–"
+        return (YES if view.quorate else NO), str(len(view.members))
+
+    @property
+    def data(self) -> dict[str, Json]:
+        best = self.after.views.best
+        return {
+            "version": config_version(self.after.text) if self.after.text else None,
+            "loaded": {node: self.loaded_version(node) for node in self.after.views.ids},
+            "quorate": best.quorate if best else None,
+        }
+
+    def _level_and_text(self) -> tuple[Severity, Text]:
+        best = self.after.views.best
+        if best is None or not best.quorate:
+            return Severity.BAD, NO_QUORUM_NOW
+        if not self._is_applied:
+            return Severity.BAD, OVERWRITTEN
+        if self.lagging:
+            return Severity.WARNING, PARTLY_LOADED
+        return (Severity.WARNING if any(self._check_disarmed()) else Severity.GOOD), LOADED_EVERYWHERE
+
+    def _failure_status(self) -> tuple[Severity, Text]:
+        before, after = self.before, self.after
+        if after.text == before.text and before is not after:
+            return Severity.WARNING, UNCHANGED
+        if self._is_applied:
+            return Severity.BAD, UNVERIFIED
+        if before is after:  # whoever began it died, and what was seen then with it
+            return Severity.WARNING, NOT_APPLIED
+        return Severity.WARNING, ROLLED_BACK if _was_rolled_back(before.text, after.text) else OTHER_FILE
+
+    @property
+    def _is_applied(self) -> bool:
+        """Whether the file says already what was wanted."""
+        try:
+            return ConfUpdate(self.after, self.aim.candidate(self.after.text)).is_noop
+        except (UserError, ConfSyntaxError):
+            return False
+
+    def _check_lagging(self) -> Iterator[Finding]:
+        """A corosync that hung or was away while the others took the file does not load it by itself (seen with 3.1.9)."""
+        if late := self.lagging:
+            yield Finding(Severity.BAD, LAGGING.format(nodes=", ".join(late)), RELOAD)
+
+    def _check_disarmed(self) -> Iterator[Finding]:
+        return check_left_disarmed(None if self.before is self.after else self.before.ha, self.after.ha)
+
+
+def _was_rolled_back(old: str, new: str) -> bool:
+    """Whether it is the old content under the second version after it, which is what the script puts there."""
+    try:
+        return render(with_version_bumped(with_version_bumped(parse(old)))) == new
+    except ValueError:
+        return False
+
+
+YES, NO = Text(en="yes", fr="oui"), Text(en="no", fr="non")
+LOADED_EVERYWHERE = Text(
+    en="{what}: version {version} of corosync.conf is in force on all nodes",
+    fr="{what} : la version {version} de corosync.conf est en vigueur sur tous les nœuds",
+)
+PARTLY_LOADED = Text(
+    en="{what}: version {version} is in the file, but not yet in force on {nodes}",
+    fr="{what} : la version {version} est dans le fichier, mais pas encore en vigueur sur {nodes}",
+)
+OVERWRITTEN = Text(
+    en="The file, in version {version}, does not say {what}: somebody changed it after this",
+    fr="Le fichier, en version {version}, ne dit pas {what} : quelqu'un l'a changé après ceci",
+)
+NO_QUORUM_NOW = Text(
+    en="The quorum is lost after {what}; the file has version {version}",
+    fr="Le quorum est perdu après {what} ; le fichier a la version {version}",
+)
+STATE_UNKNOWN = Text(
+    en="No node can say which corosync.conf is in force now",
+    fr="Aucun nœud ne peut dire quel corosync.conf est en vigueur",
+)
+UNCHANGED = Text(
+    en="Nothing was changed: the old file is in its place, version {version}",
+    fr="Rien n'a été changé : l'ancien fichier est à sa place, version {version}",
+)
+ROLLED_BACK = Text(
+    en="The change did not hold: the old content is back, as version {version}",
+    fr="Le changement n'a pas tenu : l'ancien contenu est revenu, en version {version}",
+)
+NOT_APPLIED = Text(
+    en="The file has version {version}, and nothing of this is in it: it was not changed, or the old content is back",
+    fr="Le fichier a la version {version}, et rien de ceci n'y est : il n'a pas été changé, ou l'ancien contenu est revenu",
+)
+OTHER_FILE = Text(
+    en="Somebody else changed the file, which has version {version} now; nothing of this is in it",
+    fr="Quelqu'un d'autre a changé le fichier, qui a maintenant la version {version} ; rien de ceci n'y est",
+)
+UNVERIFIED = Text(
+    en="The new file is in its place as version {version}, and nobody looked whether it holds",
+    fr="Le nouveau fichier est en place en version {version}, et personne n'a regardé s'il tient",
+)
+LAGGING = Text(
+    code="conf.edit-not-loaded",
+    en="These do not run the version of the file: {nodes}",
+    fr="Ceux-ci n'utilisent pas la version du fichier : {nodes}",
+)
+LIST_BACKUPS = CodeBlock(
+    Text(
+        en="The old file, to look at on the node of the step", fr="L'ancien fichier, à regarder sur le nœud de l'étape"
+    ),
+    "ls -l /var/lib/pve-cluster-bot/corosync.conf-* /etc/pve/corosync.conf.bak",
+)

@@ -1,0 +1,305 @@
+"""MERGED
+
+One change of a cluster's corosync.conf, whatever it changes: what it rests on, what forbids it, and the step that makes it.
+
+`Facts` is what every such action looks at; a class of its own may add to it. The candidate is tried by corosync itself on every
+node while people look at the plan, so a broken one is stopped before any node has it.
+
+What a node that is off while corosync.conf changes does to the others when it comes back, in words.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import cached_property
+
+from bot.cluster.changes import guards
+from bot.cluster.changes.conf_lock import LOCK, STAGING_PATH, ConfChange
+from bot.cluster.changes.conf_refusals import (
+    COPIES_DIFFER,
+    HAS_KEY,
+    INVALID,
+    LOADED_VERSION_MISMATCH,
+    LOCKED,
+    MIXED_COROSYNC,
+    NO_CLUSTER,
+    NO_QUORUM,
+    NODE_OFFLINE,
+    NODE_UNREACHABLE,
+    NOT_CONFIGURED,
+    NOTHING_CHANGES,
+    REJECTED,
+    UNTESTED,
+)
+from bot.cluster.changes.conf_swap import IN_FORCE, TIMEOUT_S, SwapScript
+from bot.cluster.conf.diff import TIMEOUT_KEYS, changed_keys
+from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies
+from bot.cluster.conf.lint.engine import lint
+from bot.cluster.conf.model import CorosyncConf, digest
+from bot.cluster.conf.parser import ConfSyntaxError, diff, mask_secret_key, parse, render, with_version_bumped
+from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
+from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.ha.watchdog import WatchdogState
+from bot.cluster.host.clock import Clock
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews, errors_by_node
+from bot.cluster.quorum.votes import failure_tolerance
+from bot.core.action import NOT_QUERIED, Finding, Json, ParseError, PerNode, Severity, Step, Votes, blocker
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class ConfUpdateFacts:
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+    loaded: PerNode[LoadedTotem]
+    running: PerNode[RunningConfig]
+    change: PerNode[ConfChange]
+    corosync: PerNode[CorosyncPackage]
+    ha: PerNode[Ha]
+    ha_package: PerNode[HaPackage]
+    lrm: PerNode[Lrms]
+    candidate: PerNode[Candidate] = NOT_QUERIED
+    clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+
+    @property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
+
+    @property
+    def copies(self) -> ConfCopies:
+        return ConfCopies(self.shared, self.local)
+
+    @property
+    def text(self) -> str:
+        """The file that most nodes have; "" if nobody has one."""
+        return next(iter(self.copies.texts.values()), "")
+
+
+@dataclass(frozen=True)
+class ConfUpdate:
+    """*new*: the whole candidate, its config_version raised. *links*: every peer must be connected on these afterwards."""
+
+    facts: ConfUpdateFacts
+    new: str
+    links: Sequence[int] = ()
+
+    @property
+    def old(self) -> str:
+        return self.facts.text
+
+    @cached_property
+    def conf(self) -> CorosyncConf:
+        """`findings` refuses where there is none."""
+        return CorosyncConf.from_tree(parse(self.old))
+
+    @cached_property
+    def candidate(self) -> CorosyncConf:
+        return CorosyncConf.from_tree(parse(self.new))
+
+    @property
+    def parse_error(self) -> str:
+        """Why the old file or the new one says nothing that could be reckoned with; "" where both do."""
+        try:
+            _ = self.conf, self.candidate
+        except ParseError as why:
+            return mask_secret_key(str(why))
+        return ""
+
+    @property
+    def is_noop(self) -> bool:
+        """Whether nothing but the version would be another."""
+        return render(with_version_bumped(parse(self.old))) == self.new
+
+    @property
+    def ring(self) -> dict[NodeName, QuorumView]:
+        """The views of the ring that counts, of its nodes that answer."""
+        best = self.facts.views.best
+        seen = self.facts.views.by_node.items()
+        return {node: view for node, view in seen if view.node_id in best.member_ids} if best else {}
+
+    @property
+    def executor(self) -> NodeName:
+        """The node with the lowest id that answers."""
+        return min(self.ring, key=lambda node: self.ring[node].node_id)
+
+    @property
+    def ha(self) -> WatchdogState:
+        return WatchdogState(self.facts.ha, self.facts.ha_package, self.facts.lrm, self.facts.clocks)
+
+    def followup_facts(self) -> Mapping[str, Mapping[NodeName, tuple[str, ...]]]:
+        """Try the candidate on every node."""
+        return {"candidate": dict.fromkeys(self.ring, Candidate.argv(self.new))} if self.old and self.new else {}
+
+    def step(self, title: Text, *more: str) -> Step:
+        """*more*: lines of its guard, beside host, file and ring."""
+        view = self.ring[self.executor]
+        back = render(with_version_bumped(with_version_bumped(parse(self.old))))
+        version, members = self.candidate.version, len(view.members)
+        made = SwapScript(
+            self.old, self.new, back, version, members, self.links, self.ha.will_disarm, bool(self.stale_timer_nodes)
+        )
+        lines = (
+            guards.require_hostname(self.executor),
+            *guards.require_conf(self.conf.name, self.conf.version),
+            *guards.require_ring(view),
+            *more,
+        )
+        return Step(self.executor, title, made.argv, guards.build_guard(*lines), timeout_s=TIMEOUT_S, marker=IN_FORCE)
+
+    @property
+    def stale_timer_nodes(self) -> tuple[NodeName, ...]:
+        """The nodes on which the timers of the links go on by the old token, unless it is loaded a second time."""
+        if not any(path[-1] in TIMEOUT_KEYS for path in changed_keys(parse(self.old), parse(self.new))):
+            return ()
+        return tuple(sorted(node for node, own in self.facts.corosync.by_node.items() if own.keeps_old_timers))
+
+    def preconditions(self) -> dict[str, Json]:
+        view = self.ring[self.executor]
+        return {
+            "cluster": self.conf.name,
+            "config_version": self.conf.version,
+            "digest": digest(self.old),
+            "ring": [*sorted(view.member_ids)],
+            "votes": view.total,
+            "expected": view.expected,
+            "quorate": view.quorate,
+        }
+
+    @property
+    def votes(self) -> tuple[Votes, Votes]:
+        """Nothing that may be changed so changes them."""
+        view = self.ring[self.executor]
+        now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+        return now, now
+
+    @property
+    def diff_finding(self) -> Finding:
+        """What the file loses and gains, as `diff -u` marks it, with what stands around: a line says not which section it is in."""
+        lines = diff(parse(self.old), parse(self.new)).splitlines()[2:]
+        return Finding(Severity.NOTE, DIFF.format(lines="\n".join(lines)))
+
+    def findings(self) -> list[Finding]:
+        """All of them: what forbids it, then what people must know."""
+        if not self.old or not self.ring:
+            return [blocker(NO_CLUSTER)]
+        if self.parse_error:
+            return [blocker(INVALID.format(rule=UNREADABLE, what=self.parse_error)), *general_blockers(self.facts)]
+        if any(mask_secret_key(text) != text for text in (self.old, self.new)):
+            return [blocker(HAS_KEY), *general_blockers(self.facts)]
+        return [*self.check_cluster(), *self.check_loaded_versions(), *self._check_candidate(), *self.ha.findings()]
+
+    def check_cluster(self) -> Iterator[Finding]:
+        """What forbids it whatever is in the file: somebody is not there, or is at it, or has another one."""
+        yield from self._check_members()
+        yield from self._check_copies()
+        yield from self._check_lock()
+        versions = {found.version for found in self.facts.corosync.by_node.values()}
+        if len(versions) > 1:
+            yield blocker(MIXED_COROSYNC.format(versions=", ".join(sorted(versions))), UPGRADE)
+
+    def _check_copies(self) -> Iterator[Finding]:
+        """One file everywhere: what is put in its place goes by its digest."""
+        for found in check_copies(self.facts.copies):
+            yield blocker(COPIES_DIFFER.format(finding=found.text), found.fix)
+
+    def check_loaded_versions(self) -> Iterator[Finding]:
+        for node, loaded in self.facts.loaded.by_node.items():
+            if loaded.version is not None and loaded.version != self.conf.version:
+                fix = DIAGNOSE if any(found.blocks for found in self.check_cluster()) else RELOAD
+                yield blocker(
+                    LOADED_VERSION_MISMATCH.format(node=node, loaded=loaded.version, version=self.conf.version), fix
+                )
+
+    def _check_lock(self) -> Iterator[Finding]:
+        for node, change in self.facts.change.by_node.items():
+            if change.locked or change.prepared:
+                yield blocker(LOCKED.format(node=node, what=LOCK if change.locked else STAGING_PATH), WAIT)
+
+    def _check_members(self) -> Iterator[Finding]:
+        """Every node takes the file, so every node must be there, and be known."""
+        facts, view = self.facts, self.ring[self.executor]
+        unsaid = errors_by_node(facts.quorum, facts.shared, facts.local, facts.loaded, facts.change, facts.corosync)
+        for node in self.conf.nodes:
+            yield from (blocker(NODE_UNREACHABLE.format(node=node, why=why)) for why in unsaid.get(node, ()))
+            if node not in facts.quorum.by_node and node not in unsaid:
+                yield blocker(NOT_CONFIGURED.format(node=node))
+        away = [node for node, listed in self.conf.nodes.items() if listed.id not in view.member_ids]
+        if away:
+            yield blocker(NODE_OFFLINE.format(nodes=", ".join(away)))
+        if not view.quorate:
+            yield blocker(NO_QUORUM)
+
+    def _check_candidate(self) -> Iterator[Finding]:
+        if self.is_noop:
+            yield blocker(NOTHING_CHANGES)
+            return
+        yield from self._check_lint()
+        tried = self.facts.candidate
+        yield from (blocker(REJECTED.format(node=node, why=one.why)) for node, one in tried.by_node.items() if one.why)
+        yield from (blocker(UNTESTED.format(node=node, why=why)) for node, why in tried.silent.items())
+
+    def _check_lint(self) -> Iterator[Finding]:
+        """Those that the file does not have already."""
+        known = {(flaw.rule, flaw.what.render("en")) for flaw in lint(self.old)}
+        for flaw in (flaw for flaw in lint(self.new) if (flaw.rule, flaw.what.render("en")) not in known):
+            if flaw.level is Severity.BAD:
+                yield blocker(INVALID.format(rule=flaw.rule, what=flaw.what), flaw.fix)
+            else:
+                yield Finding(flaw.level, flaw.what, flaw.fix)
+
+
+def general_blockers(facts: ConfUpdateFacts) -> list[Finding]:
+    """What forbids any change, for where there is no new file to look at: who mends the one reason reads of the others now."""
+    now = ConfUpdate(facts, facts.text)
+    if not now.old or not now.ring:
+        return [blocker(NO_CLUSTER)]
+    return [] if now.parse_error else [*now.check_cluster(), *now.check_loaded_versions()]
+
+
+def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxError) -> list[Finding]:
+    """What forbids a change that gives no new file, and what forbids any."""
+    if isinstance(why, UserError):
+        return [blocker(why.text), *general_blockers(facts)]
+    return [
+        blocker(INVALID.format(rule=UNREADABLE, what=LINE.format(line=why.line, why=why.why))),
+        *general_blockers(facts),
+    ]
+
+
+UNREADABLE = "unreadable"
+LINE = Text(en="line {line}: {why}", fr="ligne {line} : {why}")
+DIFF = Text(code="conf.diff", en="What changes in the file:\n{lines}", fr="Ce qui change dans le fichier :\n{lines}")
+WAIT = Text(
+    en="Wait for it to end; what a killed one left is given up after two minutes",
+    fr="Attendez qu'elle finisse ; ce qu'une commande tuée a laissé est abandonné après deux minutes",
+)
+RELOAD = Text(
+    en="Once all are in the ring, have every node load its file: /pve-cluster corosync reload",
+    fr="Quand tous sont dans l'anneau, faites relire son fichier à chacun : /pve-cluster corosync reload",
+)
+DIAGNOSE = Text(
+    en="Find out why the file was not loaded: /pve-cluster diagnose",
+    fr="Cherchez pourquoi le fichier n'a pas été chargé : /pve-cluster diagnose",
+)
+UPGRADE = Text(en="Bring all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")
+
+
+# It joins the ring with the old file and exits at once, which their pmxcfs may not survive (corosync-pve, changelog of 3.1.10-pve3).
+OFFLINE_NODE_OUTDATED = Text(
+    code="conf.offline-node-outdated",
+    en="While {other} is off it keeps version {version} of corosync.conf. Before corosync 3.1.10-pve3 its return can then stop "
+    "/etc/pve on all nodes: bring it back first, or copy the new file to it before its corosync reaches the others",
+    fr="Tant que {other} est éteint, il garde la version {version} de corosync.conf. Avant corosync 3.1.10-pve3, son retour peut "
+    "alors figer /etc/pve partout : ramenez-le d'abord, ou copiez-y le nouveau fichier avant que son corosync joigne les autres",
+)

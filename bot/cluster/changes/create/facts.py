@@ -1,0 +1,94 @@
+"""What `create NAME` looks at: the host that is to be the first node, and those that may join it later."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import KW_ONLY, dataclass
+
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.leftovers import Leftovers
+from bot.cluster.host.reachability import Paths
+from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.versions import PveVersion
+from bot.cluster.links.args import LinkAddress, NodeLinkArgs, links_from_args
+from bot.cluster.links.planned import PlannedLinks, peers_in_subnets, probe_commands
+from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.core.action import NOT_QUERIED, OtherClusters, PerNode
+from bot.core.names import ClusterName, NodeName, Number
+
+
+@dataclass(frozen=True)
+class Args(NodeLinkArgs):
+    """*link0* and so on: none given is the address of the host's own name."""
+
+    name: ClusterName
+    _: KW_ONLY
+    votes: Number | None = None
+    nodeid: Number | None = None
+
+
+@dataclass(frozen=True)
+class Facts:
+    identity: PerNode[Identity]
+    members: PerNode[Members]
+    quorum: PerNode[Quorum]
+    leftovers: PerNode[Leftovers]
+    writable: PerNode[Writable]
+    own_name: PerNode[OwnName]
+    addresses: PerNode[Addresses]
+    clock: PerNode[Clock]
+    pve: PerNode[PveVersion]
+    corosync: PerNode[CorosyncPackage]
+    guests: PerNode[LocalGuests]
+    elsewhere: OtherClusters
+    paths: PerNode[Paths] = NOT_QUERIED
+
+    @property
+    def nodes(self) -> tuple[NodeName, ...]:
+        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+
+    def others(self, node: NodeName) -> tuple[NodeName, ...]:
+        return tuple(other for other in self.nodes if other != node)
+
+    def cluster_of(self, node: NodeName) -> str:
+        """By its corosync.conf or its /etc/pve; "" for none that is known."""
+        members, identity = self.members.by_node.get(node), self.identity.by_node.get(node)
+        return (members.cluster if members else "") or (identity.cluster if identity else "")
+
+    def hostname_address(self, node: NodeName) -> str | None:
+        """Of its host name, if that is an address that others can reach it by."""
+        own = self.own_name.by_node.get(node)
+        return own.address if own else None
+
+    def view(self, node: NodeName) -> QuorumView | None:
+        return self.quorum.by_node[node].view if node in self.quorum.by_node else None
+
+
+def link_addresses(args: Args, facts: Facts) -> Mapping[int, LinkAddress]:
+    """By number, as pvecm is given them; empty: nobody knows the address of the host's name."""
+    given, own = links_from_args(args), facts.hostname_address(args.node)
+    return given or ({0: LinkAddress(own)} if own else {})
+
+
+def planned_links(args: Args, facts: Facts) -> PlannedLinks:
+    """Who is to be at the other ends is not known yet: the other configured nodes, as far as they have addresses there."""
+    typed = link_addresses(args, facts)
+    own = {number: link.address for number, link in typed.items()}
+    contacts = {node: facts.hostname_address(node) for node in facts.nodes}
+    return PlannedLinks(
+        args.node,
+        own,
+        peers_in_subnets(own, args.node, facts.addresses),
+        {node: ip for node, ip in contacts.items() if ip is not None},
+        {number: link.priority for number, link in typed.items() if link.priority},
+    )
+
+
+def followup_facts(args: Args, facts: Facts) -> Mapping[str, Mapping[NodeName, tuple[str, ...]]]:
+    return {"paths": probe_commands(planned_links(args, facts), facts.addresses)}

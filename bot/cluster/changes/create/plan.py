@@ -1,0 +1,47 @@
+"""The one command that makes a cluster of a host, and what guards it."""
+
+from __future__ import annotations
+
+from bot.cluster.changes import guards
+from bot.cluster.changes.create.facts import Args, Facts, link_addresses
+from bot.cluster.host.leftovers import FILES
+from bot.core.action import Step
+from bot.core.i18n import Text
+
+TIMEOUT_S = 120  # 3 s were seen
+# pvecm's last line; it exits with 0 also when it failed (ClusterConfig.pm).
+MARKER = "Restart corosync and cluster filesystem"
+# ls(1): 2 is "one is missing", which is what is wanted of all.
+_NO_LEFTOVERS = f"""\
+found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
+[ -z "$found" ] || {{ echo "left of a cluster:" $found >&2; exit 1; }}
+said=$(cat /etc/pve/.members)
+case $said in *'"cluster"'*) echo "it is in a cluster" >&2; exit 1 ;; *nodename*) ;; *) echo "/etc/pve says nothing" >&2; exit 1 ;; esac"""
+_HAS_ADDRESS = """\
+ip -j addr | tr -d ' ' | grep -qF '"local":"{ip}"' || {{ echo "address {ip} is not here" >&2; exit 1; }}"""
+
+
+def create_step(args: Args, facts: Facts) -> Step:
+    title = CREATE.format(name=args.name)
+    return Step(args.node, title, _argv(args, facts), _guard(args, facts), timeout_s=TIMEOUT_S, marker=MARKER)
+
+
+def _argv(args: Args, facts: Facts) -> tuple[str, ...]:
+    """The links also where none was typed: what was approved is what runs, whatever the name means by then."""
+    typed = [word for number, link in link_addresses(args, facts).items() for word in (f"--link{number}", str(link))]
+    numbers = (("--nodeid", args.nodeid), ("--votes", args.votes))
+    given = [word for option, number in numbers if number is not None for word in (option, str(number))]
+    return ("pvecm", "create", args.name, *typed, *given)
+
+
+def _guard(args: Args, facts: Facts) -> str:
+    here = [_HAS_ADDRESS.format(ip=link.address) for link in link_addresses(args, facts).values()]
+    return guards.build_guard(
+        guards.require_hostname(args.node), _NO_LEFTOVERS, guards.require_corosync_stopped(), *here
+    )
+
+
+CREATE = Text(
+    en="Create the cluster {name}: key, corosync.conf, restart of corosync and /etc/pve",
+    fr="Créer le cluster {name} : clé, corosync.conf, redémarrage de corosync et de /etc/pve",
+)

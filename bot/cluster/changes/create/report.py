@@ -1,0 +1,148 @@
+"""MERGED
+
+What of a new cluster is not yet as it was wanted, by what its node shows.
+
+What is left where `create NAME` did not succeed, and what to do about it; nothing is repaired by guesswork.
+"""
+
+from __future__ import annotations
+
+from bot.cluster.changes.create.facts import Args, Facts, link_addresses
+from bot.cluster.host.leftovers import KEY
+from bot.core.action import CodeBlock, Json, Report, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.introspect import format_command
+from bot.core.names import NodeName
+
+
+def verify_creation(args: Args, after: Facts) -> Text | None:
+    """What is not yet as it should be; None: the cluster is there, has quorum, writes, and the wanted addresses."""
+    members, view = after.members.by_node[args.node], after.view(args.node)
+    if members.cluster != args.name and after.cluster_of(args.node) == args.name:
+        return NOT_STARTED.format(node=args.node, name=args.name)
+    if members.cluster != args.name:
+        return NOT_IN_CLUSTER.format(node=args.node, name=args.name)
+    if view is None or not view.quorate or not members.quorate:
+        return NO_QUORUM.format(node=args.node, name=args.name)
+    wanted = {number: link.address for number, link in link_addresses(args, after).items()}
+    if _listed_addresses(args.node, after) != wanted or _ring_address(after, args.node) != wanted.get(0):
+        return LINKS_MISMATCH.format(name=args.name, links=", ".join(_listed_addresses(args.node, after).values()))
+    writes = after.writable.by_node.get(args.node)
+    return None if writes and writes.writable else READ_ONLY.format(node=args.node, name=args.name)
+
+
+def _listed_addresses(node: NodeName, after: Facts) -> dict[int, str]:
+    identity = after.identity.by_node.get(node)
+    own = identity.conf.nodes.get(node) if identity and identity.conf else None
+    return dict(own.addresses) if own else {}
+
+
+def _ring_address(after: Facts, node: NodeName) -> str | None:
+    """Corosync itself shows the address of link 0 alone, as long as there is one node."""
+    view = after.view(node)
+    return next((member.address for member in view.members if member.local), None) if view else None
+
+
+NOT_IN_CLUSTER = Text(
+    code="create.result-not-in-cluster",
+    en="{node} is not in a cluster {name}",
+    fr="{node} n'est pas dans un cluster {name}",
+)
+NOT_STARTED = Text(
+    code="create.result-corosync-stopped",
+    en="{node} has the corosync.conf of {name}, but its /etc/pve does not go by it",
+    fr="{node} a le corosync.conf de {name}, mais son /etc/pve ne le suit pas",
+)
+NO_QUORUM = Text(
+    code="create.result-no-quorum",
+    en="{node} is in the cluster {name}, but has no quorum",
+    fr="{node} est dans le cluster {name}, mais sans quorum",
+)
+LINKS_MISMATCH = Text(
+    code="create.result-links-mismatch",
+    en="The cluster {name} has not the links that were wanted: {links}",
+    fr="Le cluster {name} n'a pas les liens voulus : {links}",
+)
+READ_ONLY = Text(
+    code="create.result-pmxcfs-read-only",
+    en="The cluster {name} has quorum, but /etc/pve of {node} takes no writes",
+    fr="Le cluster {name} a le quorum, mais /etc/pve de {node} n'accepte pas d'écriture",
+)
+
+
+_STATUS = verbatim("/pve-cluster status")
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    """There is one step: how far it came is told by what lies on the node, also where it seemed to succeed."""
+    return describe_failure(args, after, verbatim(format_command("create", args)))
+
+
+def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
+    """*anew*: what is typed to ask for it again."""
+    node = args.node
+    if node not in after.members.by_node or node not in after.leftovers.by_node:
+        why = {**after.leftovers.silent, **after.members.silent}.get(node, verbatim("—"))
+        return Report(Severity.UNKNOWN, NO_ANSWER.format(node=node, why=why), next=(LATER.format(node=node), _STATUS))
+    files = after.leftovers.by_node[node].files
+    data: dict[str, Json] = {"created": False, "left": list(files)}
+    if not after.members.by_node[node].mounted:
+        text = NOT_MOUNTED.format(node=node, files=", ".join(files) or "—")
+        return Report(
+            Severity.BAD, text, code=_manual_command(args, "systemctl start pve-cluster"), next=(_STATUS,), data=data
+        )
+    if files == (KEY,):
+        code = _manual_command(args, f"mv {KEY} {KEY}.old")
+        return Report(Severity.BAD, ONLY_KEY_LEFT.format(node=node), code=code, next=(anew,), data=data)
+    if not files:
+        return Report(Severity.BAD, UNCHANGED.format(node=node), next=(anew,), data=data)
+    return _failure_with_conf(args, after, anew, data)
+
+
+def _failure_with_conf(args: Args, after: Facts, anew: Text, data: dict[str, Json]) -> Report:
+    cluster, missing = after.cluster_of(args.node), verify_creation(args, after)
+    if cluster and cluster != args.name:
+        return Report(Severity.BAD, OTHER_CLUSTER.format(node=args.node, cluster=cluster), next=(_STATUS,), data=data)
+    if missing is None:
+        return Report(Severity.WARNING, CREATED_DESPITE_ERROR.format(name=args.name), next=(_STATUS,), data=data)
+    next_ = (verbatim(f"/pve-cluster reset {args.node}"), anew)
+    return Report(Severity.BAD, INCOMPLETE.format(seen=missing), next=next_, data=data)
+
+
+def _manual_command(args: Args, command: str) -> tuple[CodeBlock, ...]:
+    return (CodeBlock(RUN_ON.format(node=args.node), command),)
+
+
+NO_ANSWER = Text(
+    en="{node} gives no answer, so whether there is a cluster is unknown: {why}",
+    fr="{node} ne répond pas, on ne sait donc pas s'il y a un cluster : {why}",
+)
+LATER = Text(
+    en="As soon as {node} answers, look again: nothing is done twice",
+    fr="Dès que {node} répond, regardez de nouveau : rien n'est fait deux fois",
+)
+NOT_MOUNTED = Text(
+    en="/etc/pve is not mounted on {node}; there is: {files}. Mount it, then look what became of the cluster",
+    fr="/etc/pve n'est pas monté sur {node} ; il y a : {files}. Montez-le, puis voyez ce qu'est devenu le cluster",
+)
+ONLY_KEY_LEFT = Text(
+    en="{node} has a key of corosync's, and no cluster: put the key away, then ask again",
+    fr="{node} a une clé de corosync, et pas de cluster : mettez la clé de côté, puis redemandez",
+)
+UNCHANGED = Text(
+    en="Nothing is left on {node}, it stands alone as before: ask again once the reason is out of the way",
+    fr="Rien ne reste sur {node}, il est autonome comme avant : redemandez une fois la cause écartée",
+)
+CREATED_DESPITE_ERROR = Text(
+    en="The step did not end as it should, but the cluster {name} is there, with quorum and the wanted links",
+    fr="L'étape ne s'est pas terminée comme prévu, mais le cluster {name} est là, avec le quorum et les liens voulus",
+)
+OTHER_CLUSTER = Text(
+    en="{node} is in the cluster {cluster}, which this request did not make: nothing was done here",
+    fr="{node} est dans le cluster {cluster}, que cette demande n'a pas créé : rien n'a été fait ici",
+)
+INCOMPLETE = Text(
+    en="Half a cluster is left: {seen}. If that stays so, take it away and ask again",
+    fr="Il reste un cluster à moitié fait : {seen}. Si cela dure, ôtez-le et redemandez",
+)
+RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")

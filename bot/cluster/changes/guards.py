@@ -1,0 +1,135 @@
+"""MERGED
+
+The lines of a guard: what must still hold on a node right before a step acts. A refusal says why on standard error.
+
+Only `hostname`, `cat` and corosync's own tools are asked; everything else works on text.
+
+For scripts of steps that wait on a node: functions that read there what corosync and its cluster file system say.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from shlex import join, quote
+
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.names import NodeName
+
+_PREAMBLE = """set -eu
+is() { [ "$2" = "$3" ] || { echo "$1: $2; approved: $3" >&2; exit 1; }; }
+"""
+_READ_QUORUM = 'said=$(corosync-quorumtool -siH) || [ "$?" -eq 2 ]'
+_COROSYNC_IS_DOWN = """code=0; corosync-quorumtool -siH >/dev/null 2>&1 || code=$?
+[ "$code" -eq 1 ] || { echo "corosync runs" >&2; exit 1; }"""
+
+
+def build_guard(*lines: str) -> str:
+    return _PREAMBLE + "".join(f"{line}\n" for line in lines)
+
+
+def require_output(what: str, command: str, value: object) -> str:
+    """That *command* prints *value*; *what* names it in a refusal."""
+    return f'is {quote(what)} "$({command})" {quote(str(value))}'
+
+
+def require_hostname(node: NodeName) -> str:
+    """Proxmox VE's own name for a node is the first label of the host's (INotify.pm, nodename)."""
+    return require_output("host name", "hostname | cut -d. -f1", node)
+
+
+def require_conf(cluster: str, version: int, path: str = "/etc/pve/corosync.conf") -> tuple[str, ...]:
+    return (
+        require_cluster_name(cluster, path),
+        require_output("version of corosync.conf", _last_value_command("config_version", path), version),
+    )
+
+
+def require_cluster_name(name: str, path: str = "/etc/pve/corosync.conf") -> str:
+    return require_output("cluster", _last_value_command("cluster_name", path), name)
+
+
+def require_nodes(names: Iterable[str]) -> str:
+    """That the cluster lists these and no other."""
+    return require_output(
+        "nodes of the cluster", f"{_values_command('name')} | LC_ALL=C sort | paste -sd ' ' -", " ".join(sorted(names))
+    )
+
+
+def require_corosync_stopped() -> str:
+    # 1: it cannot be reached; 0 and 2 are answers (quorumtool(8)).
+    return _COROSYNC_IS_DOWN
+
+
+def require_ring(view: QuorumView) -> tuple[str, ...]:
+    """That this node sees the same ring with the same votes, and has quorum or not as before."""
+    return (*require_votes(view), _require_member_ids(view))
+
+
+def require_membership(view: QuorumView) -> tuple[str, ...]:
+    """Require the same members, whatever the vote counts are."""
+    return (_READ_QUORUM, _require_member_ids(view))
+
+
+def _require_member_ids(view: QuorumView) -> str:
+    return require_output("ring", _MEMBERS, " ".join(f"0x{member:08x}" for member in sorted(view.member_ids)))
+
+
+def require_votes(view: QuorumView) -> tuple[str, ...]:
+    """That this node counts as many votes, and has quorum or not as before."""
+    return (
+        _READ_QUORUM,
+        require_output("quorate", _quorum_field_command("Quorate"), "Yes" if view.quorate else "No"),
+        require_output("votes present", _quorum_field_command("Total votes"), view.total),
+        require_output("votes expected", _quorum_field_command("Expected votes"), view.expected),
+    )
+
+
+def require_loaded_version(version: int) -> str:
+    """That corosync on this node runs with that version of the file."""
+    return require_output("version in force", "corosync-cmapctl -g totem.config_version | sed 's/.*= //'", version)
+
+
+def require_qdevice_flags(view: QuorumView) -> str:
+    """That this node sees the QDevice of each member as it did: whether it is alive there, and votes. After `ring`."""
+    seen = sorted((member.id, member.cell or "-") for member in view.members)
+    return require_output(
+        "QDevice of the members", _QDEVICE_FLAGS, " ".join(f"0x{id_:08x}={cell}" for id_, cell in seen)
+    )
+
+
+def require_link_peers(link: int, count: int) -> str:
+    """That this node is connected to so many others over *link*; of those it cannot reach at all, cfgtool says nothing."""
+    return require_output(
+        f"peers connected on link {link}", f"corosync-cfgtool -n | grep -c 'LINK: {link} .* connected '", count
+    )
+
+
+def _last_value_command(key: str, path: str) -> str:
+    return f"{_values_command(key, path)} | tail -n 1"
+
+
+def _values_command(key: str, path: str = "/etc/pve/corosync.conf") -> str:
+    return f"cat {path} | sed -n 's/[[:space:]]*$//; s/^[[:space:]]*{key}:[[:space:]]*//p'"
+
+
+def _quorum_field_command(name: str) -> str:
+    return f"""printf '%s\\n' "$said" | sed -n 's/^{name}: *//p'"""
+
+
+# The third column is there only with a QDevice.
+_QDEVICE_FLAGS = (
+    """printf '%s\\n' "$said" | sed -n -E 's/^ *(0x[0-9a-f]*) +[0-9]+ +(N?A,N?V,N?MW|NR) .*/\\1=\\2/p; t; """
+    """s/^ *(0x[0-9a-f]*) +[0-9]+ +[^ ].*/\\1=-/p' | grep -v 0x00000000 | sort | xargs echo"""
+)
+# Node 0 is the QDevice.
+_MEMBERS = (
+    """printf '%s\\n' "$said" | sed -n 's/^ *\\(0x[0-9a-f]*\\) .*/\\1/p' | grep -v 0x00000000 | sort | xargs echo"""
+)
+
+
+# `find` prints the folder where pmxcfs gives it the write bit; .members is what pmxcfs itself knows of the quorum.
+STATUS_FUNCTIONS = f"""say() {{ echo "pve-cluster-bot: $*"; }}
+field() {{ printf '%s\\n' "$said" | sed -n "s/^$1: *//p"; }}
+writes() {{ [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members; }}
+"""

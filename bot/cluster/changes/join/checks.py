@@ -1,0 +1,457 @@
+"""MERGED
+
+What must hold of the cluster that is joined: quorum on every member, one view, the name and the number free, no QDevice.
+
+How the new node reaches the members: which ways are asked of whom, and what of the answers forbids or warns.
+
+What must hold of the links: the new node has an address for each that the cluster has, and no other node has it.
+
+What must hold of the node that joins: its name, that it is empty and in no cluster, its version, its clock.
+
+What must hold between the two nodes: who is who, by which certificate or key, and that the bot can still log in afterwards.
+
+What forbids a join: all of it at once.
+
+What forbids a `join`: all of it at once; and what its approvers must know.
+
+What `join` asks once it is known who joins whom: ways and certificates.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from ipaddress import ip_address
+
+from bot.cluster.certs import ca_checks
+from bot.cluster.certs.facts import PeerCertificate, ServedCertificate
+from bot.cluster.changes.join import messages
+from bot.cluster.changes.join.facts import Args, Facts
+from bot.cluster.changes.join.impact import describe_impact
+from bot.cluster.changes.join.messages import require_fact
+from bot.cluster.changes.join.state import DerivedLink, JoinState, routable_addresses, votes_after_join
+from bot.cluster.host.leftovers import KEY
+from bot.cluster.host.reachability import PortState
+from bot.cluster.links import preflight
+from bot.cluster.links.planned import API, SSH, probe_commands
+from bot.cluster.quorum.views import format_by_value
+from bot.core.action import Finding, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def check_cluster(joining: JoinState) -> Iterator[Finding]:
+    yield from _check_quorum(joining)
+    yield from _check_votes(joining)
+    yield from _check_writable(joining)
+    yield from _check_name_and_id(joining)
+    yield from _check_interfaces(joining)
+    yield from _check_qdevice(joining)
+
+
+def _check_quorum(joining: JoinState) -> Iterator[Finding]:
+    """Of every member that answers: one that is cut off, or stopped, would be told of the new node too late."""
+    views = joining.views
+    for node in joining.members:
+        view = views.by_node.get(node)
+        if node in views.quorum.by_node and not (view and view.quorate):
+            yield blocker(messages.NO_QUORUM.format(node=node), messages.RESTORE)
+    rings = {node: ", ".join(map(str, sorted(view.member_ids))) for node, view in views.by_node.items()}
+    # A node of another cluster is told by that one's name alone: the numbers may all be alike.
+    names = {node: conf.name for node, conf in views.conf.by_node.items()}
+    for said in (rings, names):
+        if len(set(said.values())) > 1:
+            yield blocker(messages.DISAGREE.format(views=format_by_value(said)), messages.RETRY)
+
+
+def _check_votes(joining: JoinState) -> Iterator[Finding]:
+    """Only where `expected` lowered them can it come to that: who has more than half keeps it with one more."""
+    view, then = joining.view, votes_after_join(joining)
+    if then is None or then.quorate or not (view and view.quorate):
+        return
+    # With as many as are absent beyond those present, and one, it is more than half.
+    alone = then.expected - joining.votes - 2 * view.total + 1
+    values = {"node": joining.new_node, "present": then.present, "expected": then.expected, "needed": then.needed}
+    back = {"votes": then.needed - joining.votes, "nodes": ", ".join(joining.views.missing())}
+    yield blocker(
+        messages.LOSES_QUORUM.format(**values), messages.BRING_BACK.format(node=joining.new_node, alone=alone, **back)
+    )
+
+
+def _check_writable(joining: JoinState) -> Iterator[Finding]:
+    """For some seconds after a start corosync has quorum and /etc/pve is still read-only."""
+    member, view = joining.member, joining.view
+    own = joining.views.members.by_node.get(member) if member else None
+    if view and view.quorate and own and not own.quorate:
+        yield blocker(messages.READ_ONLY.format(node=member), messages.WAIT)
+
+
+def _check_name_and_id(joining: JoinState) -> Iterator[Finding]:
+    """`--use_ssh` adds by force: a node of the same name would be overwritten."""
+    new, wanted = joining.new_node, joining.args.nodeid
+    if new in joining.views.ids:
+        yield blocker(
+            messages.NAME_TAKEN.format(node=new, cluster=joining.views.name),
+            _name_conflict_fix(joining).format(node=new),
+        )
+    for other, id_ in joining.views.ids.items():
+        if wanted is not None and id_ == int(wanted):
+            yield blocker(messages.ID_TAKEN.format(other=other, id=id_), messages.OTHER_ID)
+
+
+def _name_conflict_fix(joining: JoinState) -> Text:
+    """A clustered node or one with guests is never renamed: /etc/pve/nodes/OLD would be nobody's."""
+    facts, new = joining.facts, joining.new_node
+    guests = facts.guests.by_node.get(new)
+    if facts.identity.by_node[new].cluster == joining.views.name:
+        return messages.ALREADY_HAS_CONF
+    is_free = facts.identity.by_node[new].conf is None and guests is not None and not any(guests.by_node.values())
+    return messages.OTHER_NAME if is_free else messages.REMOVE_OLD
+
+
+def _check_interfaces(joining: JoinState) -> Iterator[Finding]:
+    """Before it adds a node Proxmox VE wants each link to have its section, or none (Corosync.pm, verify_conf)."""
+    conf = joining.conf
+    sections = conf.root.sections("totem", "interface") if conf else ()
+    numbers = [each.get("linknumber") or each.get("ringnumber", "?") for each in sections]
+    links = [str(link) for link in conf.links] if conf else []
+    if numbers and {*numbers} != {*links}:
+        found = messages.INTERFACES.format(numbers=", ".join(numbers), links=", ".join(links))
+        yield blocker(found, messages.FIX_INTERFACES)
+
+
+def _check_qdevice(joining: JoinState) -> Iterator[Finding]:
+    """The code does not refuse it; the new node then has no certificate for the QDevice and no vote of it (seen: NR)."""
+    device = joining.conf.device if joining.conf else None
+    if device is not None:
+        fix = messages.DEVICE_FIRST if all(map(joining.views.online, joining.views.ids)) else messages.ONLINE_FIRST
+        yield blocker(messages.QDEVICE.format(host=device.host), fix.format(host=device.host))
+
+
+def reachability_probes(joining: JoinState) -> Mapping[NodeName, tuple[str, ...]]:
+    return probe_commands(joining.planned_links, joining.facts.addresses)
+
+
+def check_reachability(joining: JoinState) -> Iterator[Finding]:
+    """The one port without which `pvecm add` cannot even ask; all other ways are for people to judge."""
+    new, paths = joining.new_node, joining.facts.paths
+    yield from require_fact(new, paths, messages.FACT_REACHABILITY)
+    port = SSH if joining.args.use_ssh else API
+    door = paths.by_node[new].port_state(joining.address, port) if new in paths.by_node else None
+    if door in {PortState.REFUSED, PortState.SILENT}:
+        values = {"node": new, "member": joining.member, "port": port}
+        how = REFUSED if door is PortState.REFUSED else NO_RESPONSE
+        found = messages.PORT_CLOSED.format(**values, address=joining.address, how=how)
+        yield blocker(found, messages.OPEN_PORT.format(**values))
+    wanted = joining.planned_links
+    if wanted.links:
+        yield from preflight.check_link_addresses(wanted, joining.facts.addresses)
+        yield from preflight.suggest_link_priority(wanted, joining.facts.addresses)
+        yield from preflight.check_planned_links(wanted, joining.facts.addresses, paths)
+
+
+REFUSED = Text(en="connection refused", fr="connexion refusée")
+NO_RESPONSE = Text(en="nothing comes back", fr="rien ne revient")
+
+
+def check_links(joining: JoinState) -> Iterator[Finding]:
+    for number, link in joining.links.items():
+        yield from _check_link(joining, number, link)
+    yield from _check_addresses_free(joining)
+    yield from check_reachability(joining)
+
+
+def _check_link(joining: JoinState, number: int, link: DerivedLink) -> Iterator[Finding]:
+    conf = joining.conf
+    values = {"node": joining.new_node, "link": number, "network": link.network}
+    fix = messages.GIVE_LINK.format(link=number)
+    if conf and number not in conf.links:
+        links = ", ".join(map(str, conf.links))
+        yield blocker(messages.LINK_UNKNOWN.format(link=number, links=links), messages.SAME_LINKS)
+    elif link.given:
+        return
+    elif not link.network:
+        yield blocker(messages.NETWORK_UNKNOWN.format(member=joining.member, link=number), fix)
+    elif not link.candidates:
+        yield blocker(messages.LINK_MISSING.format(**values), fix)
+    elif len(link.candidates) > 1:
+        yield blocker(messages.LINK_AMBIGUOUS.format(**values, addresses=", ".join(link.candidates)), fix)
+
+
+def _check_addresses_free(joining: JoinState) -> Iterator[Finding]:
+    """Proxmox VE refuses it of the cluster's own list; two links on one address, nobody does."""
+    used = {
+        address: other
+        for other, node in (joining.conf.nodes if joining.conf else {}).items()
+        for address in node.addresses.values()
+        if other != joining.new_node
+    }
+    for link in joining.links.values():
+        if link.address in used:
+            found = messages.ADDRESS_TAKEN.format(address=link.address, other=used[link.address])
+            yield blocker(found, messages.FREE_ADDRESS)
+
+
+MAX_CLOCK_SKEW_US = 1_000_000
+
+
+def check_new_node(joining: JoinState) -> Iterator[Finding]:
+    yield from _check_hostname(joining)
+    yield from _check_guests(joining)
+    yield from _check_leftovers(joining)
+    yield from _check_version(joining)
+    yield from _check_clock(joining)
+
+
+def _check_hostname(joining: JoinState) -> Iterator[Finding]:
+    """Proxmox VE takes a node's first address from its name; 127.0.1.1 is what Debian's installer writes for it."""
+    node, facts = joining.new_node, joining.facts
+    yield from require_fact(node, facts.own_name, messages.FACT_NAME)
+    yield from require_fact(node, facts.addresses, messages.FACT_ADDRESSES)
+    if node not in facts.own_name.by_node or node not in facts.addresses.by_node:
+        return
+    found, here = facts.own_name.by_node[node].addresses, facts.addresses.by_node[node]
+    fix = messages.ETC_HOSTS.format(node=node, line=f"{next(iter(routable_addresses(here)), 'IP')} {node}")
+    if not found:
+        yield blocker(messages.NAME_UNKNOWN.format(node=node), fix)
+    for address in found:
+        if ip_address(address).is_loopback:
+            yield blocker(messages.NAME_LOOPBACK.format(node=node, address=address), fix)
+        elif not here.has(address):
+            yield blocker(messages.NAME_NOT_LOCAL.format(node=node, address=address), fix)
+
+
+def _check_guests(joining: JoinState) -> Iterator[Finding]:
+    """By what its own /etc/pve has, of whichever node: `pvecm add` counts all of them."""
+    node, guests = joining.new_node, joining.facts.guests
+    yield from require_fact(node, guests, messages.FACT_GUESTS)
+    here = guests.by_node.get(node)
+    if here is not None and not here.mounted:
+        yield blocker(messages.NO_PMXCFS.format(node=node), messages.START_PMXCFS.format(node=node))
+    ids = sorted({id_ for each in here.by_node.values() for id_ in each}) if here else []
+    if ids:
+        yield blocker(messages.HAS_GUESTS.format(node=node, ids=", ".join(map(str, ids))), messages.MOVE_GUESTS)
+
+
+def _check_leftovers(joining: JoinState) -> Iterator[Finding]:
+    node, facts = joining.new_node, joining.facts
+    yield from require_fact(node, facts.leftovers, messages.FACT_LEFTOVERS)
+    yield from require_fact(node, facts.quorum, messages.FACT_COROSYNC)
+    left = facts.leftovers.by_node.get(node)
+    files = ", ".join(each for each in left.files if each != KEY) if left else ""
+    guests = facts.guests.by_node.get(node)
+    # Unlike a node whose join failed, an offline member with guests needs repair, and reset would refuse it.
+    is_member = joining.views.online(node) or (node in joining.views.ids and guests and guests.on(node))
+    reset = messages.ALREADY_MEMBER if is_member else messages.RESET
+    if files:
+        yield blocker(messages.HAS_CONF.format(node=node, files=files), reset.format(node=node))
+    if left and KEY in left.files:
+        fix = reset if files else messages.REMOVE_KEY
+        yield blocker(messages.HAS_AUTHKEY.format(node=node), fix.format(node=node))
+    quorum = facts.quorum.by_node.get(node)
+    if quorum and quorum.view:
+        fix = reset if files else messages.STOP_COROSYNC
+        yield blocker(messages.COROSYNC_RUNS.format(node=node), fix.format(node=node))
+
+
+def _check_version(joining: JoinState) -> Iterator[Finding]:
+    """The major version is what must be the same; a join itself only compares the version of its own API."""
+    node, versions = joining.new_node, joining.facts.versions
+    yield from require_fact(node, versions, messages.FACT_VERSION)
+    mine = versions.by_node.get(node)
+    others = {
+        member: versions.by_node[member].version
+        for member in joining.members
+        if mine and member in versions.by_node and _major(versions.by_node[member].version) != _major(mine.version)
+    }
+    if mine and others:
+        told = ", ".join(f"{member} {version}" for member, version in others.items())
+        yield blocker(messages.OTHER_MAJOR.format(node=node, version=mine.version, others=told), messages.UPGRADE)
+
+
+def _major(version: str) -> str:
+    return version.partition(".")[0]
+
+
+def _check_clock(joining: JoinState) -> Iterator[Finding]:
+    """Against each member; certificates and tickets fail across clocks that are apart."""
+    node, clocks = joining.new_node, joining.facts.clocks
+    yield from require_fact(node, clocks, messages.FACT_CLOCK)
+    mine = clocks.by_node.get(node)
+    for member in joining.members:
+        theirs = clocks.by_node.get(member)
+        if mine is None or theirs is None:
+            continue
+        apart = abs(mine.offset_us - theirs.offset_us)
+        if apart - mine.error_us - theirs.error_us >= MAX_CLOCK_SKEW_US:
+            yield blocker(messages.CLOCK.format(node=node, other=member, seconds=apart / 1e6), messages.SET_CLOCK)
+
+
+def check_trust(joining: JoinState) -> Iterator[Finding]:
+    member = joining.member
+    if member is None:
+        return
+    yield from _check_bot_key(joining, member)
+    yield from _check_ca(joining, member)
+    if joining.args.use_ssh:
+        yield from _check_ssh_keys(joining, member)
+    else:
+        yield from _check_tfa(joining, member)
+    # Over SSH none is needed; whoever gives one wants it compared all the same.
+    if not joining.args.use_ssh or joining.args.fingerprint:
+        yield from _check_certificate(joining, member)
+
+
+def _check_bot_key(joining: JoinState, member: NodeName) -> Iterator[Finding]:
+    """The list of the new node gives way to the cluster's."""
+    logins = joining.facts.logins
+    yield from require_fact(member, logins, messages.FACT_KEYS)
+    own = logins.by_node.get(member)
+    if own and not own.has_bot:
+        fix = messages.ADD_KEY.format(member=member, key=own.bot or "…")
+        yield blocker(messages.BOT_KEY.format(node=joining.new_node), fix)
+    yield from _check_distinct_keys(joining, own.bot if own else "")
+
+
+def _check_distinct_keys(joining: JoinState, bot: str) -> Iterator[Finding]:
+    """A join puts root's own key into the list without any restriction, beside the line that restricts the bot."""
+    new, keys = joining.new_node, joining.facts.own_key
+    yield from require_fact(new, keys, messages.FACT_OWN_KEY)
+    own = keys.by_node.get(new)
+    if own and own.key and [own.key.type, own.key.blob] == bot.split()[:2]:
+        yield blocker(messages.SAME_KEY.format(node=new), messages.OWN_BOT_KEY)
+
+
+def _check_ca(joining: JoinState, member: NodeName) -> Iterator[Finding]:
+    """The new node's certificate is made last: without one it is a member that nobody can work with."""
+    seen = [own] if (own := joining.facts.certificates.by_node.get(member)) else []
+    yield from ca_checks.check_ca_valid(seen)
+    yield from ca_checks.check_ca_expiry(seen)
+
+
+def _check_ssh_keys(joining: JoinState, member: NodeName) -> Iterator[Finding]:
+    facts, new = joining.facts, joining.new_node
+    yield from require_fact(member, facts.host_keys, messages.FACT_HOST_KEYS)
+    if new in facts.own_key.by_node and facts.own_key.by_node[new].key is None:
+        yield blocker(messages.NO_ROOT_KEY.format(node=new), messages.MAKE_KEY.format(node=new))
+    if member in facts.host_keys.by_node and not facts.host_keys.by_node[member].keys:
+        yield blocker(messages.NO_HOST_KEY.format(member=member), messages.MAKE_HOST_KEYS.format(host=member))
+
+
+def _check_tfa(joining: JoinState, member: NodeName) -> Iterator[Finding]:
+    tfa = joining.facts.tfa
+    yield from require_fact(member, tfa, messages.FACT_TFA)
+    if member in tfa.by_node and tfa.by_node[member].root:
+        yield blocker(messages.SECOND_FACTOR, messages.USE_SSH)
+
+
+def _check_certificate(joining: JoinState, member: NodeName) -> Iterator[Finding]:
+    """From the cluster itself, by two members where another one answers; then what is given, and what is served."""
+    own = joining.fingerprint
+    yield from require_fact(member, joining.facts.certificates, messages.FACT_CERTIFICATE)
+    if not own:
+        if member in joining.facts.certificates.by_node:
+            yield blocker(messages.NO_CERTIFICATE.format(member=member), messages.UPDATECERTS.format(member=member))
+        return
+    given = joining.args.fingerprint
+    if given is not None and given != own:
+        values = {"member": member, "given": given, "fingerprint": own}
+        yield blocker(messages.WRONG_FINGERPRINT.format(**values), messages.OMIT_FINGERPRINT)
+    yield from _check_certificate_copies(joining, member, own)
+    yield from _check_served_certificate(joining, member, own)
+
+
+def _check_certificate_copies(joining: JoinState, member: NodeName, own: str) -> Iterator[Finding]:
+    for other, copy in joining.facts.copies.by_node.items():
+        if copy.fingerprint and copy.fingerprint != own:
+            values = {"member": member, "other": other, "fingerprint": own, "copy": copy.fingerprint}
+            yield blocker(messages.COPIES_DIFFER.format(**values), messages.RETRY)
+
+
+def _check_served_certificate(joining: JoinState, member: NodeName, own: str) -> Iterator[Finding]:
+    """Where nothing is served, the port is closed, which is told of all ports."""
+    new, served = joining.new_node, joining.facts.served
+    yield from require_fact(new, served, messages.FACT_SERVED)
+    shown = served.by_node[new].fingerprint if new in served.by_node else ""
+    if shown and shown != own:
+        values = {"node": new, "address": joining.address, "member": member, "served": shown, "fingerprint": own}
+        yield blocker(messages.SERVES_OTHER.format(**values), messages.CHECK_PVEPROXY.format(member=member))
+
+
+def check_requirements(joining: JoinState) -> list[Finding]:
+    """Of who joins through whom, where nothing is `unsure` about the two."""
+    return [*check_cluster(joining), *check_new_node(joining), *check_links(joining), *check_trust(joining)]
+
+
+def check_prerequisites(joining: JoinState) -> list[Finding]:
+    """Why nobody can say more: the new node or the member is not known, does not answer, or is another host."""
+    found = check_new_node_answers(joining)
+    return [*found, *_check_member(joining)] if joining.new_node in joining.facts.nodes else found
+
+
+def check_new_node_answers(joining: JoinState) -> list[Finding]:
+    """Of a node that does not answer, or that is another one, nothing else can be said."""
+    node, nodes, identity = joining.new_node, joining.facts.nodes, joining.facts.identity
+    if node not in nodes:
+        return [
+            blocker(messages.NOT_LISTED.format(node=node, known=", ".join(nodes)), messages.CONFIGURE.format(node=node))
+        ]
+    if node not in identity.by_node:
+        why = identity.silent[node]
+        return [blocker(messages.NODE_UNREACHABLE.format(node=node, why=why), messages.REPAIR.format(node=node))]
+    return _check_identity(joining, node)
+
+
+def _check_member(joining: JoinState) -> list[Finding]:
+    views = joining.views
+    if not joining.members:
+        return [blocker(messages.NO_CLUSTER, messages.CREATE_FIRST)]
+    if joining.member is None:
+        known = ", ".join(joining.members)
+        return [blocker(messages.NOT_A_MEMBER.format(member=joining.args.member, known=known))]
+    if joining.member in views.quorum.silent or joining.member not in views.members.by_node:
+        silent = {**views.members.silent, **views.quorum.silent}
+        found = messages.MEMBER_UNREACHABLE.format(node=joining.member, why=silent[joining.member])
+        return [blocker(found, messages.ANOTHER_MEMBER)]
+    if not joining.address:
+        return [
+            blocker(
+                messages.NO_ADDRESS.format(member=joining.member), messages.TYPE_ADDRESS.format(node=joining.new_node)
+            )
+        ]
+    return _check_identity(joining, joining.member)
+
+
+def _check_identity(joining: JoinState, node: NodeName) -> list[Finding]:
+    """Its keys and its certificate are taken for those of *node*."""
+    identity = joining.facts.identity.by_node.get(node)
+    if identity is None or identity.host == node:
+        return []
+    return [blocker(messages.HOSTNAME_MISMATCH.format(node=node, host=identity.host), messages.CHECK_CONFIG)]
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    joining = JoinState(args, facts)
+    return check_prerequisites(joining) or [*check_requirements(joining), *describe_impact(joining)]
+
+
+NodeCommands = Mapping[NodeName, tuple[str, ...]]
+
+
+def followup_facts(args: Args, facts: Facts) -> Mapping[str, NodeCommands]:
+    joining = JoinState(args, facts)
+    member = joining.member
+    if member is None:
+        return {}
+    return {
+        "served": {}
+        if args.use_ssh or not joining.address
+        else {joining.new_node: ServedCertificate.argv(joining.address)},
+        "copies": {} if args.use_ssh else _certificate_copy_read(joining, member),
+        "paths": reachability_probes(joining),
+    }
+
+
+def _certificate_copy_read(joining: JoinState, member: NodeName) -> NodeCommands:
+    """One other member is enough: they share the file."""
+    other = next((node for node in joining.members if node != member and node in joining.views.members.by_node), None)
+    return {other: PeerCertificate.argv(member)} if other else {}

@@ -1,0 +1,110 @@
+"""MERGED
+
+What is typed after `join`: a member by its address or its name, and a fingerprint.
+
+What `join` looks at: the node that joins, the members that take it in, and how the one reaches the other.
+"""
+
+from __future__ import annotations
+
+import re
+from dataclasses import KW_ONLY, dataclass
+from ipaddress import ip_address
+from typing import Self
+
+from bot.cluster.certs.facts import Certificates, PeerCertificate, ServedCertificate
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.leftovers import Leftovers
+from bot.cluster.host.reachability import Paths
+from bot.cluster.host.resolver import KnownNames, OwnName
+from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
+from bot.cluster.host.versions import CorosyncVersion, PveVersion
+from bot.cluster.links.args import NodeLinkArgs
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.guest_config import LocalGuests
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.tfa import Tfa
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.core.action import NOT_QUERIED, PerNode
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, Number, truncate
+
+_FINGERPRINT = re.compile(r"([0-9A-F]{2}:){31}[0-9A-F]{2}")
+
+
+class Peer(str):
+    """An address as the library writes it, or a node's name. Raise `Refused` if *word* is neither."""
+
+    def __new__(cls, word: str) -> Self:
+        if re.fullmatch(r"[0-9.]+|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*", word):
+            try:
+                return super().__new__(cls, str(ip_address(word)))
+            except ValueError as error:
+                raise UserError(INVALID_ADDRESS.format(word=truncate(word))) from error
+        return super().__new__(cls, NodeName(word))
+
+    @property
+    def is_address(self) -> bool:
+        return "." in self or ":" in self
+
+
+class Fingerprint(str):
+    """SHA-256 of a certificate, as Proxmox VE writes it. Raise `Refused` for anything else, an SSH fingerprint too."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _FINGERPRINT.fullmatch(word.upper()):
+            raise UserError(INVALID_FINGERPRINT.format(word=truncate(word)))
+        return super().__new__(cls, word.upper())
+
+
+INVALID_ADDRESS = Text(en="“{word}” is not an IP address", fr="« {word} » n'est pas une adresse IP")
+INVALID_FINGERPRINT = Text(
+    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). It is not the one of SSH, nor that of "
+    "the CA; without --fingerprint the bot takes it from the cluster itself",
+    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). Ce n'est ni celle de SSH, ni celle de "
+    "la CA ; sans --fingerprint le bot la prend dans le cluster même",
+)
+
+
+@dataclass(frozen=True)
+class Args(NodeLinkArgs):
+    """*member*: who takes the new node in, by name or address. *node*: the new one."""
+
+    member: Peer
+    _: KW_ONLY
+    fingerprint: Fingerprint | None = None
+    use_ssh: bool = False
+    votes: Number | None = None
+    nodeid: Number | None = None
+
+
+@dataclass(frozen=True)
+class Facts:
+    identity: PerNode[Identity]
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    guests: PerNode[LocalGuests]
+    leftovers: PerNode[Leftovers]
+    addresses: PerNode[Addresses]
+    own_name: PerNode[OwnName]
+    versions: PerNode[PveVersion]
+    corosync: PerNode[CorosyncVersion]
+    clocks: PerNode[Clock]
+    certificates: PerNode[Certificates]
+    logins: PerNode[LoginKeys]
+    own_key: PerNode[OwnKey]
+    host_keys: PerNode[HostKeys]
+    tfa: PerNode[Tfa]
+    stats: PerNode[LinkStats]
+    served: PerNode[ServedCertificate] = NOT_QUERIED
+    copies: PerNode[PeerCertificate] = NOT_QUERIED
+    names: PerNode[KnownNames] = NOT_QUERIED
+    paths: PerNode[Paths] = NOT_QUERIED
+
+    @property
+    def nodes(self) -> tuple[NodeName, ...]:
+        return tuple(sorted({*self.identity.by_node, *self.identity.silent}))

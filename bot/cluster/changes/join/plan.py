@@ -1,0 +1,153 @@
+"""What brings a node into a cluster: the commands on both sides, and what guards each of them."""
+
+from __future__ import annotations
+
+from bot.cluster.changes import guards
+from bot.cluster.changes.join import trust
+from bot.cluster.changes.join.state import JoinState, routable_addresses
+from bot.cluster.host.leftovers import FILES
+from bot.cluster.host.ssh_keys import LoginKey
+from bot.core.action import Step
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+ADD_TIMEOUT_S = 120  # 11 to 14 s seen; what takes longer waits for a quorum that does not come, and would for ever
+TRUST_TIMEOUT_S = 60
+VERIFY_TIMEOUT_S = 20
+MARKER = "successfully added node '{node}' to cluster."
+_NO_LEFTOVERS = f"""found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
+[ -z "$found" ] || {{ echo "left of a cluster: $found" >&2; exit 1; }}"""
+# `find` fails where /etc/pve is away, and that ends the guard.
+_NO_GUESTS = """found=$(find /etc/pve/nodes/{node} -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
+found=$found$(find /etc/pve/nodes/{node} -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
+[ -z "$found" ] || {{ echo "guests: $found" >&2; exit 1; }}"""
+_HAS_ADDRESS = """ip -o addr | grep -qF ' {address}/' || {{ echo "no address {address} here" >&2; exit 1; }}"""
+_NOT_LISTED = """! cat /etc/pve/corosync.conf | grep -qE '^[[:space:]]*name:[[:space:]]*{node}[[:space:]]*$' \\
+  || {{ echo "the cluster lists {node} already" >&2; exit 1; }}"""
+
+
+def join_steps(joining: JoinState) -> tuple[Step, ...]:
+    takes_in = _member_guard(joining)
+    return (
+        *(() if joining.args.use_ssh else (_verify_member_step(joining, takes_in),)),
+        *add_node_steps(joining, takes_in),
+    )
+
+
+def add_node_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
+    """*takes_in*: the guard on the member. Over the API none of these runs there: it must have been asked before."""
+    return _ssh_steps(joining, takes_in) if joining.args.use_ssh else (_pvecm_add_step(joining),)
+
+
+def _verify_member_step(joining: JoinState, takes_in: str) -> Step:
+    """Nothing but its guard: what only the member knows is looked at again there, right before `pvecm` runs elsewhere."""
+    member = require_member(joining)
+    return Step(member, VERIFY.format(member=member, node=joining.new_node), ("true",), takes_in, VERIFY_TIMEOUT_S)
+
+
+def _pvecm_add_step(joining: JoinState) -> Step:
+    return Step(
+        joining.new_node,
+        ADD.format(node=joining.new_node),
+        _argv(joining),
+        _new_node_guard(joining),
+        timeout_s=ADD_TIMEOUT_S,
+        secret="" if joining.args.use_ssh else "root_password",
+        marker=MARKER.format(node=joining.new_node),
+    )
+
+
+def _argv(joining: JoinState) -> tuple[str, ...]:
+    """Never --force: it would join with guests."""
+    args = joining.args
+    how = ("--use_ssh", "1") if args.use_ssh else ("--fingerprint", joining.fingerprint)
+    links = (word for number, link in joining.links.items() for word in (f"--link{number}", link.address))
+    numbers = (("--nodeid", args.nodeid), ("--votes", args.votes))
+    more = (word for option, number in numbers if number is not None for word in (option, str(int(number))))
+    return ("pvecm", "add", joining.address, *how, *links, *more)
+
+
+def _ssh_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
+    new, member, key = joining.new_node, require_member(joining), _root_key(joining)
+    lines = trust.known_hosts_lines(joining.address, joining.facts.host_keys.by_node[member].keys, new)
+    addresses = routable_addresses(joining.facts.addresses.by_node[new])
+    names = {"node": new, "member": member}
+    here, there = (guards.build_guard(guards.require_hostname(node)) for node in (new, member))
+    return (
+        Step(
+            new,
+            ADD_HOST_KEYS.format(**names),
+            trust.add_known_hosts_argv(lines),
+            _new_node_guard(joining),
+            TRUST_TIMEOUT_S,
+        ),
+        Step(
+            member, GRANT_LOGIN.format(**names), trust.grant_join_login(key, addresses, new), takes_in, TRUST_TIMEOUT_S
+        ),
+        _pvecm_add_step(joining),
+        Step(member, REVOKE_LOGIN.format(**names), trust.revoke_join_login(key, new), there, TRUST_TIMEOUT_S),
+        Step(new, REMOVE_HOST_KEYS.format(**names), trust.remove_known_hosts_argv(lines), here, TRUST_TIMEOUT_S),
+    )
+
+
+def require_member(joining: JoinState) -> NodeName:
+    """`check` refuses where there is none."""
+    if joining.member is None:
+        raise ValueError(f"{joining.args.member} is no member")
+    return joining.member
+
+
+def _root_key(joining: JoinState) -> LoginKey:
+    """`check` refuses where there is none."""
+    key = joining.facts.own_key.by_node[joining.new_node].key
+    if key is None:
+        raise ValueError(f"{joining.new_node} has no key")
+    return key
+
+
+def _new_node_guard(joining: JoinState) -> str:
+    """On the node that joins, right before: still that host, still empty, still with these addresses."""
+    addresses = (link.address for link in joining.links.values())
+    return guards.build_guard(
+        guards.require_hostname(joining.new_node),
+        _NO_LEFTOVERS,
+        guards.require_corosync_stopped(),
+        _NO_GUESTS.format(node=joining.new_node),
+        *(_HAS_ADDRESS.format(address=address) for address in addresses),
+    )
+
+
+def _member_guard(joining: JoinState) -> str:
+    """On the member, right before `pvecm` on the new node has it add that node, over SSH by force: the name is still free."""
+    conf, view = joining.conf, joining.view
+    return guards.build_guard(
+        guards.require_hostname(require_member(joining)),
+        *(guards.require_conf(conf.name, conf.version) if conf else ()),
+        *(guards.require_ring(view) if view else ()),
+        _NOT_LISTED.format(node=joining.new_node),
+    )
+
+
+VERIFY = Text(
+    en="Make sure on {member} that the cluster is still the approved one, and does not list {node}",
+    fr="S'assurer sur {member} que le cluster est toujours celui approuvé, et ne liste pas {node}",
+)
+ADD = Text(
+    en="Join {node}: all of its /etc/pve gives way to the cluster's",
+    fr="Joindre {node} : tout son /etc/pve cède la place à celui du cluster",
+)
+ADD_HOST_KEYS = Text(
+    en="Let {node} know the host keys of {member}", fr="Faire connaître à {node} les clés d'hôte de {member}"
+)
+GRANT_LOGIN = Text(
+    en="Let root of {node} log in to {member} for one hour at most",
+    fr="Laisser root de {node} se connecter à {member}, une heure au plus",
+)
+REVOKE_LOGIN = Text(
+    en="Take that back on {member}; the lasting line of {node} stays",
+    fr="Reprendre cet accès sur {member} ; la ligne durable de {node} reste",
+)
+REMOVE_HOST_KEYS = Text(
+    en="Take the host keys of {member} out of {node}'s own list",
+    fr="Retirer les clés d'hôte de {member} de la liste propre à {node}",
+)

@@ -1,0 +1,438 @@
+"""MERGED
+
+What is left when a step of a `join` did not succeed: which half-finished state is seen, and the next safe command for it.
+
+What is told after a `join`: whether every member sees the new one, over every link, and whether it can be worked with.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from enum import StrEnum
+
+from bot.cluster.certs.facts import NODE
+from bot.cluster.changes.join.facts import Args, Facts
+from bot.cluster.changes.join.state import JoinState
+from bot.cluster.changes.join.trust import key_comment
+from bot.cluster.host.leftovers import SHARED_CONF
+from bot.cluster.links import state
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.introspect import format_command
+
+
+class JoinProgress(StrEnum):
+    """How far it came, by what both sides say now."""
+
+    NOTHING = "nothing changed"
+    KEY = "only a key or file is left"
+    LISTED = "listed, not begun"
+    WAITING = "listed, waits for quorum"
+    STRANGER = "begun, not listed"
+    ELSEWHERE = "in another cluster"
+    BARE = "joined, without certificate"
+    JOINED = "joined"
+    UNSEEN = "not seen"
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, number: int) -> Report:
+    return describe_failure(JoinState(args, after), number, verbatim(format_command("join", args)))
+
+
+def describe_failure(now: JoinState, number: int, anew: Text) -> Report:
+    """*number*: of the step among those of this join. *anew*: what is typed to ask for it again."""
+    state = detect_progress(now)
+    level = (
+        Severity.WARNING if state in {JoinProgress.NOTHING, JoinProgress.JOINED, JoinProgress.BARE} else Severity.BAD
+    )
+    own = now.facts.identity.by_node.get(now.new_node)
+    values = {"node": now.new_node, "cluster": now.views.name, "other": own.cluster if own else ""}
+    return Report(
+        Severity.UNKNOWN if state is JoinProgress.UNSEEN else level,
+        HEADLINES[state].format(**values),
+        findings=(*_quorum_findings(now), *_advice(now, state), *_leftover_trust(now, number)),
+        code=tuple(_manual_commands(now, state)),
+        next=_recovery_commands(now, state, anew),
+        data=_data(now, state, number),
+    )
+
+
+def detect_progress(now: JoinState) -> JoinProgress:
+    facts, new = now.facts, now.new_node
+    is_listed = new in now.views.ids
+    if new not in facts.identity.by_node or not now.views.ids:
+        return JoinProgress.UNSEEN
+    if facts.identity.by_node[new].conf is None:
+        if is_listed:
+            return JoinProgress.LISTED
+        files = facts.leftovers.by_node.get(new)
+        return JoinProgress.UNSEEN if files is None else JoinProgress.KEY if files.files else JoinProgress.NOTHING
+    if facts.identity.by_node[new].cluster != now.views.name:
+        return JoinProgress.ELSEWHERE
+    return _listed_node_progress(now) if is_listed else JoinProgress.STRANGER
+
+
+def _listed_node_progress(now: JoinState) -> JoinProgress:
+    """Of a node that the cluster lists and that has its file."""
+    view = _new_node_view(now)
+    if view is None or not view.quorate:
+        return JoinProgress.WAITING
+    own = now.facts.certificates.by_node.get(now.new_node)
+    return JoinProgress.JOINED if own and NODE in own.by_file else JoinProgress.BARE
+
+
+def _new_node_view(now: JoinState) -> QuorumView | None:
+    own = now.facts.quorum.by_node.get(now.new_node)
+    return own.view if own else None
+
+
+def _quorum_findings(now: JoinState) -> Iterator[Finding]:
+    """What each side sees of the votes: the cluster without the new node, and that node."""
+    rest, own = now.views.best, _new_node_view(now)
+    for who, view in ((now.views.name, rest), (now.new_node, own)):
+        if view is not None:
+            text = QUORATE if view.quorate else INQUORATE
+            level = Severity.NOTE if view.quorate else Severity.BAD
+            values = {"who": who, "count": len(view.members), "present": view.total, "expected": view.expected}
+            yield Finding(level, text.format(**values, needed=view.needed))
+
+
+def _advice(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
+    new, rest = now.new_node, now.views.best
+    if state is JoinProgress.WAITING:
+        ports = ", ".join(f"UDP {5405 + link}" for link in now.links)
+        networks = ", ".join(str(link.network) for link in now.links.values() if link.network)
+        yield Finding(
+            Severity.WARNING, BLOCKED.format(node=new, ports=ports), CHECK_NETWORK.format(networks=networks or "?")
+        )
+    if state in {JoinProgress.WAITING, JoinProgress.STRANGER}:
+        yield Finding(Severity.WARNING, INCOMPLETE.format(node=new), RESET.format(node=new))
+    if state is JoinProgress.UNSEEN:
+        yield Finding(Severity.WARNING, LOGINS_FAIL.format(node=new), ON_CONSOLE.format(node=new))
+    if (
+        state in {JoinProgress.LISTED, JoinProgress.WAITING, JoinProgress.UNSEEN}
+        and new in now.views.ids
+        and rest
+        and not rest.quorate
+    ):
+        yield Finding(Severity.BAD, QUORUM_LOST.format(node=new), EXPECTED.format(n=rest.total))
+    if state in {JoinProgress.LISTED, JoinProgress.WAITING}:
+        yield Finding(Severity.NOTE, LOCK)
+
+
+def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
+    """Of the steps over SSH, those that were done and are not taken back."""
+    if not now.args.use_ssh:
+        return
+    member = now.member or now.args.member
+    if _has_temporary_login(now, number):
+        values = {"node": now.new_node, "member": member, "tag": key_comment(now.new_node)}
+        yield Finding(Severity.NOTE, TRUST_LEFT.format(**values), REVOKE_MANUALLY.format(**values))
+    yield Finding(Severity.NOTE, HOST_KEYS_LEFT.format(node=now.new_node, member=member, tag=key_comment(now.new_node)))
+
+
+def _has_temporary_login(now: JoinState, number: int) -> bool:
+    """By the member's list; where that is not seen, by the steps that let it in and out again."""
+    own = now.facts.logins.by_node.get(now.member) if now.member else None
+    return any(key.comment == key_comment(now.new_node) for key in own.keys) if own else number in {1, 2, 3}
+
+
+def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]:
+    """To copy: what no action here does."""
+    if state is JoinProgress.BARE:
+        yield CodeBlock(
+            RUN_ON.format(node=now.new_node), "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon"
+        )
+    if state is JoinProgress.KEY:
+        files = now.facts.leftovers.by_node[now.new_node].files
+        yield CodeBlock(
+            RUN_ON.format(node=now.new_node),
+            "\n".join(f"mv {each} {BACKUP_PATHS.get(each, f'{each}.old')}" for each in files),
+        )
+    if state is JoinProgress.UNSEEN:
+        yield CodeBlock(
+            RUN_ON.format(node=now.new_node), "systemctl status corosync pve-cluster; corosync-quorumtool -s"
+        )
+
+
+def _recovery_commands(now: JoinState, state: JoinProgress, anew: Text) -> tuple[Text, ...]:
+    """In this order. A node that is listed is taken out of the list before it is joined again, and is off for that."""
+    new, rest = now.new_node, now.views.best
+    restore = (_slash_command(f"expected {rest.total}"),) if rest and not rest.quorate and rest.total else ()
+    taken_out = (*restore, POWER_OFF.format(node=new), _slash_command(f"remove {new}"), POWER_ON.format(node=new), anew)
+    return {
+        JoinProgress.NOTHING: (anew,),
+        JoinProgress.KEY: (anew,),
+        JoinProgress.LISTED: taken_out,
+        JoinProgress.WAITING: (_slash_command(f"corosync log {new}"), _slash_command(f"reset {new}"), *taken_out),
+        JoinProgress.STRANGER: (_slash_command(f"reset {new}"), anew),
+        JoinProgress.ELSEWHERE: (_slash_command("status"),),
+        JoinProgress.BARE: (_slash_command("status"),),
+        JoinProgress.JOINED: (_slash_command("status"),),
+        JoinProgress.UNSEEN: (_slash_command("status"), *restore),
+    }[state]
+
+
+def _slash_command(words: str) -> Text:
+    return verbatim(f"/pve-cluster {words}")
+
+
+def _data(now: JoinState, state: JoinProgress, number: int) -> dict[str, Json]:
+    return {"state": state.value, "step": number + 1, "listed": now.new_node in now.views.ids, "node": now.new_node}
+
+
+# Out of /etc/pve, which the join replaces.
+BACKUP_PATHS = {SHARED_CONF: "/root/corosync.conf.old"}
+HEADLINES = {
+    JoinProgress.NOTHING: Text(
+        en="{node} did not join {cluster}, and nothing changed on either side. The output of the step says why",
+        fr="{node} n'a pas rejoint {cluster}, et rien n'a changé d'aucun côté. La sortie de l'étape dit pourquoi",
+    ),
+    JoinProgress.KEY: Text(
+        en="{node} did not join {cluster}: it is not listed there, but something of it is left on {node}",
+        fr="{node} n'a pas rejoint {cluster} : il n'y est pas listé, mais il en reste quelque chose sur {node}",
+    ),
+    JoinProgress.LISTED: Text(
+        en="{cluster} lists {node} and expects its vote, but {node} itself has not begun to join",
+        fr="{cluster} liste {node} et attend sa voix, mais {node} lui-même n'a pas commencé à le rejoindre",
+    ),
+    JoinProgress.WAITING: Text(
+        en="{cluster} lists {node}, and {node} does not reach it: it waits for a quorum that does not come",
+        fr="{cluster} liste {node}, et {node} ne l'atteint pas : il attend un quorum qui ne vient pas",
+    ),
+    JoinProgress.STRANGER: Text(
+        en="{node} has the file of a cluster that does not list it",
+        fr="{node} a le fichier d'un cluster qui ne le liste pas",
+    ),
+    JoinProgress.ELSEWHERE: Text(
+        en="{node} is in the cluster {other}, and not in {cluster}: the join did not bring it there, so nothing is to be undone here",
+        fr="{node} est dans le cluster {other}, et pas dans {cluster} : la jonction ne l'y a pas mis, il n'y a rien à défaire ici",
+    ),
+    JoinProgress.BARE: Text(
+        en="{node} is a member of {cluster}, but the join broke before it got its certificate",
+        fr="{node} est membre de {cluster}, mais la jonction a cassé avant qu'il ait son certificat",
+    ),
+    JoinProgress.JOINED: Text(
+        en="{node} is a member of {cluster} and has its certificate; only what comes after the join did not succeed",
+        fr="{node} est membre de {cluster} et a son certificat ; seul ce qui suit la jonction n'a pas réussi",
+    ),
+    JoinProgress.UNSEEN: Text(
+        en="It cannot be seen how far {node} came: not both sides answer",
+        fr="On ne voit pas jusqu'où {node} est arrivé : les deux côtés ne répondent pas",
+    ),
+}
+QUORATE = Text(
+    code="join.side-quorate",
+    en="{who} has quorum: {present} of {expected} votes, {count} in the ring",
+    fr="{who} a le quorum : {present} voix sur {expected}, {count} dans l'anneau",
+)
+INQUORATE = Text(
+    code="join.side-inquorate",
+    en="{who} has no quorum: {present} of {expected} votes, {needed} needed, {count} in the ring",
+    fr="{who} n'a pas le quorum : {present} voix sur {expected}, il en faut {needed}, {count} dans l'anneau",
+)
+BLOCKED = Text(
+    code="join.check-firewall",
+    en="The usual reason: {ports} does not pass between {node} and the members, both ways",
+    fr="La raison habituelle : {ports} ne passe pas entre {node} et les membres, dans les deux sens",
+)
+CHECK_NETWORK = Text(
+    en="Look at the firewalls and the cables of {networks}. If it passes again, corosync finds the others by itself within "
+    "seconds; then, on the new node: pvecm updatecerts -f",
+    fr="Regardez les pare-feu et les câbles de {networks}. S'il repasse, corosync retrouve les autres tout seul en quelques "
+    "secondes ; puis, sur le nouveau nœud : pvecm updatecerts -f",
+)
+QUORUM_LOST = Text(
+    code="join.quorum-lost",
+    en="The cluster itself has no quorum now, for it expects the vote of {node}: /etc/pve is read-only everywhere",
+    fr="Le cluster lui-même n'a plus le quorum, car il attend la voix de {node} : /etc/pve est partout en lecture seule",
+)
+EXPECTED = Text(
+    en="With {n} votes present: /pve-cluster expected {n}. Then it can be taken out of the list",
+    fr="Avec {n} voix {n:présente|présentes} : /pve-cluster expected {n}. Ensuite on peut l'ôter de la liste",
+)
+LOCK = Text(
+    code="join.lock-held",
+    en="A change right after this can fail with “got lock request timeout”: the lock of a broken join ends after 120 s",
+    fr="Un changement juste après peut échouer avec « got lock request timeout » : le verrou d'une jonction cassée finit en 120 s",
+)
+POWER_OFF = Text(
+    en="Power {node} off: a node that is up is not taken out of the list",
+    fr="Éteignez {node} : un nœud allumé n'est pas ôté de la liste",
+)
+POWER_ON = Text(en="Power {node} on again", fr="Rallumez {node}")
+INCOMPLETE = Text(
+    code="join.incomplete",
+    en="{node} has the files of the cluster, and is no member that works",
+    fr="{node} a les fichiers du cluster sans en être un membre qui fonctionne",
+)
+RESET = Text(
+    en="To make it an empty node again, which can join anew: /pve-cluster reset {node}",
+    fr="Pour en refaire un nœud vide, qui peut rejoindre à nouveau : /pve-cluster reset {node}",
+)
+LOGINS_FAIL = Text(
+    code="join.login-unavailable",
+    en="During a join nobody can log in to {node}, for its list of keys lies in /etc/pve; without quorum that stays so",
+    fr="Pendant une jonction personne ne peut se connecter à {node}, car sa liste de clés est dans /etc/pve ; sans quorum, cela dure",
+)
+ON_CONSOLE = Text(
+    en="Ask again in a minute; failed logins are punished, so not faster. Else on the console of {node}",
+    fr="Redemandez dans une minute ; les échecs de connexion sont punis, donc pas plus vite. Sinon, sur la console de {node}",
+)
+TRUST_LEFT = Text(
+    code="join.leftover-authorized-key",
+    en="root of {node} may still log in to {member} by the line “{tag}”; that ends by itself within the hour",
+    fr="root de {node} peut encore se connecter à {member} par la ligne « {tag} » ; cela finit de soi-même dans l'heure",
+)
+REVOKE_MANUALLY = Text(
+    en="To end it now, on {member}: take the line that ends with “{tag}” out of /root/.ssh/authorized_keys",
+    fr="Pour le finir maintenant, sur {member} : ôtez de /root/.ssh/authorized_keys la ligne qui finit par « {tag} »",
+)
+HOST_KEYS_LEFT = Text(
+    code="join.leftover-known-hosts",
+    en="/root/.ssh/known_hosts on {node} may keep lines of {member} that end with “{tag}”: they are true, and do no harm",
+    fr="/root/.ssh/known_hosts sur {node} peut garder des lignes de {member} qui finissent par « {tag} » : vraies et sans danger",
+)
+RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    now = JoinState(args, after)
+    if not now.views.by_node:
+        return Report(Severity.UNKNOWN, NO_NODE_ANSWERED.format(node=now.new_node), data={"joined": None})
+    missing = tuple(verify_join(now))
+    level = _level(missing)
+    text = JOINED if level is Severity.GOOD else JOINED_WITH_WARNINGS if level is Severity.WARNING else NOT_JOINED
+    best = now.views.best
+    votes = {"present": best.total, "expected": best.expected} if best else {"present": 0, "expected": 0}
+    return Report(
+        level,
+        text.format(node=now.new_node, cluster=now.views.name, **votes),
+        findings=missing,
+        next=(verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")),
+        data={"joined": level is not Severity.BAD, "missing": [found.text.render("en") for found in missing]},
+    )
+
+
+def _level(missing: tuple[Finding, ...]) -> Severity:
+    """Whoever does not see it as a member yet, on either side, makes it none."""
+    if any(found.level is Severity.BAD for found in missing):
+        return Severity.BAD
+    return Severity.WARNING if missing else Severity.GOOD
+
+
+def verify_join(now: JoinState) -> Iterator[Finding]:
+    yield from _verify_membership(now)
+    yield from _verify_links(now)
+    yield from _verify_usable(now)
+    yield from _warn_unreachable_members(now)
+
+
+def _warn_unreachable_members(now: JoinState) -> Iterator[Finding]:
+    """A member that was away when the file changed knows no new node, and forms no ring with those that do (seen)."""
+    for node in now.members:
+        if node in now.views.quorum.silent:
+            why = now.views.quorum.silent[node]
+            fix = COPY_CONF.format(node=node, other=now.member or now.new_node)
+            yield Finding(Severity.WARNING, MAY_BE_BEHIND.format(node=node, why=why, new=now.new_node), fix)
+
+
+def _verify_membership(now: JoinState) -> Iterator[Finding]:
+    id_ = now.views.ids.get(now.new_node)
+    if id_ is None:
+        yield Finding(Severity.BAD, NOT_LISTED.format(node=now.new_node, cluster=now.views.name))
+        return
+    for node, quorum in now.facts.quorum.by_node.items():
+        view = quorum.view if node in now.views.ids else None
+        if view and (id_ not in view.member_ids or not view.quorate):
+            yield Finding(Severity.BAD, NOT_IN_MEMBERSHIP.format(node=node, new=now.new_node))
+    own = now.facts.quorum.by_node.get(now.new_node)
+    if own is None or own.view is None:
+        yield Finding(Severity.BAD, NOT_RUNNING.format(node=now.new_node))
+
+
+def _verify_links(now: JoinState) -> Iterator[Finding]:
+    """An end that could not be asked says nothing."""
+    if now.conf is None or now.new_node not in now.conf.nodes:
+        return
+    ends = state.LinkFacts(now.facts.conf, now.facts.stats, PerNode({}, {}))
+    own = [one for one in state.link_pairs(ends, now.conf) if now.new_node in {one.a, one.b} and one.connected is False]
+    for link in sorted({pair.link for pair in own}):
+        others = sorted({name for pair in own if pair.link == link for name in (pair.a, pair.b)} - {now.new_node})
+        yield Finding(Severity.WARNING, LINK_DOWN.format(link=link, node=now.new_node, others=", ".join(others)))
+
+
+def _verify_usable(now: JoinState) -> Iterator[Finding]:
+    facts, new = now.facts, now.new_node
+    members, logins, own = (
+        facts.members.by_node.get(new),
+        facts.logins.by_node.get(new),
+        facts.certificates.by_node.get(new),
+    )
+    if members is None or not members.quorate:
+        yield Finding(Severity.WARNING, READ_ONLY.format(node=new))
+    if logins is None or not logins.has_bot:
+        yield Finding(Severity.WARNING, NO_LOGIN.format(node=new))
+    if own is None or NODE not in own.by_file:
+        yield Finding(Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new))
+
+
+NO_NODE_ANSWERED = Text(
+    en="No node can say whether {node} is a member now", fr="Aucun nœud ne peut dire si {node} est membre maintenant"
+)
+JOINED = Text(
+    en="{node} is a member of {cluster}: {present} of {expected} votes, seen by every node that answers, on every link",
+    fr="{node} est membre de {cluster} : {present} voix sur {expected}, vu par tous les nœuds qui répondent, sur tous les liens",
+)
+JOINED_WITH_WARNINGS = Text(
+    en="{node} is a member of {cluster} ({present} of {expected} votes), but not all is as it should be",
+    fr="{node} est membre de {cluster} ({present} voix sur {expected}), mais tout n'est pas en ordre",
+)
+NOT_JOINED = Text(
+    en="{node} is not a member of {cluster} for every node that answers",
+    fr="{node} n'est pas membre de {cluster} pour tous les nœuds qui répondent",
+)
+NOT_LISTED = Text(
+    code="join.result-not-listed", en="{cluster} does not list {node}", fr="{cluster} ne liste pas {node}"
+)
+NOT_IN_MEMBERSHIP = Text(
+    code="join.result-not-in-membership",
+    en="{node} does not see {new} in a ring with quorum",
+    fr="{node} ne voit pas {new} dans un anneau avec quorum",
+)
+NOT_RUNNING = Text(
+    code="join.result-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+LINK_DOWN = Text(
+    code="join.result-link-down",
+    en="Link {link} between {node} and {others} is not connected",
+    fr="Le lien {link} entre {node} et {others} est coupé",
+)
+MAY_BE_BEHIND = Text(
+    code="join.result-peer-unreachable",
+    en="{node} does not answer ({why}): it may not have the corosync.conf with {new} in it, and then stays alone",
+    fr="{node} ne répond pas ({why}) : il n'a peut-être pas le corosync.conf où figure {new}, et reste alors seul",
+)
+COPY_CONF = Text(
+    en="Before its corosync reaches the others, or if it stays alone once it is back: copy /etc/corosync/corosync.conf of {other} "
+    "to it, then on {node}: systemctl restart corosync pve-cluster",
+    fr="Avant que son corosync joigne les autres, ou s'il reste seul à son retour : copiez-y /etc/corosync/corosync.conf "
+    "de {other}, puis sur {node} : systemctl restart corosync pve-cluster",
+)
+READ_ONLY = Text(
+    code="join.result-pmxcfs-read-only",
+    en="/etc/pve cannot be written on {node} yet",
+    fr="/etc/pve n'accepte pas encore d'écriture sur {node}",
+)
+NO_LOGIN = Text(
+    code="join.result-bot-key-missing",
+    en="The bot's key is not in the list on {node}: it could not log in anew",
+    fr="La clé du bot n'est pas dans la liste de {node} : il ne pourrait pas se reconnecter",
+)
+NO_CERTIFICATE = Text(
+    code="join.result-certificate-missing", en="{node} has no certificate yet", fr="{node} n'a pas encore de certificat"
+)
+UPDATECERTS = Text(
+    en="If that stays, on {node}: pvecm updatecerts -f", fr="Si cela dure, sur {node} : pvecm updatecerts -f"
+)

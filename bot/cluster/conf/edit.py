@@ -1,0 +1,207 @@
+"""MERGED
+
+A corosync.conf with some of its settings changed, as they are typed: `totem.token=5000`. Pure.
+
+The links of a corosync.conf, one more, one less, or ranked otherwise; what else is in the file stays as it is. Pure.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from typing import ClassVar, Self
+
+from bot.cluster.conf.model import DEFAULT_PRIORITY, interface_link, node_addresses
+from bot.cluster.conf.parser import (
+    NoSuchSectionError,
+    Section,
+    indent_of,
+    parse,
+    render,
+    with_setting,
+    with_value,
+    with_version_bumped,
+)
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+
+
+class KeyValue(str):
+    """`totem.token=5000` or `nodelist.node.pve01.ring1_addr=…`. Raise `Refused` if *word* is nothing of the kind."""
+
+    SHOWN: ClassVar = "KEY=VALUE"
+
+    def __new__(cls, word: str) -> Self:
+        key, equals, value = word.partition("=")
+        path = tuple(key.split("."))
+        sound = value.strip() == value and value.isprintable() and not set(value) & set("{}#") and value
+        if not equals or len(path) < 2 or not all(_is_identifier(part) for part in path) or not sound:
+            raise UserError(NOT_A_SETTING.format(setting=truncate(word)))
+        if path == ("totem", "config_version"):
+            raise UserError(VERSION_IS_MANAGED)
+        return super().__new__(cls, word)
+
+    @property
+    def path(self) -> tuple[str, ...]:
+        return tuple(self.partition("=")[0].split("."))
+
+    @property
+    def value(self) -> str:
+        return self.partition("=")[2]
+
+
+def with_changes(root: Section, changes: Sequence[KeyValue]) -> Section:
+    """And the next config_version. Raise `Refused` if a change has no place in the file, or it has no version."""
+    new = root
+    for change in changes:
+        try:
+            new = with_value(new, change.path, change.value)
+        except NoSuchSectionError as missing:
+            raise UserError(NO_SECTION.format(setting=truncate(change), section=missing)) from None
+    try:
+        return with_version_bumped(new)
+    except ValueError:
+        raise UserError(NO_VERSION) from None
+
+
+def edit_text(text: str, changes: Sequence[KeyValue]) -> str:
+    """The same of a whole text. Raise `Unreadable` if that is no corosync.conf."""
+    return render(with_changes(parse(text), changes))
+
+
+def with_next_version(old: str, new: str) -> str:
+    """*new* as the file that follows *old*, whatever version it carries. Raise `Refused` or `BadCorosyncConf` if it cannot be."""
+    try:
+        following = with_version_bumped(parse(old)).last("totem", "config_version")
+    except ValueError:
+        raise UserError(NO_VERSION) from None
+    if following is None:
+        raise UserError(NO_VERSION)
+    try:
+        return render(with_value(parse(new), ("totem", "config_version"), following.value))
+    except NoSuchSectionError as missing:
+        raise UserError(NO_SECTION.format(setting="totem.config_version", section=missing)) from None
+
+
+def _is_identifier(part: str) -> bool:
+    """Like a key of corosync's or a node's name: a hyphen only between others."""
+    return part.isascii() and all(piece.replace("_", "").isalnum() for piece in part.split("-"))
+
+
+NOT_A_SETTING = Text(
+    code="conf.edit-not-a-setting",
+    en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
+    fr="« {setting} » n'est pas CLÉ=VALEUR, comme totem.token=5000 ou nodelist.node.pve01.ring1_addr=10.0.2.11",
+)
+NO_SECTION = Text(
+    code="conf.edit-section-missing",
+    en="“{setting}”: the file has no section “{section}”",
+    fr="« {setting} » : le fichier n'a pas de section « {section} »",
+)
+NO_VERSION = Text(
+    code="conf.edit-version-missing",
+    en="The file has no config_version that could be raised, so nodes would ignore the change",
+    fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
+)
+VERSION_IS_MANAGED = Text(
+    code="conf.edit-version-managed",
+    en="config_version is raised by one with each change: leave it out",
+    fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
+)
+
+
+PRIORITY = "knet_link_priority"
+
+
+def with_link(root: Section, link: int, ips: Mapping[NodeName, str]) -> Section:
+    """Each node of *ips* has that address on *link*, and every link has its `interface`, or Proxmox VE refuses later joins."""
+    ring, by_name = f"ring{link}_addr", dict[str, str](ips.items())
+
+    def node(section: Section) -> Section:
+        ip = by_name.get(section.get("name"))
+        return with_setting(section, ring, ip) if ip else section
+
+    return with_interfaces(_reparse(_map_sections(root, ("nodelist", "node"), node)))
+
+
+def without_link(root: Section, link: int) -> Section:
+    """No node has an address on *link*, and it has no `interface`."""
+    ring = f"ring{link}_addr"
+
+    def node(section: Section) -> Section:
+        return replace(section, entries=tuple(e for e in section.entries if getattr(e, "key", "") != ring))
+
+    def totem(section: Section) -> Section:
+        return replace(section, entries=tuple(e for e in section.entries if not _is_interface(e, link)))
+
+    return _reparse(_map_sections(_map_sections(root, ("nodelist", "node"), node), ("totem",), totem))
+
+
+def with_priorities(root: Section, wanted: Mapping[int, int]) -> Section:
+    """Those that hold already, be it because none is set, are left as they are."""
+
+    def interface(section: Section) -> Section:
+        priority = by_number.get(interface_link(section))
+        if priority is None or str(priority) == section.get(PRIORITY, str(DEFAULT_PRIORITY)):
+            return section
+        if section.setting("ringnumber"):  # corosync ignores that key and would give the priority to link 0
+            section = with_setting(section, "linknumber", interface_link(section))
+        return with_setting(section, PRIORITY, str(priority))
+
+    by_number = {str(link): priority for link, priority in wanted.items()}
+    ranked = {link for link, priority in by_number.items() if priority != DEFAULT_PRIORITY}
+    whole = with_interfaces(root) if ranked - _interface_links(root) else root
+    return _reparse(_map_sections(whole, ("totem", "interface"), interface))
+
+
+def with_interfaces(root: Section) -> Section:
+    """An `interface` for each link that has none, on the transport of the others."""
+    links = {link for node in root.sections("nodelist", "node") for link in node_addresses(node)}
+    for link in sorted(links):
+        root = root if str(link) in _interface_links(root) else _with_interface(root, link)
+    return root
+
+
+def _with_interface(root: Section, link: int) -> Section:
+    """After the last one there is, indented as that; else at the end of totem."""
+    totem = list(root.sections("totem"))[-1]
+    at = max((n + 1 for n, e in enumerate(totem.entries) if _is_section(e, "interface")), default=len(totem.entries))
+    new = replace(totem, entries=(*totem.entries[:at], _render_interface(totem, link), *totem.entries[at:]))
+    return _reparse(_map_sections(root, ("totem",), lambda section: new if section is totem else section))
+
+
+def _render_interface(totem: Section, link: int) -> str:
+    others = list(totem.sections("interface"))
+    outer = indent_of(others[-1].opening) if others else indent_of(totem.opening) + "  "
+    end = "\r\n" if totem.opening.endswith("\r\n") else "\n"
+    transport = next((other.get("knet_transport") for other in others if other.setting("knet_transport")), "")
+    lines = [f"linknumber: {link}", *([f"knet_transport: {transport}"] if transport else [])]
+    return "".join([f"{outer}interface {{{end}", *(f"{outer}  {line}{end}" for line in lines), f"{outer}}}{end}"])
+
+
+def _interface_links(root: Section) -> set[str]:
+    return {interface_link(section) for section in root.sections("totem", "interface")}
+
+
+def _is_section(entry: object, name: str) -> bool:
+    return isinstance(entry, Section) and entry.name == name
+
+
+def _is_interface(entry: object, link: int) -> bool:
+    return isinstance(entry, Section) and entry.name == "interface" and interface_link(entry) == str(link)
+
+
+def _map_sections(section: Section, path: tuple[str, ...], change: Callable[[Section], Section]) -> Section:
+    """With *change* made of every section at *path*."""
+    if not path:
+        return change(section)
+    inner = (
+        _map_sections(e, path[1:], change) if isinstance(e, Section) and e.name == path[0] else e
+        for e in section.entries
+    )
+    return replace(section, entries=tuple(inner))
+
+
+def _reparse(root: Section) -> Section:
+    """Its lines counted anew."""
+    return parse(render(root))

@@ -1,0 +1,141 @@
+"""MERGED
+
+The two copies of corosync.conf on a node: the cluster's in /etc/pve, and the one that corosync itself reads.
+
+Which nodes have which corosync.conf: all copies should be one.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.cluster.conf.model import digest
+from bot.cluster.conf.parser import ConfSyntaxError, parse
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class _ConfFile:
+    text: str | None
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 0 and not output.truncated:
+            return cls(output.stdout)
+        if "No such file or directory" in output.stderr:
+            return cls(None)
+        raise ParseError(output.stderr.strip() or f"exit code {output.exit}, the file is not whole")
+
+
+@dataclass(frozen=True)
+class SharedConf(_ConfFile):
+    """The cluster's file; None: the node is in no cluster, or pmxcfs does not run there."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
+
+
+@dataclass(frozen=True)
+class LocalConf(_ConfFile):
+    """The node's own file; None: there is none."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/corosync/corosync.conf")
+
+
+@dataclass(frozen=True)
+class ConfCopies:
+    """The two files of every node that answered."""
+
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+
+    @property
+    def texts(self) -> dict[str, str]:
+        """Each different cluster file by its digest, the one that most nodes have first."""
+        found = [file.text for file in self.shared.by_node.values() if file.text is not None]
+        return {digest(text): text for text in sorted(found, key=found.count, reverse=True)}
+
+    def nodes_with(self, name: str) -> tuple[NodeName, ...]:
+        files = self.shared.by_node.items()
+        return tuple(node for node, file in files if file.text is not None and digest(file.text) == name)
+
+    @property
+    def answering(self) -> tuple[NodeName, ...]:
+        return tuple(dict.fromkeys([*self.shared.by_node, *self.local.by_node]))
+
+
+def config_version(text: str | None) -> int | None:
+    """The version that *text* carries; None if there is no text, or it cannot be read."""
+    try:
+        setting = parse(text).last("totem", "config_version") if text is not None else None
+    except ConfSyntaxError:
+        return None
+    return setting.int_value if setting else None
+
+
+def check_copies(copies: ConfCopies) -> Iterator[Finding]:
+    """Copies that differ between nodes or between the two places of one node; nodes that have none."""
+    if len(copies.texts) > 1:
+        kinds = "; ".join(f"{name[:8]}: {', '.join(copies.nodes_with(name))}" for name in copies.texts)
+        yield Finding(Severity.BAD, NODES_DIFFER.format(kinds=kinds), NODES_DIFFER_FIX)
+    for node in copies.answering:
+        yield from _check_node(node, copies)
+
+
+def _check_node(node: NodeName, copies: ConfCopies) -> Iterator[Finding]:
+    shared, local = copies.shared.by_node.get(node), copies.local.by_node.get(node)
+    if shared is None or local is None or (shared.text is None and local.text is None):
+        return
+    if shared.text is None:
+        yield Finding(Severity.BAD, NO_SHARED.format(node=node), START_PMXCFS.format(node=node))
+    elif local.text is None:
+        yield Finding(Severity.BAD, NO_LOCAL.format(node=node), NO_LOCAL_FIX.format(node=node))
+    elif shared.text != local.text:
+        versions = {"shared": _format_version(shared.text), "local": _format_version(local.text)}
+        yield Finding(
+            Severity.BAD, DIFFERENT_COPIES.format(node=node, **versions), DIFFERENT_COPIES_FIX.format(node=node)
+        )
+
+
+def _format_version(text: str) -> Text:
+    version = config_version(text)
+    return VERSION.format(version=version) if version is not None else verbatim("?")
+
+
+VERSION = Text(en="version {version}", fr="version {version}")
+NODES_DIFFER = Text(
+    code="conf.nodes-differ",
+    en="The nodes do not have the same /etc/pve/corosync.conf ({kinds})",
+    fr="Les nœuds n'ont pas le même /etc/pve/corosync.conf ({kinds})",
+)
+NODES_DIFFER_FIX = Text(
+    en="Look which nodes form the quorate partition: /pve-cluster status. Restarting a stale node as it is can hurt the others",
+    fr="Regardez quels nœuds forment la partition avec quorum : /pve-cluster status. Redémarrer tel quel un nœud périmé peut nuire aux autres",
+)
+NO_SHARED = Text(
+    code="conf.shared-copy-missing",
+    en="{node} has no /etc/pve/corosync.conf but a local one: pmxcfs does not run there",
+    fr="{node} n'a pas de /etc/pve/corosync.conf mais une copie locale : pmxcfs n'y tourne pas",
+)
+START_PMXCFS = Text(en="Start pve-cluster on {node}", fr="Démarrez pve-cluster sur {node}")
+NO_LOCAL = Text(
+    code="conf.local-copy-missing",
+    en="{node} has no /etc/corosync/corosync.conf: corosync cannot start there",
+    fr="{node} n'a pas de /etc/corosync/corosync.conf : corosync ne peut pas y démarrer",
+)
+NO_LOCAL_FIX = Text(
+    en="Restart pve-cluster on {node}: it writes the file again",
+    fr="Redémarrez pve-cluster sur {node} : il réécrit le fichier",
+)
+DIFFERENT_COPIES = Text(
+    code="conf.copies-differ",
+    en="{node}: /etc/pve has {shared}, /etc/corosync has {local}",
+    fr="{node} : /etc/pve a la {shared}, /etc/corosync la {local}",
+)
+DIFFERENT_COPIES_FIX = Text(
+    en="Compare both files on {node}; pmxcfs ignores a file whose config_version is lower than the local one",
+    fr="Comparez les deux fichiers sur {node} ; pmxcfs ignore un fichier dont le config_version est inférieur au local",
+)

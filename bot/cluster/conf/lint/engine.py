@@ -1,0 +1,73 @@
+"""What is wrong with a corosync.conf: `corosync -t` accepts far too much, so the bot looks for itself."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import lru_cache
+
+from bot.cluster.conf.lint import links, nodes, quorum, totem, values
+from bot.cluster.conf.lint.issue import LintIssue, LintRule
+from bot.cluster.conf.parser import ConfSyntaxError, Section, parse
+from bot.core.action import Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+RULES: tuple[LintRule, ...] = (
+    *values.RULES,
+    *totem.RULES,
+    *nodes.RULES,
+    *links.RULES,
+    *quorum.RULES,
+)
+_ORDER = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING, Severity.NOTE, Severity.GOOD)
+
+
+def lint(text: str, local: NodeName | None = None) -> tuple[LintIssue, ...]:
+    """Every flaw of *text*, the worst first, then by line; *local*: the node on which the file lies."""
+    if text.startswith("\ufeff"):
+        return (LintIssue("byte-order-mark", 1, Severity.BAD, BOM, BOM_FIX), *lint(text.lstrip("\ufeff"), local))
+    try:
+        root, flaws = _run_rules(text)
+    except ConfSyntaxError as bad:
+        return (LintIssue("syntax", bad.line, Severity.BAD, bad.why.with_code("conf.syntax-error"), SYNTAX_FIX),)
+    found = [*flaws, *(_check_local_node(root, local) if local else ())]
+    return tuple(sorted(found, key=lambda flaw: (_ORDER.index(flaw.level), flaw.line)))
+
+
+@lru_cache(maxsize=8)
+def _run_rules(text: str) -> tuple[Section, tuple[LintIssue, ...]]:
+    """What is wrong with it wherever it lies. The nodes of a cluster have the same, so it is kept for the next of them."""
+    root = parse(text)
+    return root, tuple(flaw for rule in RULES for flaw in rule(root))
+
+
+def worst_issue_severity(flaws: tuple[LintIssue, ...]) -> Severity:
+    return flaws[0].level if flaws else Severity.GOOD
+
+
+def _check_local_node(root: Section, local: NodeName) -> Iterator[LintIssue]:
+    names = [node.get("name") for node in root.sections("nodelist", "node")]
+    if names and local not in names:
+        line = next((section.line for section in root.sections("nodelist")), 0)
+        yield LintIssue("local-node", line, Severity.BAD, NOT_LISTED.format(node=local), NOT_LISTED_FIX)
+
+
+SYNTAX_FIX = Text(
+    en="Correct that line: as it is, corosync refuses the whole file",
+    fr="Corrigez cette ligne : telle quelle, corosync refuse tout le fichier",
+)
+NOT_LISTED = Text(
+    code="conf.local-node-missing",
+    en="the file lies on {node} but does not list it: corosync does not start there",
+    fr="le fichier est sur {node} mais ne le liste pas : corosync n'y démarre pas",
+)
+NOT_LISTED_FIX = Text(
+    en="If the node was removed, separate it properly; if its host name changed, change it back",
+    fr="Si le nœud a été retiré, séparez-le proprement ; si son nom d'hôte a changé, remettez l'ancien",
+)
+BOM = Text(
+    code="conf.byte-order-mark",
+    en="the file starts with a byte-order mark, which corosync reads as part of the first line",
+    fr="le fichier commence par une marque d'ordre des octets (BOM), que corosync lit comme une partie de la première ligne",
+)
+BOM_FIX = Text(en="Save it as UTF-8 without BOM", fr="Enregistrez-le en UTF-8 sans BOM")

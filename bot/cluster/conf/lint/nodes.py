@@ -1,0 +1,202 @@
+"""Rules for the node list of a corosync.conf: who is in it, and under which name, number and address."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from ipaddress import ip_address
+
+from bot.cluster.conf.lint.issue import LintIssue, LintRule
+from bot.cluster.conf.model import is_ip, node_addresses, normalize_address
+from bot.cluster.conf.parser import Section
+from bot.core.action import Severity
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+
+_HOSTNAME = re.compile(r"(?:[\w-]+\.)*[a-zA-Z][\w-]*\.?", re.ASCII)
+
+
+def no_nodes(root: Section) -> Iterator[LintIssue]:
+    if not _nodes(root):
+        line = next((section.line for section in root.sections("nodelist")), 0)
+        yield LintIssue("no-nodes", line, Severity.BAD, NO_NODES, NO_NODES_FIX)
+
+
+def node_name(root: Section) -> Iterator[LintIssue]:
+    several_links = any(len(node_addresses(node)) > 1 for node in _nodes(root))
+    for node in _nodes(root):
+        setting = node.setting("name")
+        if setting is None:
+            level = Severity.BAD if several_links else Severity.WARNING
+            yield LintIssue("node-name", node.line, level, NO_NAME, NAME_FIX)
+        elif not _is_node_name(setting.value):
+            what = BAD_NAME.format(name=truncate(setting.value))
+            yield LintIssue("node-name", setting.line, Severity.BAD, what, NAME_FIX)
+
+
+def node_id(root: Section) -> Iterator[LintIssue]:
+    for node in _nodes(root):
+        if node.setting("nodeid") is None:
+            yield LintIssue("node-id", node.line, Severity.BAD, NO_ID.format(name=_node_label(node)), ID_FIX)
+
+
+def same_name(root: Section) -> Iterator[LintIssue]:
+    yield from _find_duplicates(root, "same-name", "name", SAME_NAME, NAME_FIX)
+
+
+def same_id(root: Section) -> Iterator[LintIssue]:
+    yield from _find_duplicates(root, "same-id", "nodeid", SAME_ID, ID_FIX)
+
+
+def same_address(root: Section) -> Iterator[LintIssue]:
+    seen: dict[str, str] = {}
+    for node, link, address in _addresses(root):
+        key = normalize_address(address)
+        if key in seen:
+            what = SAME_ADDRESS.format(address=truncate(address), node=seen[key])
+            yield LintIssue("same-address", _line(node, link), Severity.BAD, what, OWN_ADDRESS)
+        seen.setdefault(key, _node_label(node))
+
+
+def address(root: Section) -> Iterator[LintIssue]:
+    for node, link, value in _addresses(root):
+        if _HOSTNAME.fullmatch(value):
+            continue
+        if value and not is_ip(value):
+            what = NOT_IP.format(value=truncate(value), link=link)
+            is_name = any(map(str.isalpha, value))  # `corosync -t` says on each node whether it can be resolved there
+            yield LintIssue("address", _line(node, link), Severity.BAD, what, IP_FIX, runs=is_name)
+        elif value and _is_unroutable(value):
+            yield LintIssue("address", _line(node, link), Severity.BAD, UNUSABLE.format(value=value), OWN_ADDRESS)
+
+
+def hostname(root: Section) -> Iterator[LintIssue]:
+    lines = [_line(node, link) for node, link, value in _addresses(root) if _HOSTNAME.fullmatch(value)]
+    if lines:
+        yield LintIssue("hostname", lines[0], Severity.WARNING, HOSTNAME, IP_FIX)
+
+
+def votes(root: Section) -> Iterator[LintIssue]:
+    for node in _nodes(root):
+        setting = node.setting("quorum_votes")
+        if setting is not None and setting.int_value not in (None, 1):
+            what = VOTES.format(name=_node_label(node), votes=truncate(setting.value))
+            yield LintIssue("votes", setting.line, Severity.WARNING, what, VOTES_FIX)
+
+
+def _nodes(root: Section) -> list[Section]:
+    return list(root.sections("nodelist", "node"))
+
+
+def _addresses(root: Section) -> Iterator[tuple[Section, int, str]]:
+    for node in _nodes(root):
+        for link, value in node_addresses(node).items():
+            yield node, link, value
+
+
+def _find_duplicates(root: Section, rule: str, key: str, what: Text, fix: Text) -> Iterator[LintIssue]:
+    seen: dict[str, int] = {}
+    for node in _nodes(root):
+        setting = node.setting(key)
+        if setting is None:
+            continue
+        value = setting.value if setting.int_value is None else str(setting.int_value)
+        if value in seen:
+            yield LintIssue(rule, setting.line, Severity.BAD, what.format(value=truncate(value), line=seen[value]), fix)
+        seen.setdefault(value, setting.line)
+
+
+def _line(node: Section, link: int) -> int:
+    setting = node.setting(f"ring{link}_addr")
+    return setting.line if setting else node.line
+
+
+def _node_label(node: Section) -> str:
+    return truncate(node.get("name") or node.get("nodeid") or "?")
+
+
+def _is_node_name(name: str) -> bool:
+    try:
+        return bool(NodeName(name))
+    except UserError:
+        return False
+
+
+def _is_unroutable(value: str) -> bool:
+    at = ip_address(value)
+    return at.is_loopback or at.is_multicast or at.is_unspecified
+
+
+NO_NODES = Text(
+    code="conf.no-nodes",
+    en="the file lists no node: corosync refuses to start",
+    fr="le fichier ne liste aucun nœud : corosync refuse de démarrer",
+)
+NO_NODES_FIX = Text(
+    en="List every node in `nodelist {{ node {{ … }} }}`", fr="Listez chaque nœud dans `nodelist {{ node {{ … }} }}`"
+)
+NO_NAME = Text(
+    code="conf.node-name-missing",
+    en="a node has no `name`: Proxmox VE cannot tell which one it is, and with several links corosync refuses to start",
+    fr="un nœud n'a pas de `name` : Proxmox VE ne sait pas lequel c'est, et avec plusieurs liens corosync refuse de démarrer",
+)
+BAD_NAME = Text(
+    code="conf.node-name-invalid", en="“{name}” is no name of a node", fr="« {name} » n'est pas un nom de nœud"
+)
+NAME_FIX = Text(
+    en="Write the node's own host name, without a domain, once per node",
+    fr="Écrivez le nom d'hôte du nœud, sans domaine, une fois par nœud",
+)
+NO_ID = Text(
+    code="conf.nodeid-missing",
+    en="node {name} has no `nodeid`: corosync refuses to start",
+    fr="le nœud {name} n'a pas de `nodeid` : corosync refuse de démarrer",
+)
+ID_FIX = Text(
+    en="Give every node a number of its own, 1 or more; never change one of a running cluster",
+    fr="Donnez à chaque nœud un numéro à lui, 1 ou plus ; n'en changez jamais sur un cluster en marche",
+)
+SAME_NAME = Text(
+    code="conf.duplicate-node-name",
+    en="the name “{value}” is already given in line {line}",
+    fr="le nom « {value} » est déjà donné ligne {line}",
+)
+SAME_ID = Text(
+    code="conf.duplicate-nodeid",
+    en="nodeid {value} is already given in line {line}",
+    fr="le nodeid {value} est déjà donné ligne {line}",
+)
+SAME_ADDRESS = Text(
+    code="conf.duplicate-address",
+    en="{address} is already an address of {node}",
+    fr="{address} est déjà une adresse de {node}",
+)
+OWN_ADDRESS = Text(
+    en="Write the address that this node has on that link's network",
+    fr="Écrivez l'adresse que ce nœud a sur le réseau de ce lien",
+)
+NOT_IP = Text(
+    code="conf.address-invalid",
+    en="link {link}: “{value}” is no IP address; if a name cannot be resolved at start, corosync does not start",
+    fr="lien {link} : « {value} » n'est pas une adresse IP ; si un nom ne se résout pas au démarrage, corosync ne démarre pas",
+)
+HOSTNAME = Text(
+    code="conf.link-hostname",
+    en="links use host names: this is supported, but every node must resolve them to the same addresses when corosync starts",
+    fr="des liens utilisent des noms d'hôte : c'est pris en charge, mais chaque nœud doit les résoudre en les mêmes adresses au démarrage de corosync",
+)
+IP_FIX = Text(
+    en="Write the IP address; names depend on DNS and /etc/hosts of every node",
+    fr="Écrivez l'adresse IP ; un nom dépend du DNS et du /etc/hosts de chaque nœud",
+)
+UNUSABLE = Text(
+    code="conf.address-unusable", en="{value} reaches no other node", fr="{value} n'atteint aucun autre nœud"
+)
+VOTES = Text(
+    code="conf.node-votes",
+    en="node {name} has {votes} votes instead of 1: the loss of one node then counts for more or for nothing",
+    fr="le nœud {name} a {votes} voix au lieu d'une : la perte d'un nœud compte alors plus, ou pas du tout",
+)
+VOTES_FIX = Text(en="Write `quorum_votes: 1`", fr="Écrivez `quorum_votes: 1`")
+
+RULES: tuple[LintRule, ...] = (no_nodes, node_name, node_id, same_name, same_id, same_address, address, hostname, votes)

@@ -1,0 +1,135 @@
+"""What `corosync lint` tells: the flaws of the file that the nodes have."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies, config_version
+from bot.cluster.conf.lint.engine import lint
+from bot.cluster.conf.lint.issue import LintIssue
+from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, pluralize, verbatim
+
+
+@dataclass(frozen=True)
+class LintFacts:
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+
+
+def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
+    copies = ConfCopies(facts.shared, facts.local)
+    by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
+    found = (*check_copies(copies), *(no_answer_finding(node, why) for node, why in facts.shared.silent.items()))
+    flaws = tuple(flaw for each in by_digest.values() for flaw in each)
+    return Report(
+        level=_level(copies, flaws, found),
+        headline=_headline(copies, flaws),
+        findings=found,
+        tables=tuple(issue_table(each, _title(copies, name)) for name, each in by_digest.items() if each),
+        next=(verbatim("/pve-cluster corosync show"),) if copies.texts else (),
+        data={
+            "files": [
+                {
+                    "digest": name,
+                    "version": config_version(copies.texts[name]),
+                    "flaws": [issue_to_json(f) for f in each],
+                }
+                for name, each in by_digest.items()
+            ],
+            "silent": {node: why.render("en") for node, why in facts.shared.silent.items()},
+        },
+    )
+
+
+def issue_table(flaws: Sequence[LintIssue], title: Text | None = None) -> Table:
+    """One row for each flaw; also what `conf lint` prints."""
+    rows = tuple((LEVELS[flaw.level], str(flaw.line or "–"), flaw.rule, flaw.what, flaw.fix) for flaw in flaws)
+    return Table((LEVEL, LINE, RULE, WHY, FIX), rows, title)
+
+
+def issue_to_json(flaw: LintIssue) -> dict[str, Json]:
+    return {
+        "code": flaw.what.code,
+        "rule": flaw.rule,
+        "line": flaw.line,
+        "level": flaw.level.value,
+        "what": flaw.what.render("en"),
+        "fix": flaw.fix.render("en"),
+    }
+
+
+def summarize_issues(flaws: Sequence[LintIssue]) -> Text:
+    bad = sum(flaw.level is Severity.BAD for flaw in flaws)
+    warnings = sum(flaw.level is Severity.WARNING for flaw in flaws)
+    if bad:
+        errors = pluralize(bad, en=("error", "errors"), fr=("erreur", "erreurs"))
+        text = BROKEN if any(flaw.prevents_start for flaw in flaws) else RUNS
+        return text.format(bad=errors, warnings=_warnings(warnings))
+    return WARNED.format(warnings=_warnings(warnings)) if warnings else NOTED if flaws else CLEAN
+
+
+def _warnings(n: int) -> Text:
+    return pluralize(n, en=("warning", "warnings"), fr=("avertissement", "avertissements"))
+
+
+def _lint_copy(copies: ConfCopies, name: str, text: str) -> tuple[LintIssue, ...]:
+    """Every flaw of one text; being unlisted is a flaw of each node that has it."""
+    found = [flaw for node in copies.nodes_with(name) for flaw in lint(text, node)]
+    unique = {(flaw.rule, flaw.line, flaw.what.render("en")): flaw for flaw in found}
+    return tuple(unique.values())
+
+
+def _headline(copies: ConfCopies, flaws: tuple[LintIssue, ...]) -> Text:
+    if not copies.answering:
+        return NO_RESPONSE
+    return summarize_issues(flaws) if copies.texts else NO_FILE
+
+
+def _level(copies: ConfCopies, flaws: tuple[LintIssue, ...], found: tuple[Finding, ...]) -> Severity:
+    if copies.answering and not copies.texts:
+        return Severity.NOTE
+    levels = [*(flaw.level for flaw in flaws), *(finding.level for finding in found)]
+    return worst_severity(levels, answered=bool(copies.answering))
+
+
+def _title(copies: ConfCopies, name: str) -> Text:
+    return TABLE_TITLE.format(nodes=", ".join(copies.nodes_with(name)))
+
+
+LEVELS = {
+    Severity.BAD: Text(en="broken", fr="cassé"),
+    Severity.WARNING: Text(en="risky", fr="risqué"),
+    Severity.NOTE: Text(en="note", fr="note"),
+    Severity.UNKNOWN: Text(en="unknown", fr="inconnu"),
+    Severity.GOOD: Text(en="good", fr="bon"),
+}
+LEVEL = Text(en="Verdict", fr="Verdict")
+LINE = Text(en="Line", fr="Ligne")
+RULE = Text(en="Rule", fr="Règle")
+WHY = Text(en="Why", fr="Pourquoi")
+FIX = Text(en="Fix", fr="Remède")
+TABLE_TITLE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")
+CLEAN = Text(en="The file has no flaw that I know of", fr="Le fichier n'a aucun défaut connu")
+NOTED = Text(en="The file is sound; some remarks", fr="Le fichier est sain ; quelques remarques")
+WARNED = Text(
+    en="The file works, but is risky: {warnings}",
+    fr="Le fichier marche mais présente des risques : {warnings}",
+)
+BROKEN = Text(
+    en="The file is broken: {bad}, {warnings}. Restart nothing before they are corrected",
+    fr="Le fichier est cassé : {bad}, {warnings}. Ne redémarrez rien avant de les corriger",
+)
+RUNS = Text(
+    en="corosync can run with this file, but it needs correcting: {bad}, {warnings}",
+    fr="corosync peut tourner avec ce fichier, mais il est à corriger : {bad}, {warnings}",
+)
+NO_RESPONSE = Text(
+    en="No node answered: the file could not be read", fr="Aucun nœud n'a répondu : le fichier n'a pas pu être lu"
+)
+NO_FILE = Text(
+    en="No /etc/pve/corosync.conf on any node: they are in no cluster, or pmxcfs does not run",
+    fr="Pas de /etc/pve/corosync.conf, sur aucun nœud : ils ne sont dans aucun cluster, ou pmxcfs ne tourne pas",
+)

@@ -1,0 +1,269 @@
+"""Rules for the totem section of a corosync.conf: its version, its protection, its timeouts."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.cluster.conf.lint.issue import LintIssue, LintRule, line_of
+from bot.cluster.conf.model import compute_timeouts
+from bot.cluster.conf.parser import Section, Setting
+from bot.core.action import Severity
+from bot.core.i18n import Text
+
+LOWEST_TOKEN_MS, HIGHEST_TOKEN_MS = 1000, 20_000
+WATCHDOG_MS = 60_000  # CLIENT_WATCHDOG_TIMEOUT of watchdog-mux: then a node with HA guests resets itself
+_MIN_TIMEOUT_MS = 30
+_TUNING_DEFAULTS = {"join": 50, "max_messages": 17, "token_retransmits_before_loss_const": 4}
+
+
+def totem_version(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "version")
+    if setting is None or setting.value != "2":
+        yield LintIssue("totem-version", line_of(root, setting, "totem"), Severity.BAD, VERSION, VERSION_FIX)
+
+
+def config_version(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "config_version")
+    if setting is None:
+        yield LintIssue(
+            "config-version", line_of(root, None, "totem"), Severity.BAD, NO_CONFIG_VERSION, CONFIG_VERSION_FIX
+        )
+    elif not _ms(setting):
+        yield LintIssue("config-version", setting.line, Severity.BAD, CONFIG_VERSION, CONFIG_VERSION_FIX)
+
+
+def cluster_name(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "cluster_name")
+    if setting is None:
+        yield LintIssue("cluster-name", line_of(root, None, "totem"), Severity.WARNING, NO_NAME, NO_NAME_FIX)
+    elif len(setting.value) > 15:
+        yield LintIssue("cluster-name", setting.line, Severity.WARNING, LONG_NAME, NO_NAME_FIX)
+
+
+def secauth(root: Section) -> Iterator[LintIssue]:
+    setting, cipher = root.last("totem", "secauth"), root.last("totem", "crypto_cipher")
+    protected = cipher is not None and cipher.value != "none"
+    if not protected and (setting is None or setting.value != "on"):
+        yield LintIssue("secauth", line_of(root, setting, "totem"), Severity.WARNING, SECAUTH, SECAUTH_FIX)
+
+
+def transport(root: Section) -> Iterator[LintIssue]:
+    setting, auth = root.last("totem", "transport"), root.last("totem", "secauth")
+    if setting is not None and setting.value in ("udp", "udpu"):
+        refused = auth is not None and auth.value == "on"
+        level = Severity.BAD if refused else Severity.WARNING
+        yield LintIssue("transport", setting.line, level, TRANSPORT.format(name=setting.value), TRANSPORT_FIX)
+
+
+def link_mode(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "link_mode")
+    if setting is not None and setting.value in ("active", "rr"):
+        yield LintIssue("link-mode", setting.line, Severity.NOTE, LINK_MODE.format(mode=setting.value), LINK_MODE_FIX)
+
+
+def unlisted_ips(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "block_unlisted_ips")
+    if setting is not None and setting.value == "no":
+        yield LintIssue("unlisted-ips", setting.line, Severity.WARNING, UNLISTED, UNLISTED_FIX)
+
+
+def token_range(root: Section) -> Iterator[LintIssue]:
+    setting = root.last("totem", "token")
+    if setting is None or setting.int_value is None:
+        return
+    if _ms(setting) == 0:
+        yield LintIssue("token-range", setting.line, Severity.WARNING, TOKEN_ZERO, TOKEN_FIX)
+    elif not LOWEST_TOKEN_MS <= _ms(setting) <= HIGHEST_TOKEN_MS:
+        is_long = _ms(setting) > HIGHEST_TOKEN_MS
+        yield LintIssue(
+            "token-range", setting.line, Severity.BAD, TOKEN.format(ms=_ms(setting)), TOKEN_FIX, runs=is_long
+        )
+
+
+def consensus(root: Section) -> Iterator[LintIssue]:
+    setting, times = root.last("totem", "consensus"), compute_timeouts(root)
+    least = times.effective_token_ms * 6 // 5
+    if setting is not None and _ms(setting) and times.consensus_ms < least:
+        what = CONSENSUS.format(ms=times.consensus_ms, token=times.effective_token_ms, least=least)
+        yield LintIssue("consensus", setting.line, Severity.BAD, what, CONSENSUS_FIX.format(least=least), runs=True)
+
+
+def consensus_below_join(root: Section) -> Iterator[LintIssue]:
+    setting, times = root.last("totem", "join"), compute_timeouts(root)
+    if setting is not None and _ms(setting) > times.consensus_ms:
+        what = BELOW_JOIN.format(join=_ms(setting), consensus=times.consensus_ms)
+        yield LintIssue("consensus-below-join", setting.line, Severity.BAD, what, REMOVE_TUNING.format(key="join"))
+
+
+def watchdog(root: Section) -> Iterator[LintIssue]:
+    times = compute_timeouts(root)
+    total = times.effective_token_ms + times.consensus_ms
+    if total > WATCHDOG_MS // 2:
+        level = Severity.BAD if total > WATCHDOG_MS * 5 // 6 else Severity.WARNING
+        setting = root.last("totem", "token") or root.last("totem", "consensus")
+        what = WATCHDOG.format(token=times.effective_token_ms, consensus=times.consensus_ms, total=total)
+        yield LintIssue("watchdog", line_of(root, setting, "totem"), level, what, WATCHDOG_FIX, runs=True)
+
+
+def cargo(root: Section) -> Iterator[LintIssue]:
+    for key, default in _TUNING_DEFAULTS.items():
+        setting = root.last("totem", key)
+        if setting is not None and setting.int_value is not None and _ms(setting) != default:
+            what = UNNEEDED_TUNING.format(key=key, value=setting.value, default=default)
+            yield LintIssue("cargo", setting.line, Severity.WARNING, what, REMOVE_TUNING.format(key=key))
+
+
+def too_many_retransmits(root: Section) -> Iterator[LintIssue]:
+    """Corosync divides the token by the retransmits and refuses less than 30 ms each (totemconfig.c)."""
+    setting = root.last("totem", "token_retransmits_before_loss_const")
+    if setting is None or setting.int_value is None or root.last("totem", "token_retransmit"):
+        return
+    token = compute_timeouts(root).effective_token_ms
+    if 10 * token < _MIN_TIMEOUT_MS * (10 * setting.int_value + 2):
+        what = TOO_MANY_RETRANSMITS.format(n=setting.value, token=token, least=_MIN_TIMEOUT_MS)
+        yield LintIssue("too-many-retransmits", setting.line, Severity.BAD, what, REMOVE_TUNING.format(key=setting.key))
+
+
+def too_short(root: Section) -> Iterator[LintIssue]:
+    for key in ("join", "consensus", "token_retransmit", "hold", "merge", "downcheck"):
+        setting = root.last("totem", key)
+        if setting is not None and setting.int_value is not None and 0 < _ms(setting) < _MIN_TIMEOUT_MS:
+            what = TOO_SHORT.format(key=key, ms=_ms(setting), least=_MIN_TIMEOUT_MS)
+            yield LintIssue("too-short", setting.line, Severity.BAD, what, REMOVE_TUNING.format(key=key))
+
+
+def _ms(setting: Setting) -> int:
+    return setting.int_value or 0
+
+
+VERSION = Text(
+    code="conf.totem-version",
+    en="totem's `version` is not 2: corosync refuses to start",
+    fr="le `version` de totem n'est pas 2 : corosync refuse de démarrer",
+)
+VERSION_FIX = Text(en="Write `version: 2` in totem", fr="Écrivez `version: 2` dans totem")
+NO_CONFIG_VERSION = Text(
+    code="conf.config-version-missing",
+    en="`config_version` is missing: nodes cannot tell which file is newer, and Proxmox VE ignores the change",
+    fr="`config_version` manque : les nœuds ne savent pas quel fichier est le plus récent, et Proxmox VE ignore la modification",
+)
+CONFIG_VERSION = Text(
+    code="conf.config-version-invalid",
+    en="`config_version` is no whole number above 0: corosync aborts or Proxmox VE ignores the file",
+    fr="`config_version` n'est pas un entier supérieur à 0 : corosync s'arrête ou Proxmox VE ignore le fichier",
+)
+CONFIG_VERSION_FIX = Text(
+    en="Set `config_version` to the current one plus 1", fr="Mettez dans `config_version` la version actuelle plus 1"
+)
+NO_NAME = Text(
+    code="conf.cluster-name-missing", en="the cluster has no `cluster_name`", fr="le cluster n'a pas de `cluster_name`"
+)
+LONG_NAME = Text(
+    code="conf.cluster-name-too-long",
+    en="`cluster_name` is longer than 15 characters",
+    fr="`cluster_name` dépasse 15 caractères",
+)
+NO_NAME_FIX = Text(
+    en="Keep the name given at creation: it cannot be changed on a running cluster",
+    fr="Gardez le nom donné à la création : il ne se change pas sur un cluster en marche",
+)
+SECAUTH = Text(
+    code="conf.secauth-off",
+    en="cluster traffic is neither encrypted nor authenticated",
+    fr="le trafic du cluster n'est ni chiffré ni authentifié",
+)
+SECAUTH_FIX = Text(en="Write `secauth: on` in totem", fr="Écrivez `secauth: on` dans totem")
+TRANSPORT = Text(
+    code="conf.legacy-transport",
+    en="transport {name} has one link and no encryption; with `secauth: on` corosync refuses to start",
+    fr="le transport {name} n'a qu'un lien et pas de chiffrement ; avec `secauth: on`, corosync refuse de démarrer",
+)
+TRANSPORT_FIX = Text(
+    en="Remove the line: knet is the default and the one Proxmox VE supports",
+    fr="Supprimez la ligne : knet est le défaut et le seul que Proxmox VE prend en charge",
+)
+LINK_MODE = Text(
+    code="conf.link-mode",
+    en="link mode {mode} is not the one Proxmox VE uses, and takes effect only after a restart of corosync",
+    fr="le mode de lien {mode} n'est pas celui de Proxmox VE et ne prend effet qu'au redémarrage de corosync",
+)
+LINK_MODE_FIX = Text(en="Write `link_mode: passive`", fr="Écrivez `link_mode: passive`")
+UNLISTED = Text(
+    code="conf.unlisted-ips-allowed",
+    en="with `block_unlisted_ips: no` a removed node that comes back is heard again",
+    fr="avec `block_unlisted_ips: no`, un nœud retiré qui revient est de nouveau entendu",
+)
+UNLISTED_FIX = Text(en="Remove the line: yes is the default", fr="Supprimez la ligne : yes est le défaut")
+TOKEN = Text(
+    code="conf.token-out-of-range",
+    en="token is {ms} ms: below 1000 a busy network tears the cluster apart, above 20000 a failure goes unnoticed too long",
+    fr="token vaut {ms} ms : sous 1000 un réseau chargé disloque le cluster, au-dessus de 20000 une panne passe trop longtemps inaperçue",
+)
+TOKEN_ZERO = Text(
+    code="conf.token-zero",
+    en="`token: 0` means the default, 3000 ms",
+    fr="`token: 0` signifie la valeur par défaut, 3000 ms",
+)
+TOKEN_FIX = Text(
+    en="Remove the line (3000 ms is the default since corosync 3.1, not 1000) or choose 1000 to 20000 ms",
+    fr="Supprimez la ligne (3000 ms est le défaut depuis corosync 3.1, pas 1000) ou choisissez de 1000 à 20000 ms",
+)
+CONSENSUS = Text(
+    code="conf.consensus-too-short",
+    en="consensus is {ms} ms, below {least} = 1.2 × the effective token of {token} ms; corosync does not check it",
+    fr="consensus vaut {ms} ms, moins que {least} = 1,2 × le token effectif de {token} ms ; corosync ne le vérifie pas",
+)
+CONSENSUS_FIX = Text(
+    en="Remove `consensus`, corosync then takes {least} ms by itself",
+    fr="Supprimez `consensus`, corosync prend alors {least} ms de lui-même",
+)
+BELOW_JOIN = Text(
+    code="conf.consensus-below-join",
+    en="join ({join} ms) is longer than consensus ({consensus} ms): corosync refuses to start",
+    fr="join ({join} ms) dépasse consensus ({consensus} ms) : corosync refuse de démarrer",
+)
+WATCHDOG = Text(
+    code="conf.timeouts-near-watchdog",
+    en="token {token} + consensus {consensus} = {total} ms to notice a failure, and the HA watchdog resets nodes at 60000",
+    fr="token {token} + consensus {consensus} = {total} ms pour constater une panne, et le watchdog HA redémarre les nœuds à 60000",
+)
+WATCHDOG_FIX = Text(
+    en="Set `token_coefficient: 125` (Proxmox VE's own for new clusters) or a shorter token",
+    fr="Mettez `token_coefficient: 125` (celui de Proxmox VE pour les nouveaux clusters) ou un token plus court",
+)
+UNNEEDED_TUNING = Text(
+    code="conf.unneeded-tuning",
+    en="`{key}` is {value} instead of {default}: it is copied from old examples and cures no slow network",
+    fr="`{key}` vaut {value} au lieu de {default} : recopié d'anciens exemples, il ne soigne aucun réseau lent",
+)
+REMOVE_TUNING = Text(
+    en="Remove `{key}`; if the network is slow, change `token` only",
+    fr="Supprimez `{key}` ; si le réseau est lent, ne changez que `token`",
+)
+TOO_SHORT = Text(
+    code="conf.timeout-too-short",
+    en="`{key}` is {ms} ms: corosync refuses less than {least}",
+    fr="`{key}` vaut {ms} ms : corosync refuse moins de {least}",
+)
+TOO_MANY_RETRANSMITS = Text(
+    code="conf.too-many-retransmits",
+    en="{n} retransmits within the token of {token} ms leave less than {least} ms for each: corosync refuses to start",
+    fr="{n} retransmissions dans le token de {token} ms laissent moins de {least} ms à chacune : corosync refuse de démarrer",
+)
+
+RULES: tuple[LintRule, ...] = (
+    totem_version,
+    config_version,
+    cluster_name,
+    secauth,
+    transport,
+    link_mode,
+    unlisted_ips,
+    token_range,
+    consensus,
+    consensus_below_join,
+    watchdog,
+    cargo,
+    too_many_retransmits,
+    too_short,
+)

@@ -1,0 +1,137 @@
+"""The last lines of the journal of pve-cluster, and what its errors mean."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import ClassVar
+
+from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.corosync.log_messages import KnownMessage, define_message
+from bot.cluster.parsing.journal import LogLine, lines_after
+from bot.core.action import Severity
+from bot.core.i18n import Text
+from bot.core.units import SECOND_US
+
+FRESH_S, RECONNECT_S = 3600, 30
+# The messages are those of pve-cluster 9.1.6, src/pmxcfs.
+_START = re.compile(r"Start(?:ing|ed) (?:pve-cluster|The Proxmox VE cluster filesystem)")
+_RECOVERED = re.compile(r"all data is up to date|node has quorum")
+# Logged on every boot, because pmxcfs starts before corosync, and on every restart of corosync.
+_RECONNECTING = re.compile(
+    r"(?:quorum|cmap|cpg)_(?:initialize|dispatch|finalize|leave|track_delete \w+) failed|can't initialize service"
+)
+# These concern one client or one metric, not the file system.
+_HARMLESS = re.compile(r"RRD update error|qb_ipcs_response_send|connection from bad user")
+
+
+@dataclass(frozen=True)
+class PmxcfsLog(CorosyncLog):
+    ARGV: ClassVar[tuple[str, ...]] = (
+        "journalctl",
+        "--unit=pve-cluster",
+        "--no-pager",
+        "--quiet",
+        "--output=json",
+        "--output-fields=MESSAGE",
+        "--lines=100",
+    )
+
+    @property
+    def started_us(self) -> int:
+        """The time of the last start, or 0 if the log does not reach back that far."""
+        return next((line.at_us for line in reversed(self.lines) if _START.search(line.text)), 0)
+
+    @property
+    def errors(self) -> tuple[LogLine, ...]:
+        """Errors since the last start, except those followed by a recovery."""
+        lines = lines_after(lines_after(self.lines, _START), _RECOVERED)
+        return tuple(line for line in lines if _is_error(line.text))
+
+    @property
+    def write_failure(self) -> LogLine | None:
+        """The first database error since the last start. Only a restart clears it (memdb.c, `memdb->errors`)."""
+        return next((line for line in lines_after(self.lines, _START) if "[database] crit:" in line.text), None)
+
+    def unresolved_error(self, now_us: int) -> LogLine | None:
+        """Return the first recent error, unless pmxcfs is just reconnecting. *now_us* uses the node's clock."""
+        errors = self.errors
+        lost_us = next((line.at_us for line in errors if _RECONNECTING.search(line.text)), 0)
+        if now_us - lost_us < RECONNECT_S * SECOND_US:
+            return None
+        return next((line for line in errors if now_us - line.at_us < FRESH_S * SECOND_US), None)
+
+
+def _is_error(text: str) -> bool:
+    return ("crit:" in text or match_pmxcfs_message(text) is not None) and not _HARMLESS.search(text)
+
+
+# pmxcfs.c and database.c of pve-cluster.
+PMXCFS_MESSAGES: tuple[KnownMessage, ...] = (
+    define_message(
+        r"Unable to resolve node name .* to a non-loopback IP address|Unable to get local IP address",
+        Severity.BAD,
+        Text(
+            en="the node's own name stands for no address but a loopback one, so the file system does not start",
+            fr="le nom du nœud ne désigne qu'une adresse de bouclage, donc le système de fichiers ne démarre pas",
+        ),
+        Text(
+            en="In /etc/hosts there: the node's own address beside its name, and no line with 127.0.1.1",
+            fr="Dans son /etc/hosts : l'adresse du nœud à côté de son nom, et aucune ligne avec 127.0.1.1",
+        ),
+    ),
+    define_message(
+        r"database or disk is full|No space left on device|disk I/O error|Read-only file system|readonly database",
+        Severity.BAD,
+        Text(
+            en="the disk that holds its database is full, read-only or failing",
+            fr="le disque qui contient sa base est plein, en lecture seule ou défaillant",
+        ),
+        Text(
+            en="Check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster",
+            fr="Vérifiez l'espace libre et les erreurs de disque (df / ; df -i / ; journalctl -k), puis lancez "
+            "systemctl restart pve-cluster",
+        ),
+    ),
+    define_message(
+        r"mountpoint is not empty|fuse_mount error: File exists",
+        Severity.BAD,
+        Text(en="the mount point /etc/pve is not empty", fr="le point de montage /etc/pve n'est pas vide"),
+        Text(
+            en="While pmxcfs is stopped, move the files out of /etc/pve (ls -A /etc/pve), then run systemctl restart pve-cluster",
+            fr="Tant que pmxcfs est arrêté, déplacez les fichiers hors de /etc/pve (ls -A /etc/pve), puis lancez "
+            "systemctl restart pve-cluster",
+        ),
+    ),
+    define_message(
+        r"database disk image is malformed|unable to open database|memdb_open failed|sqlite3_.* failed",
+        Severity.BAD,
+        Text(
+            en="its database /var/lib/pve-cluster/config.db cannot be read",
+            fr="sa base /var/lib/pve-cluster/config.db est illisible",
+        ),
+        Text(
+            en="Back up /var/lib/pve-cluster first. If the other members have quorum, move config.db* out of that directory "
+            "and run systemctl restart pve-cluster: pmxcfs resynchronizes from them. Otherwise restore config.db from a backup",
+            fr="Sauvegardez d'abord /var/lib/pve-cluster. Si les autres membres ont le quorum, déplacez config.db* hors de ce "
+            "répertoire et lancez systemctl restart pve-cluster : pmxcfs se resynchronise auprès d'eux. Sinon, restaurez "
+            "config.db depuis une sauvegarde",
+        ),
+    ),
+    define_message(
+        r"Transport endpoint is not connected|fuse_mount error: Device or resource busy|unable to acquire pmxcfs lock|already running",
+        Severity.BAD,
+        Text(
+            en="/etc/pve could not be mounted: an old pmxcfs still holds it",
+            fr="/etc/pve n'a pas pu être monté : un ancien pmxcfs le tient encore",
+        ),
+        Text(
+            en="There: systemctl stop pve-cluster; umount -l /etc/pve; systemctl start pve-cluster",
+            fr="Là-bas : systemctl stop pve-cluster ; umount -l /etc/pve ; systemctl start pve-cluster",
+        ),
+    ),
+)
+
+
+def match_pmxcfs_message(line: str) -> KnownMessage | None:
+    return next((each for each in PMXCFS_MESSAGES if each.pattern.search(line)), None)

@@ -1,0 +1,221 @@
+"""What `corosync show` tells: the file as it is, the timeouts in force, and nodes that differ."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+
+from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies, config_version
+from bot.cluster.conf.model import digest
+from bot.cluster.conf.parser import mask_secret_key
+from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import Cell, CodeBlock, Finding, Json, NoArgs, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+_TIMEOUTS_MS = ("token", "consensus", "join")
+_COUNTS = ("token_retransmits_before_loss_const", "max_messages")
+
+
+@dataclass(frozen=True)
+class Facts:
+    shared: PerNode[SharedConf]
+    local: PerNode[LocalConf]
+    loaded: PerNode[LoadedTotem]
+    running: PerNode[RunningConfig]
+
+
+def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
+    copies = ConfCopies(facts.shared, facts.local)
+    found = tuple(_findings(copies, facts))
+    level = _level(copies, found)
+    return Report(
+        level=level,
+        headline=_headline(copies, level),
+        findings=found,
+        tables=(_timeouts_table(facts), _nodes_table(copies, facts)) if copies.texts else (),
+        code=tuple(_file_listing(copies, name, text) for name, text in copies.texts.items()),
+        next=(verbatim("/pve-cluster corosync lint"), verbatim("/pve-cluster corosync log")) if copies.texts else (),
+        data=_data(copies, facts),
+    )
+
+
+def _headline(copies: ConfCopies, level: Severity) -> Text:
+    if not copies.answering:
+        return NO_RESPONSE
+    if not copies.texts:
+        return NO_FILE
+    version = config_version(next(iter(copies.texts.values())))
+    shown = "?" if version is None else version
+    return (SAME if level is Severity.GOOD else NOT_SAME).format(version=shown, nodes=len(copies.shared.by_node))
+
+
+def _level(copies: ConfCopies, found: tuple[Finding, ...]) -> Severity:
+    if not copies.answering:
+        return Severity.UNKNOWN
+    if any(finding.level is Severity.BAD for finding in found):
+        return Severity.BAD
+    if found:
+        return Severity.WARNING
+    return Severity.GOOD if copies.texts else Severity.NOTE
+
+
+def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
+    yield from check_copies(copies)
+    for node, loaded in facts.loaded.by_node.items():
+        if loaded.version is None and _version_on_disk(facts.local, node) is not None:
+            yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
+    for found in check_conf_loaded(
+        facts.loaded, facts.local
+    ):  # whether a reload can help depends on the log and the ring
+        yield replace(found, fix=DIAGNOSE_FIX.format(**found.text.values))
+    yield from _check_timeouts(facts)
+    for node, why in {
+        **facts.running.silent,
+        **facts.loaded.silent,
+        **facts.local.silent,
+        **facts.shared.silent,
+    }.items():
+        yield no_answer_finding(node, why)
+
+
+def check_conf_loaded(loaded: PerNode[LoadedTotem], local: PerNode[LocalConf]) -> Iterator[Finding]:
+    """Where corosync runs on another version than its file has."""
+    for node, running in loaded.by_node.items():
+        on_disk = _version_on_disk(local, node)
+        if running.version is not None and on_disk is not None and running.version != on_disk:
+            values = {"node": node, "loaded": running.version, "disk": on_disk}
+            yield Finding(Severity.BAD, NOT_LOADED.format(**values), NOT_LOADED_FIX)
+
+
+def _version_on_disk(local: PerNode[LocalConf], node: NodeName) -> int | None:
+    file = local.by_node.get(node)
+    return config_version(file.text) if file else None
+
+
+def _check_timeouts(facts: Facts) -> Iterator[Finding]:
+    for key in ("token", "consensus"):
+        by_node = {n: r.totem.get(key) for n, r in facts.running.by_node.items() if r.totem is not None}
+        if len(set(by_node.values())) > 1:
+            shown = ", ".join(f"{node} {value}" for node, value in by_node.items())
+            yield Finding(Severity.BAD, TIMEOUTS_DIFFER.format(key=key, shown=shown), TIMEOUTS_DIFFER_FIX)
+
+
+def _timeouts_table(facts: Facts) -> Table:
+    running = {node: run.totem for node, run in facts.running.by_node.items() if run.totem is not None}
+    named = {**{key: f"{key} (ms)" for key in _TIMEOUTS_MS}, **{key: key for key in _COUNTS}}
+    rows = tuple((name, *(str(totem.get(key, "?")) for totem in running.values())) for key, name in named.items())
+    return Table((KEY, *(verbatim(node) for node in running)), rows, IN_FORCE)
+
+
+def _nodes_table(copies: ConfCopies, facts: Facts) -> Table:
+    rows = tuple(_row(node, facts) for node in dict.fromkeys([*copies.answering, *facts.shared.silent]))
+    return Table((NODE, SHARED, LOCAL, LOADED), rows, COPIES)
+
+
+def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
+    shared, local = facts.shared.by_node.get(node), facts.local.by_node.get(node)
+    loaded = facts.loaded.by_node.get(node)
+    return (
+        node,
+        NO_ANSWER if shared is None else _copy_cell(shared.text),
+        NO_ANSWER if local is None else _copy_cell(local.text),
+        NO_ANSWER if loaded is None else NOT_RUNNING if loaded.version is None else str(loaded.version),
+    )
+
+
+def _copy_cell(text: str | None) -> Cell:
+    if text is None:
+        return NONE
+    version = config_version(text)
+    return f"{'?' if version is None else version} ({digest(text)[:8]})"
+
+
+def _file_listing(copies: ConfCopies, name: str, text: str) -> CodeBlock:
+    return CodeBlock(FILE.format(nodes=", ".join(copies.nodes_with(name))), mask_secret_key(text))
+
+
+def _data(copies: ConfCopies, facts: Facts) -> dict[str, Json]:
+    return {
+        "files": [_file_data(copies, name, text) for name, text in copies.texts.items()],
+        "nodes": {node: _node_data(node, facts) for node in copies.answering},
+        "silent": {node: why.render("en") for node, why in facts.shared.silent.items()},
+    }
+
+
+def _file_data(copies: ConfCopies, name: str, text: str) -> dict[str, Json]:
+    return {
+        "digest": name,
+        "version": config_version(text),
+        "nodes": list(copies.nodes_with(name)),
+        "text": mask_secret_key(text),
+    }
+
+
+def _node_data(node: NodeName, facts: Facts) -> dict[str, Json]:
+    shared, local = facts.shared.by_node.get(node), facts.local.by_node.get(node)
+    loaded, running = facts.loaded.by_node.get(node), facts.running.by_node.get(node)
+    totem = running.totem if running and running.totem is not None else None
+    return {
+        "etc_pve": digest(shared.text) if shared and shared.text is not None else None,
+        "etc_corosync": digest(local.text) if local and local.text is not None else None,
+        "loaded_version": loaded.version if loaded else None,
+        "totem": None if totem is None else dict(totem),
+    }
+
+
+NO_RESPONSE = Text(
+    en="No node answered: the file could not be read", fr="Aucun nœud n'a répondu : le fichier n'a pas pu être lu"
+)
+NO_FILE = Text(
+    en="No /etc/pve/corosync.conf on any node: they are in no cluster, or pmxcfs does not run",
+    fr="Pas de /etc/pve/corosync.conf, sur aucun nœud : ils ne sont dans aucun cluster, ou pmxcfs ne tourne pas",
+)
+SAME = Text(
+    en="corosync.conf version {version}: the same on all {nodes} nodes, and loaded",
+    fr="corosync.conf version {version} : identique sur les {nodes} nœuds, et chargé",
+)
+NOT_SAME = Text(
+    en="corosync.conf version {version}: not everywhere the same, loaded or known",
+    fr="corosync.conf version {version} : pas partout identique, chargé ou connu",
+)
+STOPPED = Text(
+    code="corosync.no-running-config", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+STOPPED_FIX = Text(
+    en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
+)
+NOT_LOADED = Text(
+    code="corosync.config-not-loaded",
+    en="{node} runs with version {loaded} while its file says {disk}: the reload failed or was never done",
+    fr="{node} tourne avec la version {loaded} alors que son fichier dit {disk} : le rechargement a échoué ou n'a pas eu lieu",
+)
+DIAGNOSE_FIX = Text(
+    en="Find out whether a reload is enough or a restart is needed: /pve-cluster diagnose corosync {node}",
+    fr="Vérifiez si un rechargement suffit ou s'il faut redémarrer : /pve-cluster diagnose corosync {node}",
+)
+NOT_LOADED_FIX = Text(
+    en="Have every node load it: /pve-cluster corosync reload; before any restart check the file: /pve-cluster corosync lint",
+    fr="Faites-le charger par chaque nœud : /pve-cluster corosync reload ; avant tout redémarrage, vérifiez le fichier : /pve-cluster corosync lint",
+)
+TIMEOUTS_DIFFER = Text(
+    code="corosync.timeouts-differ",
+    en="{key} is not the same on all nodes: {shown}",
+    fr="{key} n'est pas le même partout : {shown}",
+)
+TIMEOUTS_DIFFER_FIX = Text(
+    en="Restart corosync on the differing node once all nodes are members",
+    fr="Redémarrez corosync sur le nœud qui diffère, une fois tous les nœuds membres",
+)
+KEY = Text(en="Setting", fr="Réglage")
+IN_FORCE = Text(en="In force, whatever the file says", fr="En vigueur, quoi que dise le fichier")
+COPIES = Text(en="Copies of the file: version (digest)", fr="Copies du fichier : version (empreinte)")
+NODE = Text(en="Node", fr="Nœud")
+SHARED = verbatim("/etc/pve")
+LOCAL = verbatim("/etc/corosync")
+LOADED = Text(en="Loaded", fr="Chargée")
+NO_ANSWER = Text(en="no answer", fr="pas de réponse")
+NOT_RUNNING = Text(en="stopped", fr="arrêté")
+NONE = Text(en="none", fr="aucune")
+FILE = Text(en="/etc/pve/corosync.conf on {nodes}", fr="/etc/pve/corosync.conf sur {nodes}")

@@ -1,0 +1,189 @@
+"""MERGED
+
+What HA was told to look after: `/etc/pve/ha/resources.cfg`.
+
+Which nodes HA's rules name: `rules.cfg` since Proxmox VE 9, `groups.cfg` before.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+from urllib.parse import unquote
+
+from bot.cluster.parsing.section_config import (
+    MAX_FILE_BYTES,
+    ConfigSection,
+    parse_config_output,
+    parse_node_name,
+    parse_sections,
+    split_head_output,
+)
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+IGNORED = "ignored"
+
+
+@dataclass(frozen=True)
+class HaResource:
+    """*state*: the one that was asked for. *group*: until Proxmox VE 8, "" for none. *failback*: it returns to a better node.
+    *settings*: all but the state, by the options of `ha-manager add`.
+    """
+
+    state: str
+    group: str = ""
+    failback: bool = True
+    settings: Mapping[str, str] = field(default_factory=dict, compare=False)
+
+
+@dataclass(frozen=True)
+class HaResources:
+    """By `vm:100` and the like. Of what is ignored HA keeps its hands off (ha-manager(1))."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/resources.cfg")
+
+    by_sid: Mapping[str, HaResource] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls({f"{entry.type}:{entry.id}": _parse_resource(entry) for entry in parse_config_output(output)})
+
+    def group(self, sid: str) -> str:
+        return self.by_sid[sid].group if sid in self.by_sid else ""
+
+    def manages(self, sid: str) -> bool:
+        return sid in self.by_sid and self.by_sid[sid].state != IGNORED
+
+
+def _parse_resource(entry: ConfigSection) -> HaResource:
+    failback = "failback" not in entry.keys or entry.get_bool("failback")
+    # A comment is written with its odd letters as %20 and the like (Tools.pm, encode_text).
+    settings = {key: unquote(value) for key, value in entry.keys.items() if key != "state"}
+    return HaResource(entry.keys.get("state", "started"), entry.keys.get("group", ""), failback, settings)
+
+
+_PATHS = ("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg")
+_NODE = re.compile(r"([^:]+)(:\d{1,4})?")
+GROUP = "group"
+
+
+@dataclass(frozen=True)
+class HaRule:
+    """*kind*: `node-affinity`, or `group`. *nodes*: with their priority as it stands there, ":2" or "".
+
+    *resources*: `vm:100` and the like, of a rule; a group is named by its resources. *strict*: nowhere else.
+    *failback*: they return to a better node. *negative*: *nodes* are to be avoided, and the rule stands for all the others.
+    """
+
+    kind: str
+    name: str
+    nodes: Mapping[NodeName, str]
+    resources: tuple[str, ...] = ()
+    strict: bool = False
+    is_on: bool = True
+    failback: bool = True
+    negative: bool = False
+
+    def priority(self, node: NodeName) -> int | None:
+        """Return *node*'s priority, 0 by default (HA/Groups.pm), or None if the rule does not select it."""
+        if self.negative:
+            return None if node in self.nodes else 0
+        return int(self.nodes[node].lstrip(":") or 0) if node in self.nodes else None
+
+    def allows(self, node: str) -> bool:
+        """Whether its resources may run on *node*, if only as a last resort."""
+        return not (self.is_on and self.strict) or (node in self.nodes) != self.negative
+
+    def nodes_without(self, node: str) -> tuple[str, ...]:
+        """Its nodes but *node*, as they are written."""
+        return tuple(f"{name}{priority}" for name, priority in self.nodes.items() if name != node)
+
+
+@dataclass(frozen=True)
+class Affinity:
+    """A rule of HA by which resources run on one node, or *apart* each on another."""
+
+    name: str
+    resources: tuple[str, ...]
+    apart: bool
+
+
+@dataclass(frozen=True)
+class HaRules:
+    """*rules*: those that name nodes. *affinities*: those that hold between resources, unless they are disabled."""
+
+    # head and not cat: it names each file before its content.
+    ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
+
+    rules: tuple[HaRule, ...] = ()
+    affinities: tuple[Affinity, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        found = split_head_output(output, _PATHS)
+        known = [entry for path in _PATHS for entry in parse_sections(found[path])]
+        rules = tuple(_parse_rule(entry) for entry in known if "nodes" in entry.keys)
+        return cls(rules, tuple(_parse_affinity(entry) for entry in known if _is_affinity(entry)))
+
+    def names_for_service(self, sid: str) -> tuple[str, ...]:
+        """The names of those that speak of a service; a group is named by its services."""
+        named = [rule.name for rule in self.rules if sid in rule.resources]
+        return (*named, *(rule.name for rule in self.affinities if sid in rule.resources))
+
+    def for_service(self, sid: str, group: str = "") -> tuple[HaRule, ...]:
+        """Return the enabled node rules of a service. *group*: its HA group, on Proxmox VE 8."""
+        enabled = (rule for rule in self.rules if rule.is_on)
+        return tuple(rule for rule in enabled if (rule.name == group if rule.kind == GROUP else sid in rule.resources))
+
+    def excluding(self, sid: str, node: str, places: Mapping[str, str], group: str = "") -> tuple[str, ...]:
+        """Name the rules that keep a service off *node*. *places*: the current node of every service."""
+        # Services that are kept together share their node rules (pve-ha-manager 5.2.0, HA/Rules.pm).
+        bundle = self.colocated(sid)
+        strict = {rule.name for one in bundle for rule in self.for_service(one, group) if not rule.allows(node)}
+        apart = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
+        taken = {rule.name for rule in apart for one in rule.resources if one not in bundle and places.get(one) == node}
+        return tuple(sorted(strict | taken))
+
+    def colocated(self, *sids: str) -> frozenset[str]:
+        """They, and what HA moves along with them: rules that share a service are one (Rules/ResourceAffinity.pm)."""
+        known = frozenset(sids)
+        found = [rule.resources for rule in self.affinities if not rule.apart and not known.isdisjoint(rule.resources)]
+        more = known.union(*found)
+        return known if more == known else self.colocated(*more)
+
+    def for_node(self, node: str) -> tuple[HaRule, ...]:
+        return tuple(rule for rule in self.rules if node in rule.nodes)
+
+
+def _parse_rule(entry: ConfigSection) -> HaRule:
+    nodes = dict(_parse_node(word, entry.line) for word in entry.get_list("nodes"))
+    strict = entry.get_bool("strict") or entry.get_bool("restricted")
+    is_on, failback = not entry.get_bool("disable"), not entry.get_bool("nofailback")
+    # pve-ha-manager after 5.2.0, HA/Rules/NodeAffinity.pm: `properties` and `invert_negative_node_affinity_rules`.
+    affinity = entry.keys.get("affinity", "positive")
+    if affinity not in {"positive", "negative"}:
+        raise ParseError(f"line {entry.line}: {entry.id!r} is neither positive nor negative")
+    return HaRule(
+        entry.type, entry.id, nodes, entry.get_list("resources"), strict, is_on, failback, affinity == "negative"
+    )
+
+
+def _is_affinity(entry: ConfigSection) -> bool:
+    return entry.type == "resource-affinity" and not entry.get_bool("disable")
+
+
+def _parse_affinity(entry: ConfigSection) -> Affinity:
+    kind = entry.keys.get("affinity", "")
+    if kind not in {"positive", "negative"}:
+        raise ParseError(f"line {entry.line}: {entry.id!r} is neither positive nor negative")
+    return Affinity(entry.id, entry.get_list("resources"), kind == "negative")
+
+
+def _parse_node(word: str, line: int) -> tuple[NodeName, str]:
+    found = _NODE.fullmatch(word)
+    if found is None:
+        raise ParseError(f"line {line}: {word[:80]!r}")
+    return parse_node_name(found[1], line), found[2] or ""

@@ -1,0 +1,131 @@
+"""What is looked at before HA is told anything: the ring, what HA was told, what it does, and the guests that there are."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass, field, replace
+from typing import TypeVar
+
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.ha import checks
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.config import HaResources, HaRules
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.resources import QEMU, Resource, Resources
+from bot.cluster.pve.writable import Writable
+from bot.cluster.quorum.quorumtool import Quorum, QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, Finding, FollowupReads, PerNode
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+T = TypeVar("T")
+
+
+@dataclass(frozen=True)
+class HaFacts:
+    identity: PerNode[Identity]
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    writable: PerNode[Writable]
+    ha: PerNode[Ha]
+    ha_package: PerNode[HaPackage]
+    lrm: PerNode[Lrms]
+    services: PerNode[HaResources]
+    rules: PerNode[HaRules]
+    resources: PerNode[Resources] = NOT_QUERIED
+    clocks: PerNode[Clock] = field(default=NO_CLOCKS, kw_only=True)
+
+    @property
+    def views(self) -> ClusterViews:
+        return ClusterViews(self.quorum, self.members, self.conf)
+
+    @property
+    def version(self) -> int:
+        """Of corosync.conf."""
+        return self.views.file.version if self.views.file else 0
+
+    @property
+    def nodes(self) -> tuple[NodeName, ...]:
+        """Those of the cluster, by their numbers."""
+        return tuple(sorted(self.views.ids, key=self.views.ids.__getitem__))
+
+    @property
+    def command_nodes(self) -> tuple[NodeName, ...]:
+        """Where HA can be told something: the nodes of the ring that are what they are called, and take writes."""
+        return tuple(one for one in self.nodes if one in self.views.ring and self._can_run_commands(one))
+
+    def _can_run_commands(self, node: NodeName) -> bool:
+        own, writes = self.identity.by_node.get(node), self.writable.by_node.get(node)
+        return own is not None and own.host == node and writes is not None and writes.writable
+
+    def view(self, node: NodeName) -> QuorumView:
+        return self.views.ring[node]
+
+    @property
+    def state(self) -> Ha | None:
+        """What HA's manager does, as a node with quorum has it, else any."""
+        return self._prefer_main_partition(self.ha)
+
+    @property
+    def lrm_statuses(self) -> Lrms | None:
+        lrms = self._prefer_main_partition(self.lrm)
+        return lrms.with_clocks(self.clocks) if lrms else None
+
+    @property
+    def health(self) -> list[Finding]:
+        return checks.check_ha(self.views, self.ha, self.lrm, self.clocks, resources=self.services, rules=self.rules)
+
+    @property
+    def master_problem(self) -> Finding | None:
+        return checks.master_problem(self.views, self.ha, self.lrm, self.clocks, resources=self.services)
+
+    @property
+    def start_advice(self) -> Text | None:
+        """How to start corosync, if any node that answers belongs to a cluster."""
+        member = next((node for node in self.quorum.by_node if node in self.conf.by_node), None)
+        return checks.START_COROSYNC.format(node=member) if member else None
+
+    def require_master(self) -> Iterator[Finding]:
+        """Block a command that ha-manager would accept and no master would carry out."""
+        if problem := self.master_problem:
+            yield replace(problem, blocks=True)
+
+    @property
+    def accepts_commands(self) -> bool:
+        best = self.views.best
+        return bool(best and best.quorate and self.command_nodes) and self.master_problem is None
+
+    def offerable(self, findings: Iterable[Finding]) -> tuple[Finding, ...]:
+        """Drop the suggested HA commands from *findings* while they would be refused."""
+        accepts = self.accepts_commands
+        return tuple(one if accepts or not one.ask else replace(one, ask="", fix=None) for one in findings)
+
+    @property
+    def resource_config(self) -> HaResources | None:
+        """What HA was told to look after."""
+        return self._prefer_main_partition(self.services)
+
+    @property
+    def rule_config(self) -> HaRules | None:
+        return self._prefer_main_partition(self.rules)
+
+    def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
+        """/etc/pve is the same on all that are in the ring; a node outside has an old one."""
+        ring = self.views.ring
+        return next((answer for node, answer in each.by_node.items() if node in ring), each.any)
+
+
+def followup_guests(_args: object, facts: HaFacts) -> FollowupReads:
+    """One of the ring knows them all, each with its memory."""
+    return {"resources": {facts.views.lowest_node: Resources.ARGV}} if facts.views.ring else {}
+
+
+def service_id(guest: Resource) -> str:
+    """As HA calls it: `vm:100`, `ct:101`."""
+    return f"{'vm' if guest.kind == QEMU else 'ct'}:{guest.id}"

@@ -1,0 +1,115 @@
+"""Whether HA is armed while a cluster's corosync is changed, and whether it can be disarmed meanwhile."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from bot.cluster.ha.checks import CHECK_CRM, STALE_S, master_age_s
+from bot.cluster.ha.clock import NO_CLOCKS
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.host.clock import Clock
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+class WatchdogState:
+    ha: PerNode[Ha]
+    packages: PerNode[HaPackage]
+    lrm: PerNode[Lrms]
+    clocks: PerNode[Clock] = NO_CLOCKS
+
+    @property
+    def armed(self) -> list[str]:
+        """The nodes that HA would reset if they lost the quorum."""
+        return sorted(armed_nodes(self.ha, self.lrm, self.clocks))
+
+    @property
+    def will_disarm(self) -> bool:
+        """Whether it is disarmed meanwhile: it is armed, every node's can be, and nobody else is about to do it."""
+        begun = any(ha.disarm for ha in self.ha.by_node.values())
+        able = not self.packages.silent and all(one.can_disarm for one in self.packages.by_node.values())
+        return bool(self.armed) and able and not begun and not self._is_master_stale
+
+    @property
+    def _is_master_stale(self) -> bool:
+        """Only a live master acts on `disarm-ha`."""
+        newest = max(self.ha.by_node.values(), key=lambda one: one.timestamp_s or 0, default=Ha())
+        return (master_age_s(newest, self.lrm.any, self.clocks) or 0) > STALE_S
+
+    @property
+    def attestation(self) -> Text | None:
+        """What an approver must answer to where it stays armed, or may."""
+        if not self.ha.by_node:
+            return MAY_BE_ARMED
+        text = NO_MASTER_STATEMENT if self._is_master_stale else STAYS_ARMED
+        return text.format(nodes=", ".join(self.armed)) if self.armed and not self.will_disarm else None
+
+    def findings(self) -> Iterator[Finding]:
+        if not self.ha.by_node:
+            yield Finding(Severity.WARNING, HA_UNKNOWN)
+        if self.armed and self._is_master_stale:
+            yield Finding(Severity.WARNING, CANNOT_DISARM, CHECK_CRM)
+        if self.armed:
+            level, text = (Severity.NOTE, WILL_DISARM) if self.will_disarm else (Severity.WARNING, ARMED)
+            yield Finding(level, text.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(self.armed)))
+
+
+def armed_nodes(ha: PerNode[Ha], lrm: PerNode[Lrms], clocks: PerNode[Clock] = NO_CLOCKS) -> frozenset[str]:
+    """By the services that HA has there, and by its part there, which keeps the watchdog for a while without any."""
+    services = (one.armed for one in ha.by_node.values())
+    return frozenset[str]().union(*services, *(one.with_clocks(clocks).watchdog_nodes for one in lrm.by_node.values()))
+
+
+def check_left_disarmed(before: PerNode[Ha] | None, after: PerNode[Ha]) -> Iterator[Finding]:
+    """Unless it was so when this began: the script tells it to arm, and may have been cut off.
+
+    *before* is None where whoever saw the cluster before has died.
+    """
+    now, was = after.any, before.any if before else None
+    if now and now.disarm and not (was and was.disarm):
+        yield Finding(Severity.WARNING, DISARMED.format(state=now.disarm), ARM)
+
+
+HA_UNKNOWN = Text(
+    code="ha.fencing-unknown",
+    en="No node says whether HA is armed: if it is, nodes without quorum reset themselves",
+    fr="Aucun nœud ne dit si la HA est armée : si oui, des nœuds sans quorum se réinitialisent",
+)
+MAY_BE_ARMED = Text(
+    en="Nobody says whether HA is armed, so it is not disarmed meanwhile. Why is that acceptable now?",
+    fr="Personne ne dit si la HA est armée, donc elle n'est pas désarmée entre-temps. Pourquoi est-ce acceptable ?",
+)
+WILL_DISARM = Text(
+    code="ha.will-disarm",
+    en="HA is armed ({nodes}): it is disarmed before the file changes, and armed again afterwards, however that ends",
+    fr="La HA est armée ({nodes}) : elle est désarmée avant le changement, puis réarmée, quelle qu'en soit la fin",
+)
+STAYS_ARMED = Text(
+    en="HA stays armed on {nodes} while this runs: not every node has a pve-ha-manager that can be disarmed (5.1.3), or somebody "
+    "is about to disarm it. Why is that acceptable now?",
+    fr="La HA reste armée sur {nodes} pendant l'opération : tous les nœuds n'ont pas un pve-ha-manager qui se désarme (5.1.3), ou "
+    "quelqu'un est en train de la désarmer. Pourquoi est-ce acceptable ?",
+)
+ARMED = Text(
+    code="ha.stays-armed",
+    en="HA is armed: if this goes wrong, {nodes} reset themselves {seconds} s after the quorum is lost",
+    fr="La HA est armée : si cela tourne mal, {nodes} se réinitialisent {seconds} s après la perte du quorum",
+)
+DISARMED = Text(code="ha.left-disarmed", en="HA is {state} now", fr="La HA est maintenant {state}")
+ARM = Text(
+    en="If that stays so and nobody wants it: /pve-cluster ha arm",
+    fr="Si cela reste ainsi sans que personne le veuille : /pve-cluster ha arm",
+)
+CANNOT_DISARM = Text(
+    code="ha.cannot-disarm",
+    en="HA has no active master, so it cannot be disarmed for this change",
+    fr="La HA n'a pas de maître actif et ne peut donc pas être désarmée pour ce changement",
+)
+NO_MASTER_STATEMENT = Text(
+    en="HA has no active master to disarm it, so the watchdog may reset {nodes} if quorum is lost. Why is that acceptable now?",
+    fr="La HA n'a pas de maître actif pour la désarmer : le watchdog peut réinitialiser {nodes} en cas de perte du quorum. "
+    "Pourquoi est-ce acceptable ?",
+)

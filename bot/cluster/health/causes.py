@@ -1,0 +1,161 @@
+"""Fold symptoms into the finding that explains them, so that one cause gives one finding."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from collections.abc import Set as AbstractSet
+from dataclasses import dataclass, field, replace
+
+from bot.cluster.health.evidence import ORDER, evidence_of, rank_findings, with_evidence, without_evidence
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, join_texts
+
+
+@dataclass(frozen=True)
+class CauseRule:
+    """Each of *causes* explains the *symptoms* that concern the same node, or no node in particular."""
+
+    causes: AbstractSet[str]
+    symptoms: AbstractSet[str]
+    on_any_node: bool = False
+    level: Severity | None = None  # that the cause must have
+
+
+_PMXCFS_DOWN = {"pmxcfs.not-mounted", "pmxcfs.offline", "pmxcfs.unresponsive"}
+_DISK_FULL = {"disk.root-full", "disk.inodes-full"}
+_NAME = {"join.hostname-unresolved", "join.hostname-loopback"}
+_STALE_LRM = {"ha.lrm-stale", "ha.standby-lrm-stale"}
+_STALE = {*_STALE_LRM, "service.pvestatd-stale", "service.pvestatd-no-status", "pmxcfs.critical-error"}
+_NO_MASTER = {"ha.master-stale", "ha.master-missing"}
+_HA_WAITING = {"ha.service-node-offline", "ha.service-fence", "ha.master-offline"}
+_LINK_LOG = {"corosync.log-link-down", "corosync.log-no-active-links"}
+_LOSS_LOG = {*_LINK_LOG, "corosync.log-token-timeout", "corosync.log-member-lost", "corosync.log-retransmits"}
+_EXIT_LOG = {
+    "corosync.log-error-exit",
+    "corosync.log-parse-error",
+    "corosync.log-killed",
+    "corosync.log-version-mismatch",
+}
+_LINK_DOWN = {"link.down", "link.down-everywhere", "link.down-on-node", "link.partitioned"}
+_LINK_CUT = {"link.node-isolated", *(f"{code}-no-fallback" for code in _LINK_DOWN)}
+_NETWORK = {
+    "network.udp-blocked",
+    "network.address-missing",
+    "network.crypto-mismatch",
+    "network.source-rejected",
+    "network.reload-refused",
+}
+_NODE_OUT = {"node.offline", "corosync.not-running", "corosync.stopped", "quorum.other-partition"}
+_QDEVICE = {"qdevice.disconnected", "qdevice.daemon-stopped", "qdevice.package-missing"}
+
+# Applied in order. A finding that is folded takes its own symptoms along. `CODE:UNIT` matches one systemd unit.
+RULES = (
+    CauseRule({"corosync.not-running"}, {"corosync.stopped", *_EXIT_LOG, *_QDEVICE}),
+    CauseRule({"node.offline"}, {"node.unreachable", "qdevice.daemon-unknown", "link.node-isolated"}),
+    CauseRule({"node.unreachable", "node.member-unreachable", "pmxcfs.offline"}, {"qdevice.daemon-unknown"}),
+    CauseRule(_NODE_OUT, {"quorum.no-margin", *_HA_WAITING, *_STALE}),
+    CauseRule(_NODE_OUT, _LOSS_LOG, on_any_node=True),
+    CauseRule(_NETWORK, {"quorum.other-partition", *_LINK_CUT}, level=Severity.BAD),
+    CauseRule(_LINK_CUT, {"quorum.other-partition"}),
+    CauseRule(
+        {"quorum.lost", "quorum.blocked", "quorum.blocked-on-reachable-nodes"},
+        {"quorum.waiting-for-all", "qdevice.blocks-quorum", "ha.armed-without-quorum", "node.unreachable", *_LOSS_LOG},
+        on_any_node=True,
+    ),
+    CauseRule({*_NETWORK, *_LINK_DOWN, *_LINK_CUT, "link.one-way", "link.flapping"}, _LINK_LOG, on_any_node=True),
+    CauseRule({"link.flapping"}, {"link.flapping", *_LOSS_LOG}),
+    CauseRule({"corosync.log-member-lost"}, _LOSS_LOG),
+    CauseRule({"qdevice.odd-node-count"}, {"conf.qdevice-odd-nodes"}, on_any_node=True),
+    CauseRule({"quorum.qdevice-vote-missing"}, {"quorum.no-margin"}),
+    CauseRule(
+        {"qdevice.votes-suspended", "qdevice.votes-not-counted"},
+        {"qdevice.daemon-stopped", "quorum.no-margin", "quorum.nodes-disagree"},
+    ),
+    CauseRule({"qdevice.disconnected"}, {"qdevice.disconnected"}, on_any_node=True),
+    CauseRule(_QDEVICE, {"quorum.qdevice-vote-missing"}),
+    CauseRule({"pmxcfs.not-mounted"}, _NAME),
+    CauseRule(_PMXCFS_DOWN, {"conf.shared-copy-missing", "cert.not-served", *_STALE}),
+    CauseRule({*_DISK_FULL, "pmxcfs.write-failed"}, {"pmxcfs.read-only", *_STALE}),
+    CauseRule(_DISK_FULL, {"pmxcfs.not-mounted", "pmxcfs.write-failed"}),
+    CauseRule(_NO_MASTER, {"service.not-running:pve-ha-crm", "service.not-running:watchdog-mux"}, on_any_node=True),
+    CauseRule({"service.not-running:pve-ha-lrm"}, _STALE_LRM),
+    CauseRule({"service.not-running:pveproxy"}, {"cert.not-served"}),
+)
+_RESTATEMENTS = {"corosync.stopped", "conf.shared-copy-missing", "corosync.log-error-exit"}
+# Too important for the evidence: these extend the first line of the finding, and its fix.
+CONSEQUENCES = {
+    "quorum.no-margin",
+    "quorum.waiting-for-all",
+    "ha.armed-without-quorum",
+    *_HA_WAITING,
+}
+_EXTENDS_FIX = {*CONSEQUENCES, "qdevice.blocks-quorum"}
+
+
+@dataclass(eq=False)
+class _Group:
+    cause: Finding
+    symptoms: list[Finding] = field(default_factory=list)
+
+
+def group_by_cause(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Return one finding per cause, ranked by impact."""
+    return rank_findings(fold(rank_findings(findings)))
+
+
+def fold(findings: Iterable[Finding]) -> list[Finding]:
+    """Return the findings that no other explains, in their order, each with its symptoms as evidence."""
+    groups = [_Group(finding) for finding in findings]
+    for rule in RULES:
+        causes = [
+            group for group in groups if _matches(group.cause, rule.causes) and rule.level in {None, group.cause.level}
+        ]
+        for symptom in [group for group in groups if _matches(group.cause, rule.symptoms)]:
+            nodes = set() if rule.on_any_node else _subjects(symptom.cause)
+            if symptom.cause.code in _QDEVICE and nodes.difference(*(_subjects(group.cause) for group in causes)):
+                continue  # it also names a node that none of the causes explains
+            owner = next((group for group in causes if not nodes or nodes & _subjects(group.cause)), symptom)
+            if owner is not symptom:
+                owner.symptoms += [symptom.cause, *symptom.symptoms]
+                groups.remove(symptom)
+                causes = [group for group in causes if group is not symptom]
+    return [_merge(group.cause, group.symptoms) if group.symptoms else group.cause for group in groups]
+
+
+def _matches(finding: Finding, codes: AbstractSet[str]) -> bool:
+    return finding.code in codes or f"{finding.code}:{without_evidence(finding.text).values.get('unit')}" in codes
+
+
+def _subjects(finding: Finding) -> set[str]:
+    values = without_evidence(finding.text).values
+    keys = ("node", "nodes", "a", "b", "others")
+    return {node for key in keys if key in values for node in str(values[key]).split(", ")}
+
+
+def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
+    codes = tuple(dict.fromkeys(symptom.code for symptom in symptoms))
+    consequences = [symptom for symptom in symptoms if symptom.code in CONSEQUENCES]
+    is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
+    summary = join_texts(
+        (without_evidence(one.text) for one in (consequences if is_restated else [cause, *consequences])), ". "
+    )
+    summary = summary.format(**{**without_evidence(cause.text).values, **summary.values}, symptoms=codes).with_code(
+        cause.code
+    )
+    # "Stop no node" would contradict the network fixes that restart corosync.
+    advising = _EXTENDS_FIX - {"quorum.no-margin"} if cause.code in _NETWORK else _EXTENDS_FIX
+    advice = [one for one in symptoms if one.code in advising]
+    fixes = _unique(one.fix for one in (cause, *advice) if one.fix)
+    evidence = [*evidence_of(cause.text)]
+    for symptom in symptoms:
+        if symptom.code not in CONSEQUENCES | _RESTATEMENTS:
+            evidence.append(without_evidence(symptom.text))
+        if symptom.code not in _LOSS_LOG | _EXIT_LOG:
+            evidence += evidence_of(symptom.text)
+    level = min((one.level for one in (cause, *symptoms)), key=ORDER.index)
+    merged = replace(cause, level=level, text=summary, fix=join_texts(fixes, ". ") if fixes else None)
+    return with_evidence(merged, *_unique(evidence))
+
+
+def _unique(texts: Iterable[Text]) -> list[Text]:
+    return [*{text.render("en"): text for text in texts}.values()]

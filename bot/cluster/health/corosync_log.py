@@ -1,0 +1,154 @@
+"""What `corosync log` tells: the last lines of each node, and what the known ones mean."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from typing import Self
+
+from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.corosync.log_messages import COROSYNC_MESSAGES, match_corosync_message
+from bot.cluster.links.failover_log import mark_link_tests
+from bot.cluster.parsing.journal import LogLine
+from bot.cluster.parsing.results import no_answer_finding, worst_severity
+from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity, Table
+from bot.core.i18n import Text, UserError, pluralize, verbatim
+from bot.core.names import NodeName
+from bot.core.timeparse import format_timestamp
+
+_MAX_LINES = 500
+_RECENT_US = 7 * 86_400 * 1_000_000
+
+
+class LineCount(int):
+    """How many lines of a log to show. Raise `Refused` unless *typed* is a number from 1 to 500."""
+
+    def __new__(cls, typed: str | int) -> Self:
+        digits = str(typed)
+        if not (digits.isascii() and digits.isdecimal() and len(digits) < 4 and 0 < int(digits) <= _MAX_LINES):
+            raise UserError(NOT_A_COUNT.format(most=_MAX_LINES))
+        return super().__new__(cls, digits)
+
+
+@dataclass(frozen=True)
+class Args:
+    node: NodeName | None = None
+    lines: LineCount = field(default=LineCount(20), kw_only=True)
+
+
+@dataclass(frozen=True)
+class Facts:
+    log: PerNode[CorosyncLog]
+
+
+def report(args: Args, facts: Facts, _after: Facts) -> Report:
+    by_node = mark_link_tests(facts.log.by_node)
+    found = (*check_logs(by_node), *(no_answer_finding(node, why) for node, why in facts.log.silent.items()))
+    return Report(
+        level=worst_severity((finding.level for finding in found), answered=bool(by_node)),
+        headline=_headline(by_node),
+        findings=found,
+        tables=_table(by_node),
+        code=tuple(_log_excerpt(node, log, args.lines) for node, log in by_node.items()),
+        next=(verbatim("/pve-cluster links"), verbatim("/pve-cluster corosync show")),
+        data={
+            "nodes": {
+                node: [_line_to_json(line, log) for line in log.lines[-args.lines :]] for node, log in by_node.items()
+            },
+            "silent": {node: why.render("en") for node, why in facts.log.silent.items()},
+        },
+    )
+
+
+def target_nodes(args: Args) -> tuple[NodeName, ...] | None:
+    return None if args.node is None else (args.node,)
+
+
+def _message_times(log: CorosyncLog) -> dict[int, list[int]]:
+    """When each message worth knowing was logged, by its place in `KNOWN`."""
+    found: dict[int, list[int]] = {}
+    for line in log.lines:
+        meant = match_corosync_message(line.text)
+        if meant and line not in log.routine:
+            found.setdefault(COROSYNC_MESSAGES.index(meant), []).append(line.at_us)
+    return dict(sorted(found.items()))
+
+
+def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
+    """The messages that tell of trouble; those of more than 7 days ago are notes."""
+    for node, log in by_node.items():
+        for index, at_us in _message_times(log).items():
+            each = COROSYNC_MESSAGES[index]
+            if each.level is not Severity.NOTE:
+                times = pluralize(len(at_us), en=("time", "times"), fr=("fois", "fois"))
+                said = OCCURRENCES.format(
+                    node=node, times=times, last=format_timestamp(max(at_us)), meaning=each.meaning
+                )
+                yield Finding(
+                    each.level if _is_recent(log, at_us) else Severity.NOTE, said.with_code(each.meaning.code), each.fix
+                )
+
+
+def _is_recent(log: CorosyncLog, at_us: list[int]) -> bool:
+    return log.asked_at_us - max(at_us) < _RECENT_US
+
+
+def _headline(by_node: Mapping[NodeName, CorosyncLog]) -> Text:
+    if not by_node:
+        return NO_RESPONSE
+    kinds = {
+        index
+        for log in by_node.values()
+        for index, at_us in _message_times(log).items()
+        if COROSYNC_MESSAGES[index].level is not Severity.NOTE and _is_recent(log, at_us)
+    }
+    messages = pluralize(
+        len(kinds), en=("kind of message", "kinds of messages"), fr=("sorte de message", "sortes de messages")
+    )
+    return TROUBLE.format(kinds=messages) if kinds else QUIET
+
+
+def _table(by_node: Mapping[NodeName, CorosyncLog]) -> tuple[Table, ...]:
+    rows = tuple(
+        (node, str(len(at_us)), format_timestamp(max(at_us)), COROSYNC_MESSAGES[index].meaning)
+        for node, log in by_node.items()
+        for index, at_us in _message_times(log).items()
+    )
+    return (Table((NODE, TIMES, LAST_TIME, MEANING), rows, TABLE_TITLE),) if rows else ()
+
+
+def _log_excerpt(node: NodeName, log: CorosyncLog, lines: int) -> CodeBlock:
+    shown = "\n".join(f"{format_timestamp(line.at_us)} {line.text}" for line in log.lines[-lines:])
+    told = pluralize(
+        min(lines, len(log.lines)), en=("last line", "last lines"), fr=("dernière ligne", "dernières lignes")
+    )
+    return CodeBlock(LAST.format(node=node, lines=told), shown or EMPTY)
+
+
+def _line_to_json(line: LogLine, log: CorosyncLog) -> Json:
+    meant = None if line in log.routine else match_corosync_message(line.text)
+    return {"at_us": line.at_us, "text": line.text, "meaning": meant.meaning.render("en") if meant else None}
+
+
+NOT_A_COUNT = Text(en="--lines takes a number from 1 to {most}", fr="--lines prend un nombre de 1 à {most}")
+NO_RESPONSE = Text(
+    en="No node answered: no log could be read", fr="Aucun nœud n'a répondu : aucun journal n'a pu être lu"
+)
+QUIET = Text(
+    en="No trouble in what could be read of corosync's log over the last 7 days",
+    fr="Aucune anomalie dans ce qui a pu être lu du journal de corosync sur les 7 derniers jours",
+)
+TROUBLE = Text(
+    en="corosync's log shows trouble: {kinds} to look at",
+    fr="Le journal de corosync montre des anomalies : {kinds} à regarder",
+)
+OCCURRENCES = Text(
+    en="{node}, {times}, last {last}: {meaning}", fr="{node}, {times}, la dernière le {last} : {meaning}"
+)
+NODE = Text(en="Node", fr="Nœud")
+TIMES = Text(en="Times", fr="Fois")
+LAST_TIME = Text(en="Last", fr="Dernière")
+MEANING = Text(en="Meaning", fr="Signification")
+TABLE_TITLE = Text(en="Known messages among the last 1000 lines", fr="Messages connus parmi les 1000 dernières lignes")
+LAST = Text(en="{node}: {lines}", fr="{node} : {lines}")
+EMPTY = Text(en="(nothing logged)", fr="(rien dans le journal)")

@@ -1,0 +1,121 @@
+"""A finding and what it rests on; whom it is about; and the order in which findings are told."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from bot.cluster.host.services import Service
+from bot.cluster.parsing.journal import LogLine
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, join_texts
+from bot.core.names import NodeName
+from bot.core.timeparse import format_timestamp
+
+ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
+# Code prefixes, from the whole cluster to guests, one node, and redundancy.
+_IMPACT = (
+    ("quorum.split-brain",),
+    ("quorum.lost", "quorum.blocked", "qdevice.vote-denied"),
+    ("ha.master-", "ha.service-", "ha.recovery-"),
+    ("quorum.no-margin",),
+    (
+        "node.offline",
+        "corosync.not-running",
+        "corosync.stopped",
+        "quorum.other-partition",
+        "pmxcfs.",
+        "disk.root-full",
+        "disk.inodes-full",
+    ),
+    ("quorum.", "qdevice.", "conf.", "link.", "network.", "service.", "disk.", "ha.lrm-", "node.member-unreachable"),
+)
+_PAST = ("link.flapping", "corosync.log-")
+_NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
+
+
+def with_evidence(finding: Finding, *evidence: Text) -> Finding:
+    """*finding* with what was seen, and where."""
+    if not evidence:
+        return finding
+    lines = (*evidence_of(finding.text), *evidence)
+    text = (WITH_EVIDENCE_LIST if len(lines) > 1 else WITH_EVIDENCE).format(
+        what=without_evidence(finding.text), seen=join_texts(lines, "\n• ")
+    )
+    return replace(finding, text=text.with_code(finding.code))
+
+
+def evidence_of(text: Text) -> tuple[Text, ...]:
+    """Return the lines that `seen` attached to *text*."""
+    lines = text.values.get("seen")
+    if "what" not in text.values or not isinstance(lines, Text):
+        return ()
+    return tuple(line for line in lines.values.values() if isinstance(line, Text))
+
+
+def log_evidence(node: NodeName, line: LogLine, meaning: Text | None = None) -> Text:
+    quote = LINE.format(node=node, at=format_timestamp(line.at_us), line=line.text.strip()[:200])
+    return EXPLAINED.format(quote=quote, meaning=meaning) if meaning else quote
+
+
+def unit_evidence(node: NodeName, unit: str, service: Service | None) -> list[Text]:
+    if service is None:
+        return []
+    values = {"load": service.load, "active": service.active, "result": service.result, "status": service.status}
+    return [BY_SYSTEMD.format(node=node, unit=unit, **values)]
+
+
+def without_evidence(text: Text) -> Text:
+    """What a finding says, without its evidence."""
+    what = text.values.get("what")
+    return without_evidence(what) if evidence_of(text) and isinstance(what, Text) else text
+
+
+def rank_findings(findings: Iterable[Finding]) -> tuple[Finding, ...]:
+    """Sort by level and impact, and drop duplicates. A future expiry ranks below every current outage."""
+    once = {(found.level, found.text.render("en")): found for found in findings}
+    return tuple(sorted(once.values(), key=_rank))
+
+
+def _rank(finding: Finding) -> tuple[int, int, int]:
+    codes = (finding.code, *symptom_codes(finding))
+    impact = next(
+        (rank for rank, kind in enumerate(_IMPACT) if any(code.startswith(kind) for code in codes)), len(_IMPACT)
+    )
+    level = Severity.WARNING if finding.code in _NOT_BROKEN_YET else finding.level
+    if finding.code.startswith(_PAST):
+        impact = len(_IMPACT) + 1
+    # A failure that has used up the margin puts the whole cluster at risk.
+    if "quorum.no-margin" in symptom_codes(finding):
+        level = Severity.BAD
+    return ORDER.index(level), impact, ORDER.index(finding.level)
+
+
+def symptom_codes(finding: Finding) -> tuple[str, ...]:
+    """Return the codes of the findings that were folded into *finding*."""
+    codes = without_evidence(finding.text).values.get("symptoms")
+    return codes if isinstance(codes, tuple) else ()
+
+
+def is_about(finding: Finding, node: NodeName) -> bool:
+    """Whether it names *node*: by itself, or in a list."""
+    return node in _mentioned_names(finding.text)
+
+
+def _mentioned_names(text: Text) -> set[str]:
+    found: set[str] = set()
+    for value in text.values.values():
+        found |= (
+            _mentioned_names(value) if isinstance(value, Text) else {word.strip(",:;·") for word in str(value).split()}
+        )
+    return found
+
+
+WITH_EVIDENCE = Text(en="{what}\nSeen: {seen}", fr="{what}\nVu : {seen}")
+WITH_EVIDENCE_LIST = Text(en="{what}\nSeen:\n• {seen}", fr="{what}\nVu :\n• {seen}")
+BY_SYSTEMD = Text(
+    en="{node}: systemd says of {unit} {load}, {active} (result {result}, last exit {status})",
+    fr="{node} : systemd dit de {unit} {load}, {active} (résultat {result}, dernière sortie {status})",
+)
+LINE = Text(en="{node}, {at}: “{line}”", fr="{node}, {at} : « {line} »")
+EXPLAINED = Text(en="{quote}: {meaning}", fr="{quote} : {meaning}")

@@ -1,0 +1,252 @@
+"""Health checks of each node: its daemons, their status updates, the root disk and pmxcfs errors."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TypeVar
+
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.ha.config import HaResources
+from bot.cluster.health.coverage import Reads
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import HA_UNITS, Daemons
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.units import SECOND_US
+
+T = TypeVar("T")
+STALE_S = 60  # pvestatd publishes every 10 s
+STARTUP_S = 120
+LOW_PERCENT, LOW_KIB, FULL_KIB = 90, 10 * 1024**2, 100 * 1024
+FULL_INODES = 100
+
+
+@dataclass(frozen=True)
+class NodeHealth:
+    """The checks that `status`, `nodes`, `diagnose` and the health watch share."""
+
+    members: PerNode[Members]
+    daemons: PerNode[Daemons]
+    metrics: PerNode[NodeMetrics]
+    disks: PerNode[RootDisk]
+    logs: PerNode[PmxcfsLog]
+    clocks: PerNode[Clock]
+    inodes: PerNode[RootInodes]
+
+    @property
+    def reads(self) -> Reads:
+        return {
+            "daemons": (self.daemons,),
+            "metrics": (self.metrics, self.clocks),
+            "disk": (self.disks,),
+            "inodes": (self.inodes,),
+            "pmxcfs": (self.logs,),
+        }
+
+    @property
+    def unavailable(self) -> frozenset[NodeName]:
+        """Nodes whose /etc/pve cannot be read. That is reported separately, and explains their other failed reads."""
+        return frozenset({*self.members.silent, *(n for n, m in self.members.by_node.items() if not m.mounted)})
+
+    def from_mounted(self, fact: PerNode[T]) -> PerNode[T]:
+        """Drop answers read from an empty /etc/pve, where a missing file does not mean that nothing is configured."""
+        unavailable = self.unavailable
+        return PerNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.silent)
+
+    def findings(self, resources: PerNode[HaResources] = NOT_QUERIED) -> Iterator[Finding]:
+        """The HA daemons count only on nodes that see HA *resources*: clusters without any often disable them."""
+        for node in sorted({*self.members.by_node, *self.members.silent}):
+            yield from self._check_storage(node)
+            if node in self.unavailable:
+                continue
+            uses_ha = node in resources.by_node and bool(resources.by_node[node].by_sid)
+            stopped = dict(self._check_daemons(node, uses_ha=uses_ha))
+            yield from stopped.values()
+            if "pvestatd" not in stopped:
+                yield from self._check_metrics(node)
+            yield from self._check_log(node)
+
+    def _check_storage(self, node: NodeName) -> Iterator[Finding]:
+        disk, log = self.disks.by_node.get(node), self.logs.by_node.get(node)
+        failure = log.write_failure if log and node not in self.unavailable else None
+        usage = {"node": node, "percent": disk.used_percent, "mib": disk.available_kib // 1024} if disk else {}
+        if disk and disk.available_kib < FULL_KIB:
+            text = DISK_FULL.format(**usage)
+            if failure:
+                text = WITH_LOG.format(node=node, finding=text, line=failure.text[:200]).with_code(text.code)
+            yield Finding(Severity.BAD, text, FREE_AND_RESTART.format(node=node))
+            return
+        if failure:
+            yield Finding(
+                Severity.BAD, WRITE_FAILED.format(node=node, line=failure.text[:200]), CHECK_DISK.format(node=node)
+            )
+        if disk and disk.used_percent >= LOW_PERCENT and disk.available_kib < LOW_KIB:
+            yield Finding(Severity.WARNING, DISK_LOW.format(**usage), FREE.format(node=node))
+        yield from self._check_inodes(node)
+
+    def _check_inodes(self, node: NodeName) -> Iterator[Finding]:
+        inodes = self.inodes.by_node.get(node)
+        if inodes is None or not inodes.total:
+            return
+        usage, fix = {"node": node, "free": inodes.available, "total": inodes.total}, FREE_INODES.format(node=node)
+        if inodes.available < FULL_INODES:
+            yield Finding(Severity.BAD, INODES_FULL.format(**usage), fix)
+        elif 100 * (inodes.total - inodes.available) >= LOW_PERCENT * inodes.total:
+            yield Finding(Severity.WARNING, INODES_LOW.format(**usage), fix)
+
+    def _check_daemons(self, node: NodeName, *, uses_ha: bool) -> Iterator[tuple[str, Finding]]:
+        daemons = self.daemons.by_node.get(node)
+        for unit, service in daemons.by_name.items() if daemons else ():
+            if service.is_running or service.is_changing or (unit in HA_UNITS and not uses_ha):
+                continue
+            level, impact = IMPACT[unit]
+            state = f"{service.active}, {service.result} {service.status}" if service.failed else service.active
+            text = DAEMON_DOWN.format(node=node, unit=unit, state=state, impact=impact)
+            fix = UNMASK if service.load == "masked" else RESTART_PVESTATD if unit == "pvestatd" else START
+            yield unit, Finding(level, text, fix.format(node=node, unit=unit))
+
+    def _check_metrics(self, node: NodeName) -> Iterator[Finding]:
+        metrics, clock, log = (
+            self.metrics.by_node.get(node),
+            self.clocks.by_node.get(node),
+            self.logs.by_node.get(node),
+        )
+        if metrics is None or clock is None:
+            return
+        now_us = metrics.asked_at_us + clock.offset_us
+        updated_s = metrics.updated_s.get(self.members.by_node[node].me)
+        fix = RESTART_PVESTATD.format(node=node)
+        if updated_s is None:
+            # .rrd is kept in memory, so it is empty after a boot, a join or a restart of pmxcfs.
+            if not (log and now_us - log.started_us < STARTUP_S * SECOND_US):
+                yield Finding(Severity.WARNING, METRICS_MISSING.format(node=node, impact=NO_STATUS), fix)
+        elif (age_s := now_us // SECOND_US - updated_s) > STALE_S:
+            yield Finding(Severity.WARNING, METRICS_STALE.format(node=node, seconds=age_s, impact=NO_STATUS), fix)
+
+    def _check_log(self, node: NodeName) -> Iterator[Finding]:
+        log, clock, members = self.logs.by_node.get(node), self.clocks.by_node.get(node), self.members.by_node[node]
+        # Without quorum pmxcfs keeps logging errors, and the quorum findings name their cause.
+        if log is None or log.write_failure or not members.quorate:
+            return
+        if line := log.unresolved_error(log.asked_at_us + (clock.offset_us if clock else 0)):
+            yield Finding(
+                Severity.WARNING, PMXCFS_ERROR.format(node=node, line=line.text[:200]), READ_LOG.format(node=node)
+            )
+
+
+DISK_FULL = Text(
+    code="disk.root-full",
+    en="The root disk of {node} is full ({percent}% used, {mib} MiB free)",
+    fr="Le disque racine de {node} est plein ({percent} % utilisés, {mib} Mio libres)",
+)
+DISK_LOW = Text(
+    code="disk.root-low",
+    en="The root disk of {node} is low on space ({percent}% used, {mib} MiB free)",
+    fr="Le disque racine de {node} manque d'espace ({percent} % utilisés, {mib} Mio libres)",
+)
+INODES_FULL = Text(
+    code="disk.inodes-full",
+    en="The root disk of {node} has run out of inodes for new files ({free} of {total} free)",
+    fr="Le disque racine de {node} n'a plus d'inodes pour de nouveaux fichiers (libres : {free} sur {total})",
+)
+INODES_LOW = Text(
+    code="disk.inodes-low",
+    en="The root disk of {node} is low on inodes ({free} of {total} free)",
+    fr="Le disque racine de {node} manque d'inodes (libres : {free} sur {total})",
+)
+FREE_INODES = Text(
+    en="Delete unneeded files on {node}; du -x --inodes --max-depth=3 / | sort -n shows where most files are. "
+    "If /etc/pve is not writable afterwards: systemctl restart pve-cluster",
+    fr="Supprimez des fichiers inutiles sur {node} ; du -x --inodes --max-depth=3 / | sort -n montre où ils s'accumulent. "
+    "Si /etc/pve refuse ensuite les écritures : systemctl restart pve-cluster",
+)
+WITH_LOG = Text(en="{finding}. pmxcfs cannot write: “{line}”", fr="{finding}. pmxcfs ne peut plus écrire : « {line} »")
+FREE = Text(
+    en="Free space on {node}. To find large directories: du -xh --max-depth=3 / | sort -h",
+    fr="Libérez de l'espace sur {node}. Pour trouver les gros répertoires : du -xh --max-depth=3 / | sort -h",
+)
+FREE_AND_RESTART = Text(
+    en="Free space on {node}, then run systemctl restart pve-cluster: after one failed write, pmxcfs rejects all writes",
+    fr="Libérez de l'espace sur {node}, puis lancez systemctl restart pve-cluster : après un échec d'écriture, pmxcfs "
+    "refuse toute écriture",
+)
+WRITE_FAILED = Text(
+    code="pmxcfs.write-failed",
+    en="pmxcfs on {node} could not write its database and rejects all writes until it is restarted: “{line}”",
+    fr="pmxcfs sur {node} n'a pas pu écrire dans sa base et refuse toute écriture jusqu'à son redémarrage : « {line} »",
+)
+CHECK_DISK = Text(
+    en="On {node}, check for free space and disk errors (df /; df -i /; journalctl -k), then run systemctl restart pve-cluster",
+    fr="Sur {node}, vérifiez l'espace libre et les erreurs de disque (df / ; df -i / ; journalctl -k), puis lancez "
+    "systemctl restart pve-cluster",
+)
+PMXCFS_ERROR = Text(
+    code="pmxcfs.critical-error",
+    en="pmxcfs on {node} logged a critical error and no recovery since: “{line}”",
+    fr="pmxcfs sur {node} a signalé une erreur critique, sans rétablissement depuis : « {line} »",
+)
+READ_LOG = Text(
+    en="On {node}: journalctl -u pve-cluster. If the error persists: systemctl restart pve-cluster",
+    fr="Sur {node} : journalctl -u pve-cluster. Si l'erreur persiste : systemctl restart pve-cluster",
+)
+DAEMON_DOWN = Text(
+    code="service.not-running",
+    en="{unit} is not running on {node} ({state}): {impact}",
+    fr="{unit} ne tourne pas sur {node} ({state}) : {impact}",
+)
+METRICS_STALE = Text(
+    code="service.pvestatd-stale",
+    en="pvestatd on {node} has published no status for {seconds} s: {impact}",
+    fr="pvestatd sur {node} n'a publié aucun état depuis {seconds} s : {impact}",
+)
+METRICS_MISSING = Text(
+    code="service.pvestatd-no-status",
+    en="pvestatd on {node} has published no recent status: {impact}",
+    fr="pvestatd sur {node} n'a publié aucun état récent : {impact}",
+)
+START = Text(
+    en="On {node}: journalctl -u {unit}; systemctl start {unit}",
+    fr="Sur {node} : journalctl -u {unit} ; systemctl start {unit}",
+)
+UNMASK = Text(
+    en="On {node}: systemctl unmask {unit}; systemctl start {unit}",
+    fr="Sur {node} : systemctl unmask {unit} ; systemctl start {unit}",
+)
+RESTART_PVESTATD = Text(
+    en="On {node}: systemctl restart pvestatd. If it stalls again, look for a storage that hangs: pvesm status",
+    fr="Sur {node} : systemctl restart pvestatd. S'il se bloque à nouveau, cherchez un stockage qui ne répond pas : pvesm status",
+)
+NO_STATUS = Text(
+    en="the web interface shows old values, then a grey question mark. Guests keep running",
+    fr="l'interface web affiche d'anciennes valeurs, puis un point d'interrogation gris. Les machines continuent de tourner",
+)
+NO_HA = Text(en="HA cannot manage guests on this node", fr="la HA ne peut pas gérer de machines sur ce nœud")
+IMPACT = {
+    "pvestatd": (Severity.WARNING, NO_STATUS),
+    "pvedaemon": (
+        Severity.BAD,
+        Text(en="web logins and API tasks fail", fr="les connexions web et les tâches de l'API échouent"),
+    ),
+    "pveproxy": (
+        Severity.BAD,
+        Text(en="the web interface and the API are down", fr="l'interface web et l'API sont indisponibles"),
+    ),
+    "pvescheduler": (
+        Severity.WARNING,
+        Text(
+            en="scheduled backups and replication do not start",
+            fr="les sauvegardes et réplications planifiées ne démarrent pas",
+        ),
+    ),
+    "pve-ha-crm": (
+        Severity.WARNING,
+        Text(en="this node cannot be the HA master", fr="ce nœud ne peut pas être le maître HA"),
+    ),
+    "pve-ha-lrm": (Severity.WARNING, NO_HA),
+    "watchdog-mux": (Severity.WARNING, NO_HA),
+}

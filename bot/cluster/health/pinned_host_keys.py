@@ -1,0 +1,51 @@
+"""The SSH host key that the other members expect from a node, and whether the node still has it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.cluster.host.ssh_keys import HostKeys, parse_key
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Severity
+from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+class PinnedHostKeys:
+    """If this file exists, members trust no other key for the node (pve-cluster 9.1.6, src/PVE/SSHInfo.pm)."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/local/ssh_known_hosts")
+
+    blobs: frozenset[str] = frozenset()
+    exists: bool = True
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and "No such file or directory" in output.stderr:
+            return cls(exists=False)
+        keys = [key for line in output.stdout.splitlines() if (key := parse_key(line.partition(" ")[2]))]
+        if output.exit != 0 or (output.stdout.strip() and not keys):
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(frozenset(key.blob for key in keys))
+
+
+def stale_keys(views: ClusterViews, pinned: PerNode[PinnedHostKeys], actual: PerNode[HostKeys]) -> Iterator[Finding]:
+    """Check quorate members only: any other node may have an outdated /etc/pve, and cannot update it."""
+    for node, view in views.ring.items():
+        pin, own = pinned.by_node.get(node), actual.by_node.get(node)
+        if view.quorate and pin and pin.exists and own and own.keys and pin.blobs.isdisjoint(k.blob for k in own.keys):
+            yield Finding(Severity.WARNING, STALE.format(node=node), UPDATE.format(node=node))
+
+
+STALE = Text(
+    code="ssh.pinned-host-key-stale",
+    en="The SSH host key of {node} is not in /etc/pve/nodes/{node}/ssh_known_hosts: migration and replication to {node} fail",
+    fr="La clé d'hôte SSH de {node} est absente de /etc/pve/nodes/{node}/ssh_known_hosts : la migration et la réplication "
+    "vers {node} échouent",
+)
+UPDATE = Text(
+    en="Publish the current key: /pve-cluster certs update --node {node}",
+    fr="Publiez la clé actuelle : /pve-cluster certs update --node {node}",
+)

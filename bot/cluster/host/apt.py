@@ -1,0 +1,112 @@
+"""What apt would do with one package on a host, and what is in its way: looked at, nothing is changed (apt-get(8), --simulate)."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Self
+
+from bot.core.action import CommandResult, ParseError
+
+LOCK_S = 60
+# Never takes a package away, never renews one that is there, never asks, keeps the files that an administrator changed.
+INSTALL = ("--no-remove", "--no-upgrade", "--no-install-recommends", "install")
+_RUN = (
+    *("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y"),
+    *("-o", f"DPkg::Lock::Timeout={LOCK_S}", "-o", "Dpkg::Options::=--force-confold", "-o", "Dpkg::Use-Pty=0"),
+)
+# `check` alone takes the lock of dpkg for a moment, and sees a dpkg that was interrupted; a simulation does neither.
+_SCRIPT = """code=0
+dpkg-query --show --showformat='half: ${Package} is ${db:Status-Status}\n' | grep -E ' is (half-.*|unpacked)$'
+apt-get -qq check >/dev/null || code=$?
+apt-get -q -s -y "$@" || code=$?
+exit "$code"
+"""
+NAME = "apt-trial"
+_LINE = re.compile(r"(Inst|Conf|Remv) (\S+)(?: \[(.*?)\])?(?: \((\S+).*\))?.*")
+_LOCK = re.compile(r"\block\b")
+_HALF = "half: "
+
+
+class AptObstacle(StrEnum):
+    """*locked*: another apt or dpkg runs, which passes. *unfinished*: one was interrupted, or a package is half there."""
+
+    NONE = ""
+    LOCKED = "locked"
+    UNFINISHED = "unfinished"
+    UNKNOWN = "unknown package"
+    OTHER = "other"
+
+
+@dataclass(frozen=True)
+class AptTrial:
+    """*fresh*: what would come, "name version". *renewed*: what is there and would come newer. *removed*: what would go.
+
+    *said*: the words of what is in the way.
+    """
+
+    fresh: tuple[str, ...] = ()
+    renewed: tuple[str, ...] = ()
+    removed: tuple[str, ...] = ()
+    obstacle: AptObstacle = AptObstacle.NONE
+    said: str = ""
+
+    @staticmethod
+    def argv(*words: str) -> tuple[str, ...]:
+        return ("sh", "-c", _SCRIPT, NAME, *words)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.truncated or output.exit not in {0, 100}:  # 100: of any error (apt-get(8))
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        lines = output.stdout.splitlines()
+        half = [line.removeprefix(_HALF) for line in lines if line.startswith(_HALF)]
+        found = [
+            _parse_line(number, line) for number, line in enumerate(lines, 1) if line[:5] in {"Inst ", "Conf ", "Remv "}
+        ]
+        errors = [line.strip() for line in output.stderr.splitlines() if line.startswith(("E:", "dpkg: error"))]
+        obstacle, said = _classify_errors(errors, half, output.exit)
+        return cls(
+            tuple(f"{name} {new}" for verb, name, old, new in found if verb == "Inst" and not old),
+            tuple(name for verb, name, old, _ in found if verb == "Inst" and old),
+            tuple(name for verb, name, _, _ in found if verb == "Remv"),
+            obstacle,
+            said,
+        )
+
+    @property
+    def can_proceed(self) -> bool:
+        """Whether nothing is in the way; a lock passes, and is waited for."""
+        return self.obstacle in {AptObstacle.NONE, AptObstacle.LOCKED}
+
+
+def install_argv(package: str) -> tuple[str, ...]:
+    """Waits `LOCK_S` for another apt."""
+    return (*_RUN, *INSTALL, package)
+
+
+def remove_argv(package: str) -> tuple[str, ...]:
+    """Its settings and what it keeps stay."""
+    return (*_RUN, "remove", package)
+
+
+def _parse_line(number: int, line: str) -> tuple[str, str, str, str]:
+    found = _LINE.fullmatch(line)
+    if found is None:
+        raise ParseError(f"line {number}: {line[:200]!r}")
+    verb, name, old, new = found.groups()
+    return verb, name, old or "", new or ""
+
+
+def _classify_errors(errors: list[str], half: list[str], code: int) -> tuple[AptObstacle, str]:
+    text = " ".join(errors)[:300]
+    if "dpkg was interrupted" in text:
+        return AptObstacle.UNFINISHED, text
+    if half:
+        return AptObstacle.UNFINISHED, ", ".join(half)[:300]
+    if "Unable to locate package" in text or "no installation candidate" in text:
+        return AptObstacle.UNKNOWN, text
+    if errors and all(_LOCK.search(line) for line in errors):
+        return AptObstacle.LOCKED, text
+    return (AptObstacle.OTHER if code else AptObstacle.NONE), text

@@ -1,0 +1,60 @@
+"""How bonds of network cards spread their traffic: the kernel's own word for it, below /sys/class/net."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, field
+from typing import Self
+
+from bot.core.action import CommandResult, ParseError
+
+_FOLDER, _FILE = "/sys/class/net/", "/bonding/mode"
+_RATE_FILE = "/bonding/lacp_rate"
+_ABSENT = "No such file or directory"
+
+
+@dataclass(frozen=True)
+class Bonds:
+    """*modes*: `active-backup`, `802.3ad`, `balance-rr`…, by interface; none of an interface that is no bond."""
+
+    modes: Mapping[str, str] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(interfaces: Iterable[str]) -> tuple[str, ...]:
+        return ("grep", "-H", ".", *(f"{_FOLDER}{name}{_FILE}" for name in interfaces))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls(_parse_options(output, _FILE))
+
+
+@dataclass(frozen=True)
+class LacpRates:
+    """The LACP rate of 802.3ad bonds, `slow` or `fast`, by interface."""
+
+    rates: Mapping[str, str] = field(default_factory=dict)
+
+    @staticmethod
+    def argv(interfaces: Iterable[str]) -> tuple[str, ...]:
+        return ("grep", "-H", ".", *(f"{_FOLDER}{name}{_RATE_FILE}" for name in interfaces))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls(_parse_options(output, _RATE_FILE))
+
+
+def _parse_options(output: CommandResult, file: str) -> dict[str, str]:
+    # 2: one of the files is not there (grep(1)): no bond.
+    missing = all(line.endswith(_ABSENT) for line in output.stderr.splitlines())
+    if output.exit not in {0, 2} or output.truncated or not missing or (output.exit == 2 and not output.stderr):
+        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+    return dict(_parse_option(number, line, file) for number, line in enumerate(output.stdout.splitlines(), 1))
+
+
+def _parse_option(number: int, line: str, file: str) -> tuple[str, str]:
+    """`/sys/class/net/bond0/bonding/mode:balance-rr 0`, `…/lacp_rate:slow 0` (drivers/net/bonding/bond_sysfs.c)."""
+    name, found, said = line.removeprefix(_FOLDER).partition(f"{file}:")
+    mode, _, code = said.partition(" ")
+    if not line.startswith(_FOLDER) or not found or not mode or not code.isdecimal():
+        raise ParseError(f"line {number}: {line[:200]!r}")
+    return name, mode

@@ -1,0 +1,80 @@
+"""MERGED
+
+What a node makes of other nodes' names: the answer of `getent hosts NAME…`.
+
+What a node's own host name resolves to there: the answer of `hostname -i`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from ipaddress import ip_address
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+
+@dataclass(frozen=True)
+class KnownNames:
+    """Addresses by name, in lower case, whole and by its first label. A name that nobody knows is not in it."""
+
+    by_name: Mapping[str, tuple[str, ...]]
+
+    @staticmethod
+    def argv(names: Iterable[str]) -> tuple[str, ...]:
+        return ("getent", "hosts", *names)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        # 2: one of the names is not known (getent(1)).
+        if output.exit not in {0, 2}:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        found: dict[str, tuple[str, ...]] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            address, *names = _split_hosts_line(number, line)
+            for name in {each for full in names for each in (full.lower(), full.lower().partition(".")[0])}:
+                found[name] = (*found.get(name, ()), address)
+        return cls(found)
+
+    def lookup(self, name: str) -> tuple[str, ...]:
+        return self.by_name.get(name.lower(), ())
+
+
+def _split_hosts_line(number: int, line: str) -> list[str]:
+    words = line.split()
+    try:
+        ip_address(words[0])
+    except (IndexError, ValueError) as error:
+        raise ParseError(f"line {number}: {line[:200]!r}") from error
+    return words
+
+
+@dataclass(frozen=True)
+class OwnName:
+    """*addresses*: in the resolver's order; empty: the name does not resolve."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("hostname", "-i")
+
+    addresses: tuple[str, ...]
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and output.stderr.startswith("hostname: "):
+            return cls(())
+        if output.exit != 0 or not output.stdout.strip():
+            raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+        # %: an address of one link alone comes with its interface.
+        return cls(tuple(dict.fromkeys(_parse_address(word.partition("%")[0]) for word in output.stdout.split())))
+
+    @property
+    def address(self) -> str | None:
+        """The one that Proxmox VE takes: the first that is no loopback's (Network.pm, get_ip_from_hostname)."""
+        return next((each for each in self.addresses if not ip_address(each).is_loopback), None)
+
+
+def _parse_address(word: str) -> str:
+    try:
+        return str(ip_address(word))
+    except ValueError as error:
+        raise ParseError(f"line 1: {word[:200]!r}") from error

@@ -1,0 +1,78 @@
+"""Which Proxmox VE, corosync and kernel a node runs, and since when it is up: all without the start of Perl."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+_INSTALLED = re.compile(r"^Status: \S+ ok installed$", re.MULTILINE)
+_PACKAGE = re.compile(r"^Version: ([0-9][\w.:~+-]*)$", re.MULTILINE)
+_COROSYNC = re.compile(r"Corosync Cluster Engine, version '([^']+)'")
+_UPTIME = re.compile(r"(\d{1,12})\.\d+ \d+\.\d+")
+
+
+def _first_line(output: CommandResult) -> str:
+    if output.exit != 0:
+        raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+    return output.stdout.strip().split("\n", 1)[0]
+
+
+def _match_first_line(pattern: re.Pattern[str], output: CommandResult) -> re.Match[str]:
+    line = _first_line(output)
+    found = pattern.match(line)
+    if found is None:
+        raise ParseError(f"line 1: {line[:200]!r}")
+    return found
+
+
+@dataclass(frozen=True)
+class PveVersion:
+    """The version of the package pve-manager, which is the one that `pveversion` prints."""
+
+    ARGV: ClassVar = ("dpkg-query", "--status", "pve-manager")
+
+    version: str
+
+    @property
+    def release(self) -> tuple[int, ...]:
+        """9 and 1 of 9.1.4: what comes after them mends, and changes nothing else."""
+        return tuple(map(int, re.findall(r"\d+", self.version)[:2]))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        found = _PACKAGE.search(output.stdout)
+        if output.exit != 0 or found is None or not _INSTALLED.search(output.stdout):
+            raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
+        return cls(found[1])
+
+
+@dataclass(frozen=True)
+class CorosyncVersion:
+    ARGV: ClassVar = ("corosync", "-v")
+
+    version: str
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls(_match_first_line(_COROSYNC, output)[1])
+
+
+@dataclass(frozen=True)
+class Booted:
+    """The kernel that runs, and for how long."""
+
+    ARGV: ClassVar = ("cat", "/proc/uptime", "/proc/sys/kernel/osrelease")
+
+    uptime_s: int
+    kernel: str
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        uptime = _match_first_line(_UPTIME, output)
+        kernel = output.stdout.strip().split("\n")[1:]
+        if len(kernel) != 1:
+            raise ParseError(f"line 2: {' '.join(kernel)[:200]!r}")
+        return cls(int(uptime[1]), kernel[0].strip())

@@ -1,0 +1,113 @@
+"""MERGED
+
+The address of a link as it is typed, and the links that a command names: link0 to link7.
+
+The number of a link as it is typed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, fields
+from ipaddress import IPv4Address, IPv6Address, ip_address
+from typing import Any, Self
+
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+
+MAX_LINKS = 8  # Corosync.pm: link0 to link7
+HIGHEST_PRIORITY = 255
+IpAddress = IPv4Address | IPv6Address
+
+
+class LinkAddress(str):
+    """`IP`, `IP,priority=N` or `address=IP,priority=N`, kept as it was typed: pvecm reads it so (Corosync.pm).
+
+    Raise `Refused` if it is none of these; a host name is none, for corosync would ask the resolver for it at each start.
+    """
+
+    ip: IpAddress
+    priority: int | None
+
+    def __new__(cls, word: str) -> Self:
+        address, *more = word.split(",")
+        self = super().__new__(cls, word)
+        self.ip = _parse_ip(address.removeprefix("address="))
+        self.priority = _parse_priority(more)
+        return self
+
+    @property
+    def address(self) -> str:
+        """As the node's own tools and corosync.conf write it."""
+        return str(self.ip)
+
+
+@dataclass(frozen=True, kw_only=True)
+class NodeLinkArgs:
+    """Among the arguments of what makes *node* a member: on which links it is one."""
+
+    node: NodeName
+    link0: LinkAddress | None = None
+    link1: LinkAddress | None = None
+    link2: LinkAddress | None = None
+    link3: LinkAddress | None = None
+    link4: LinkAddress | None = None
+    link5: LinkAddress | None = None
+    link6: LinkAddress | None = None
+    link7: LinkAddress | None = None
+
+
+def links_from_args(args: Any) -> Mapping[int, LinkAddress]:
+    """The links that *args*, which has some of the fields link0 to link7, gives, by number."""
+    known = {field.name for field in fields(args)}
+    named = {number: getattr(args, f"link{number}") for number in range(MAX_LINKS) if f"link{number}" in known}
+    return {number: link for number, link in named.items() if link is not None}
+
+
+def _parse_ip(word: str) -> IpAddress:
+    try:
+        found = ip_address(word)
+    except ValueError:
+        raise UserError(NO_ADDRESS.format(word=truncate(word))) from None
+    if isinstance(found, IPv6Address) and found.scope_id:
+        raise UserError(NO_ADDRESS.format(word=truncate(word)))
+    return found
+
+
+def _parse_priority(more: list[str]) -> int | None:
+    if not more:
+        return None
+    name, _, digits = ",".join(more).partition("=")
+    if name != "priority" or not (digits.isascii() and digits.isdecimal() and len(digits) <= len("255")):
+        raise UserError(NO_PRIORITY.format(word=truncate(",".join(more))))
+    if int(digits) > HIGHEST_PRIORITY:
+        raise UserError(NO_PRIORITY.format(word=truncate(",".join(more))))
+    return int(digits)
+
+
+NO_ADDRESS = Text(
+    en="“{word}” is not an IP address. A link takes an address, as in 10.0.1.11 or 10.0.1.11,priority=20: a host name may "
+    "come to mean another one later",
+    fr="« {word} » n'est pas une adresse IP. Un lien prend une adresse, comme 10.0.1.11 ou 10.0.1.11,priority=20 : un nom "
+    "d'hôte peut en désigner une autre plus tard",
+)
+NO_PRIORITY = Text(
+    en="“{word}” is not the priority of a link: priority=0 to priority=255, and the higher one carries the traffic",
+    fr="« {word} » n'est pas la priorité d'un lien : priority=0 à priority=255, et la plus haute porte le trafic",
+)
+
+
+class LinkNumber(int):
+    """0 to 7. Raise `Refused` if *word* is anything else."""
+
+    SHOWN = "N"
+
+    def __new__(cls, word: str) -> Self:
+        if not (len(word) == 1 and word.isascii() and word.isdecimal() and int(word) < MAX_LINKS):
+            raise UserError(NOT_A_LINK.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+NOT_A_LINK = Text(
+    en="“{word}” is not the number of a link: 0 to 7", fr="« {word} » n'est pas le numéro d'un lien : de 0 à 7"
+)

@@ -1,0 +1,406 @@
+"""MERGED
+
+Links that are down between many nodes for one reason: between all of them, or between some and all others. Pure.
+
+Links that are up, but slow, narrow or unsteady. Pure.
+
+What is wrong with the links: nodes that nobody reaches, links that are down, slow, narrow or unsteady.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass, replace
+
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.links.state import (
+    MIN_MTU_V4,
+    MIN_MTU_V6,
+    SLOW_US,
+    TOO_SLOW_US,
+    LinkFacts,
+    LinkPair,
+    isolated_nodes,
+    most_common_mtus,
+    stopped_nodes,
+)
+from bot.cluster.parsing.results import no_answer_finding
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, pluralize
+from bot.core.names import NodeName
+
+# Of so many each connection is told. By the nodes of the cluster, and not by what is down: the watch knows a thing by how it is told.
+MAX_UNGROUPED_NODES = 4
+Partition = frozenset[NodeName]
+
+
+@dataclass(frozen=True)
+class Outage:
+    """*nodes* reach none of *others* over *link*; neither are named where no two nodes reach each other."""
+
+    link: int
+    pairs: tuple[LinkPair, ...]
+    nodes: Partition = frozenset()
+    others: Partition = frozenset()
+
+
+def find_outages(found: tuple[LinkPair, ...], lost: Collection[NodeName]) -> Iterator[Outage]:
+    """*lost*: the nodes that nobody reaches, of which something else is told."""
+    if len(_node_names(found)) <= MAX_UNGROUPED_NODES:
+        return
+    for link in sorted({pair.link for pair in found}):
+        here = tuple(pair for pair in found if pair.link == link and not {pair.a, pair.b} & {*lost})
+        islands = _find_partitions(here)
+        if here and len(islands) == len(_node_names(here)):
+            yield Outage(link, here)
+            continue
+        for island in islands[1:]:
+            between = tuple(pair for pair in here if (pair.a in island) is not (pair.b in island))
+            yield Outage(link, between, island, _node_names(here) - island)
+
+
+def outage_finding(outage: Outage, carried: Collection[tuple[NodeName, NodeName]]) -> Finding:
+    """*carried*: the nodes that any link connects, two by two."""
+    is_carried = all((pair.a, pair.b) in carried for pair in outage.pairs)
+    said, fix = _outage_texts(outage, is_carried=is_carried)
+    return Finding(Severity.WARNING if is_carried else Severity.BAD, said.format(link=outage.link), fix)
+
+
+def _outage_texts(outage: Outage, *, is_carried: bool) -> tuple[Text, Text]:
+    match sorted(outage.nodes):
+        case []:
+            return DOWN_EVERYWHERE if is_carried else CUT_EVERYWHERE, EVERYWHERE_FIX
+        case [node]:
+            return (DOWN_ON_NODE if is_carried else CUT_ON_NODE).format(node=node), DOWN_ON_NODE_FIX.format(node=node)
+        case nodes:
+            sides = {"nodes": ", ".join(nodes), "others": ", ".join(sorted(outage.others))}
+            return (PARTITIONED if is_carried else PARTITIONED_CUT).format(**sides), PARTITIONED_FIX
+
+
+def _node_names(pairs: tuple[LinkPair, ...]) -> Partition:
+    return frozenset(name for pair in pairs for name in (pair.a, pair.b))
+
+
+def _find_partitions(pairs: tuple[LinkPair, ...]) -> list[Partition]:
+    """The nodes that reach each other, maybe over others, the most first. What nobody could say counts as connected."""
+    islands = [frozenset({name}) for name in _node_names(pairs)]
+    for pair in pairs:
+        if pair.connected is not False or pair.one_sided:
+            joined = [island for island in islands if island & {pair.a, pair.b}]
+            islands = [*(island for island in islands if island not in joined), frozenset().union(*joined)]
+    return sorted(islands, key=lambda island: (-len(island), min(island)))
+
+
+DOWN_EVERYWHERE = Text(
+    code="link.down-everywhere",
+    en="Link {link} is down between all nodes; another link carries the traffic",
+    fr="Le lien {link} est coupé entre tous les nœuds ; un autre porte le trafic",
+)
+CUT_EVERYWHERE = Text(
+    code="link.down-everywhere-no-fallback",
+    en="Link {link} is down between all nodes, and no other link connects them all",
+    fr="Le lien {link} est coupé entre tous les nœuds, et aucun autre ne les relie tous",
+)
+EVERYWHERE_FIX = Text(
+    en="Check the switch of that network first, then the firewall of the nodes (UDP 5405 + link number)",
+    fr="Vérifiez d'abord le commutateur de ce réseau, puis le pare-feu des nœuds (UDP 5405 + numéro du lien)",
+)
+DOWN_ON_NODE = Text(
+    code="link.down-on-node",
+    en="Link {link} of {node} is down to all other nodes; another link carries the traffic",
+    fr="Le lien {link} de {node} est coupé vers tous les autres nœuds ; un autre porte le trafic",
+)
+CUT_ON_NODE = Text(
+    code="link.down-on-node-no-fallback",
+    en="Link {link} of {node} is down to all other nodes, and no other link connects it to all of them",
+    fr="Le lien {link} de {node} est coupé vers tous les autres nœuds, et aucun autre ne le relie à tous",
+)
+DOWN_ON_NODE_FIX = Text(
+    en="Check the cable of {node} on that network, its port on the switch and its firewall (UDP 5405 + link number)",
+    fr="Vérifiez le câble de {node} sur ce réseau, son port du commutateur et son pare-feu (UDP 5405 + numéro du lien)",
+)
+PARTITIONED = Text(
+    code="link.partitioned",
+    en="Link {link} is cut between {nodes} and {others}; another link carries the traffic",
+    fr="Le lien {link} est coupé entre {nodes} et {others} ; un autre porte le trafic",
+)
+PARTITIONED_CUT = Text(
+    code="link.partitioned-no-fallback",
+    en="Link {link} is cut between {nodes} and {others}, and no other link connects them all",
+    fr="Le lien {link} est coupé entre {nodes} et {others}, et aucun autre ne les relie tous",
+)
+PARTITIONED_FIX = Text(
+    en="Check what is between the two on that network: the line between their switches, a router, a firewall (UDP 5405 + link number)",
+    fr="Vérifiez ce qui sépare les deux sur ce réseau : la liaison entre leurs commutateurs, un routeur, un pare-feu (UDP 5405 + numéro du lien)",
+)
+
+
+_MTU_MARGIN = 100
+_MAX_OVERHEAD = 200  # IP, UDP, knet and crypto headers; 103 bytes with Proxmox VE's defaults
+_DISCOVERY_PINGS = 60  # about 50 s with the default token; on a healthy path discovery takes under a second
+MAX_UNGROUPED_PAIRS = 3  # so many connections of a link are told one by one
+
+
+@dataclass(frozen=True)
+class QualityIssue:
+    """*size*: of the same kind the greater one is worse."""
+
+    pair: LinkPair
+    size: int
+    finding: Finding
+
+
+def find_quality_issues(found: tuple[LinkPair, ...]) -> tuple[QualityIssue, ...]:
+    mtus = most_common_mtus(found)
+    return tuple(flaw for pair in found for flaw in _check_pair(pair, mtus.get(pair.link, 0)))
+
+
+def check_quality(found: tuple[LinkPair, ...]) -> Iterator[Finding]:
+    """Of what many connections of one link have in common, the worst."""
+    alike: dict[tuple[int, str], list[QualityIssue]] = {}
+    for flaw in find_quality_issues(found):
+        alike.setdefault((flaw.pair.link, flaw.finding.code), []).append(flaw)
+    for (link, code), some in alike.items():
+        if len(some) <= (1 if code in {MTU_STALLED.code, BELOW_INTERFACE.code} else MAX_UNGROUPED_PAIRS):
+            yield from (flaw.finding for flaw in some)
+            continue
+        worst = max(some, key=lambda flaw: flaw.size).finding
+        yield replace(
+            worst, text=MORE_AFFECTED.format(link=link, worst=worst.text, more=len(some) - 1).with_code(worst.code)
+        )
+
+
+def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
+    if pair.connected and pair.latency_us is not None and pair.latency_us >= SLOW_US:
+        level = Severity.BAD if pair.latency_us >= TOO_SLOW_US else Severity.WARNING
+        yield QualityIssue(
+            pair, pair.latency_us, Finding(level, _format_pair2(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX)
+        )
+    yield from _check_mtu(pair, usual_mtu)
+    failures = pair.downs - pair.orderly_downs
+    if failures > (0 if pair.connected else 1):
+        times = pluralize(failures, en=("time", "times"), fr=("fois", "fois"))
+        yield QualityIssue(
+            pair, failures, Finding(Severity.WARNING, _format_pair2(pair, FLAPS).format(times=times), FLAPS_FIX)
+        )
+
+
+def _check_mtu(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
+    initial = MIN_MTU_V6 if pair.is_ipv6 else MIN_MTU_V4
+    settled = [end.mtu for end in pair.ends if end.connected and (end.mtu > initial or end.samples >= _DISCOVERY_PINGS)]
+    if not settled:
+        return
+    mtu, interface = min(settled), pair.interface_mtu
+    is_narrow = interface is not None and mtu < interface - _MAX_OVERHEAD
+    if mtu <= MIN_MTU_V4 and (interface is None or is_narrow):
+        text = MTU_STALLED
+    elif mtu < usual_mtu - _MTU_MARGIN:
+        text = SMALL_MTU.format(usual=usual_mtu)
+    elif is_narrow:
+        text = BELOW_INTERFACE.format(interface=interface)
+    else:
+        return
+    fix = MTU_FIX
+    if interface and is_narrow:
+        fix = PROBE_FIX.format(interface=interface, payload=interface - (48 if pair.is_ipv6 else 28))
+    yield QualityIssue(pair, -mtu, Finding(Severity.WARNING, _format_pair2(pair, text).format(mtu=mtu), fix))
+
+
+def _format_pair2(pair: LinkPair, text: Text) -> Text:
+    return text.format(link=pair.link, a=pair.a, b=pair.b)
+
+
+MORE_AFFECTED = Text(
+    en="{worst}. {more} more {more:connection|connections} of this link {more:is|are} like that, none worse",
+    fr="{worst}. {more} {more:autre connexion|autres connexions} de ce lien {more:est|sont} dans ce cas, aucune pire",
+)
+SLOW = Text(
+    code="link.high-latency",
+    en="Link {link} between {a} and {b} takes {ms} ms on average: 5 is the limit for a steady cluster",
+    fr="Le lien {link} entre {a} et {b} met {ms} ms en moyenne : 5 est la limite d'un cluster stable",
+)
+SLOW_FIX = Text(
+    en="Give corosync a network of its own, without storage or migration traffic",
+    fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration",
+)
+SMALL_MTU = Text(
+    code="link.mtu-low",
+    en="Link {link} between {a} and {b} carries only {mtu} bytes where the others carry {usual}",
+    fr="Le lien {link} entre {a} et {b} ne passe que {mtu} octets là où les autres passent {usual}",
+)
+MTU_STALLED = Text(
+    code="link.mtu-discovery-stalled",
+    en="MTU discovery does not finish on link {link} between {a} and {b}: the MTU is still the initial {mtu} bytes",
+    fr="La découverte du MTU n'aboutit pas sur le lien {link} entre {a} et {b} : il reste à sa valeur initiale de {mtu} octets",
+)
+BELOW_INTERFACE = Text(
+    code="link.mtu-below-interface",
+    en="Link {link} between {a} and {b} carries only {mtu} bytes although the interface MTU is {interface}",
+    fr="Le lien {link} entre {a} et {b} ne passe que {mtu} octets alors que le MTU de l'interface est de {interface}",
+)
+PROBE_FIX = Text(
+    en="Run ping -M do -s {payload} between all nodes to find the path with a smaller MTU. Allow MTU {interface} on every "
+    "interface and switch port of this network, or lower it on all nodes",
+    fr="Lancez ping -M do -s {payload} entre tous les nœuds pour trouver le chemin au MTU plus petit. Autorisez un MTU de "
+    "{interface} sur chaque interface et port de commutateur de ce réseau, ou abaissez-le sur tous les nœuds",
+)
+MTU_FIX = Text(
+    en="Look for a switch, bridge or tunnel with a smaller MTU on that path",
+    fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
+)
+FLAPS = Text(
+    code="link.flapping",
+    en="Link {link} between {a} and {b} went down {times} since corosync started",
+    fr="Le lien {link} entre {a} et {b} est tombé {times} depuis le démarrage de corosync",
+)
+FLAPS_FIX = Text(
+    en="See when in /pve-cluster corosync log; look for a bad cable or an overloaded network",
+    fr="Voyez quand dans /pve-cluster corosync log ; cherchez un mauvais câble ou un réseau surchargé",
+)
+
+
+def check_links(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> tuple[Finding, ...]:
+    """One for each cause: what is down between many nodes together is not told of each two of them."""
+    lost = isolated_nodes(found, facts)
+    together, reached = tuple(find_outages(found, lost)), _exclude_nodes(found, lost)
+    down = _check_down_links(reached, together)
+    return (
+        *_check_lost_nodes(lost, facts),
+        *down,
+        *check_quality(reached),
+        *_check_nodes(facts, lost),
+        *_check_conf(conf),
+    )
+
+
+def problem_pairs(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[LinkPair, ...]:
+    """Those that are down, unknown or have a finding, what is down together last; without those of a node that nobody reaches."""
+    lost = isolated_nodes(found, facts)
+    reached, together = _exclude_nodes(found, lost), _outage_pairs(find_outages(found, lost))
+    odd = {flaw.pair for flaw in find_quality_issues(reached)}
+    return tuple(sorted((pair for pair in reached if not pair.connected or pair in odd), key=together.__contains__))
+
+
+def _exclude_nodes(found: tuple[LinkPair, ...], lost: tuple[NodeName, ...]) -> tuple[LinkPair, ...]:
+    return tuple(pair for pair in found if pair.a not in lost and pair.b not in lost)
+
+
+def _outage_pairs(of: Iterable[Outage]) -> frozenset[LinkPair]:
+    return frozenset(pair for outage in of for pair in outage.pairs)
+
+
+def no_answer_findings(facts: LinkFacts) -> tuple[Finding, ...]:
+    """For when no node showed which links there are."""
+    return tuple(no_answer_finding(node, why) for node, why in facts.conf.silent.items())
+
+
+def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[Finding]:
+    """One finding for a node that nobody reaches, in place of one for each of its links; `_of_nodes` has the stopped ones."""
+    for node in lost:
+        if why := facts.stats.silent.get(node):
+            yield Finding(Severity.BAD, NODE_UNREACHABLE.format(node=node, why=why), LOST_FIX.format(node=node))
+        elif node not in stopped_nodes(facts):
+            yield Finding(Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node))
+
+
+def _check_down_links(found: tuple[LinkPair, ...], together: tuple[Outage, ...]) -> Iterator[Finding]:
+    carried = {(pair.a, pair.b) for pair in found if pair.connected}
+    yield from (outage_finding(outage, carried) for outage in together)
+    told = _outage_pairs(together)
+    for pair in found:
+        if pair.one_sided:
+            yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX)
+        elif pair.connected is False and pair not in told:
+            is_carried = (pair.a, pair.b) in carried
+            text = _format_pair(pair, DOWN if is_carried else CUT_OFF)
+            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX)
+
+
+def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
+    for node in stopped_nodes(facts):
+        yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
+    for node, why in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
+        if node in lost and node in facts.stats.silent:
+            continue
+        yield no_answer_finding(node, why)
+    seen = {tuple(sorted(c.priorities.items())) for c in facts.conf.by_node.values()}
+    if len(seen) > 1 or len({c.links for c in facts.conf.by_node.values()}) > 1:
+        yield Finding(Severity.BAD, DISAGREE, DISAGREE_FIX)
+
+
+def _check_conf(conf: CorosyncConf) -> Iterator[Finding]:
+    if conf.transport != "knet":
+        yield Finding(Severity.NOTE, NO_STATISTICS.format(transport=conf.transport), NO_STATISTICS_FIX)
+    if len(conf.nodes) > 1 and len(conf.links) == 1:
+        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
+
+
+def _format_pair(pair: LinkPair, text: Text) -> Text:
+    return text.format(link=pair.link, a=pair.a, b=pair.b)
+
+
+DOWN = Text(
+    code="link.down",
+    en="Link {link} between {a} and {b} is down; another link carries the traffic",
+    fr="Le lien {link} entre {a} et {b} est coupé ; un autre porte le trafic",
+)
+CUT_OFF = Text(
+    code="link.down-no-fallback",
+    en="Link {link} between {a} and {b} is down, and no other link connects the two",
+    fr="Le lien {link} entre {a} et {b} est coupé, et aucun autre ne relie les deux",
+)
+DOWN_FIX = Text(
+    en="Check cable, switch and firewall (UDP 5405 + link number), and whether the node is on; testing a UDP port with nc proves nothing",
+    fr="Vérifiez câble, commutateur et pare-feu (UDP 5405 + numéro du lien), et si le nœud est allumé ; tester un port UDP avec nc ne prouve rien",
+)
+NODE_UNREACHABLE = Text(
+    code="link.node-unreachable",
+    en="No link reaches {node}, and it does not answer: {why}",
+    fr="Aucun lien n'atteint {node}, et il ne répond pas : {why}",
+)
+ISOLATED = Text(
+    code="link.node-isolated",
+    en="No link connects {node} to any other node",
+    fr="Aucun lien ne relie {node} à un autre nœud",
+)
+LOST_FIX = Text(
+    en="See whether {node} is on; if it is, check its cables, the switch and the firewall (UDP 5405 + link number)",
+    fr="Voyez si {node} est allumé ; s'il l'est, vérifiez ses câbles, le commutateur et le pare-feu (UDP 5405 + numéro du lien)",
+)
+ONE_SIDED = Text(
+    code="link.one-way",
+    en="Link {link} between {a} and {b} is up for one side only",
+    fr="Le lien {link} entre {a} et {b} n'est établi que d'un côté",
+)
+ONE_SIDED_FIX = Text(
+    en="Check the firewall in both directions; look again in a few seconds, it may be changing",
+    fr="Vérifiez le pare-feu dans les deux sens ; regardez de nouveau dans quelques secondes, cela change peut-être",
+)
+STOPPED = Text(
+    code="link.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+STOPPED_FIX = Text(
+    en="See why with /pve-cluster corosync log {node}", fr="Voyez pourquoi avec /pve-cluster corosync log {node}"
+)
+DISAGREE = Text(
+    code="link.config-differs",
+    en="The nodes' files do not list the same links",
+    fr="Les fichiers des nœuds ne listent pas les mêmes liens",
+)
+DISAGREE_FIX = Text(
+    en="Compare them with /pve-cluster corosync show", fr="Comparez-les avec /pve-cluster corosync show"
+)
+ONE_LINK = Text(
+    code="link.no-redundancy",
+    en="There is one link only: if its network fails, quorum is lost, and with HA the nodes reset",
+    fr="Il n'y a qu'un lien : si son réseau tombe, le quorum est perdu, et avec HA les nœuds redémarrent",
+)
+ONE_LINK_FIX = Text(en="Plan a second link on another network", fr="Prévoyez un second lien sur un autre réseau")
+NO_STATISTICS = Text(
+    code="link.no-statistics",
+    en="Link state, latency and MTU were not checked: transport {transport} has no link statistics",
+    fr="L'état, la latence et le MTU des liens n'ont pas été vérifiés : le transport {transport} n'a pas de statistiques de lien",
+)
+NO_STATISTICS_FIX = Text(
+    en="Check membership with /pve-cluster status", fr="Vérifiez les membres avec /pve-cluster status"
+)

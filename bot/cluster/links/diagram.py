@@ -1,0 +1,186 @@
+"""A cluster as a picture shows it: its nodes on their networks, and the votes against the line of the quorum. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+
+from bot.cluster.links.state import LinkPair
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import Json, Votes
+from bot.core.attachments import Attachment, picture_attachment
+from bot.core.i18n import Language, Text, per_language, pluralize
+from bot.core.names import NodeName
+from bot.core.plan import Plan
+
+MAX_SEGMENTS = 64  # votes: more are one part of the bar
+
+
+@dataclass(frozen=True)
+class ClusterDiagram:
+    """*said*: the verdict. *pairs*: every link between two nodes; none where nobody was asked of them."""
+
+    said: Text
+    views: ClusterViews
+    view: QuorumView
+    pairs: tuple[LinkPair, ...] = ()
+
+    @property
+    def chart_json(self) -> Text:
+        """What `bot.connectors.charts` draws, as JSON in each language."""
+        return per_language(lambda language: _json("cluster", self._chart_data(language)))
+
+    @property
+    def alt(self) -> Text:
+        """The same in words."""
+        nodes = [
+            NODE.format(node=node, state=self._state(node)[1], links=self._describe_links(node))
+            for node in self.views.ids
+        ]
+        return per_language(lambda language: ". ".join(one.render(language) for one in (self.said, *nodes)))
+
+    def _chart_data(self, language: Language) -> dict[str, Json]:
+        voters: list[Json] = [*sorted(self._voters(), key=lambda one: not one["is_cast"])]
+        needed = self.view.needed
+        return {
+            "name": self.views.name or "?",
+            "said": self.said.render(language),
+            "links": [LINK.format(number=number).render(language) for number in self._links],
+            "nodes": [self._node(node, language) for node in self.views.ids],
+            "votes": {"voters": voters, "needed": needed, "line": NEEDED.format(needed=needed).render(language)},
+        }
+
+    def _node(self, node: NodeName, language: Language) -> Json:
+        state, said = self._state(node)
+        votes = pluralize(self._votes(node), en=("vote", "votes"), fr=("voix", "voix"))
+        links: list[Json] = [self._link_state(node, number) for number in self._links]
+        return {
+            "name": node,
+            "state": state,
+            "said": said.render(language),
+            "votes": votes.render(language),
+            "links": links,
+        }
+
+    @property
+    def _links(self) -> tuple[int, ...]:
+        return self.views.file.links if self.views.file else ()
+
+    def _state(self, node: NodeName) -> tuple[str, Text]:
+        return STATES[self.views.online(node)]
+
+    def _votes(self, node: NodeName) -> int:
+        listed = self.views.file.nodes.get(node) if self.views.file else None
+        return listed.votes if listed else 1
+
+    def _link_state(self, node: NodeName, number: int) -> str:
+        """To the nodes that are there: of one that is off, every link to it is down, which says nothing of the others."""
+        is_there = self.views.online(node)
+        seen = {
+            pair.connected
+            for pair in self.pairs
+            if pair.link == number and node in (pair.a, pair.b) and (not is_there or self._both_online(pair))
+        }
+        return "unknown" if seen <= {None} else "up" if False not in seen else "partly" if True in seen else "down"
+
+    def _both_online(self, pair: LinkPair) -> bool:
+        return bool(self.views.online(pair.a) and self.views.online(pair.b))
+
+    def _describe_links(self, node: NodeName) -> Text:
+        said = [LINK_IS.format(number=number, state=LINKS[self._link_state(node, number)]) for number in self._links]
+        return per_language(lambda language: "".join(one.render(language) for one in said))
+
+    def _voters(self) -> Iterator[dict[str, Json]]:
+        for node in self.views.ids:
+            yield {"name": node, "votes": self._votes(node), "is_cast": self.views.online(node) is True}
+        device = self.view.qdevice
+        if device and (device.cast or device.worth):
+            yield {"name": "QDevice", "votes": device.cast or device.worth, "is_cast": device.cast > 0}
+
+
+def vote_change_chart(plan: Plan) -> Attachment | None:
+    """What a plan changes of the quorum, drawn; None if it changes nothing."""
+    if plan.before is None or plan.after is None or plan.before == plan.after:
+        return None
+    drawn, alt = (
+        vote_change_json(plan.words, plan.before, plan.after),
+        describe_vote_change(plan.words, plan.before, plan.after),
+    )
+    return picture_attachment(drawn, alt, plan.words)
+
+
+def vote_change_json(title: Text, before: Votes, after: Votes) -> Text:
+    """What `bot.connectors.charts` draws of a change of the votes, as JSON in each language."""
+
+    def shown(language: Language) -> str:
+        panels: list[Json] = [_panel(name, votes, language) for name, votes in ((NOW, before), (AFTER, after))]
+        return _json("votes", {"title": title.render(language), "panels": panels})
+
+    return per_language(shown)
+
+
+def describe_vote_change(title: Text, before: Votes, after: Votes) -> Text:
+    said = (PANEL.format(name=name, votes=_describe_votes(votes)) for name, votes in ((NOW, before), (AFTER, after)))
+    return per_language(_join_sentences([title, *said]))
+
+
+def _join_sentences(texts: Iterable[Text]) -> Callable[[Language], str]:
+    all_ = [*texts]
+    return lambda language: ". ".join(one.render(language) for one in all_)
+
+
+def _panel(name: Text, votes: Votes, language: Language) -> Json:
+    absent = max(votes.expected - votes.present, 0)
+    return {
+        "name": name.render(language),
+        "said": _describe_votes(votes).render(language),
+        "voters": [*_segments(votes.present, is_cast=True), *_segments(absent, is_cast=False)],
+        "needed": votes.needed,
+        "line": NEEDED.format(needed=votes.needed).render(language),
+    }
+
+
+def _segments(votes: int, *, is_cast: bool) -> list[Json]:
+    """Who has them is not said, so each is a part of its own."""
+    each = [1] * votes if votes <= MAX_SEGMENTS else [votes]
+    return [{"name": "", "votes": one, "is_cast": is_cast} for one in each]
+
+
+def _describe_votes(votes: Votes) -> Text:
+    failures = pluralize(votes.survives, en=("failure", "failures"), fr=("panne", "pannes"))
+    told = QUORATE.format(failures=failures) if votes.quorate else NOT_QUORATE
+    return VOTE_SUMMARY.format(present=votes.present, expected=votes.expected, told=told)
+
+
+def _json(picture: str, shown: Mapping[str, Json]) -> str:
+    return json.dumps({"picture": picture, **shown}, ensure_ascii=False)
+
+
+ONLINE = Text(en="online", fr="en ligne")
+OFFLINE = Text(en="offline", fr="hors ligne")
+UNKNOWN = Text(en="unknown", fr="inconnu")
+STATES: Mapping[bool | None, tuple[str, Text]] = {
+    True: ("online", ONLINE),
+    False: ("offline", OFFLINE),
+    None: ("unknown", UNKNOWN),
+}
+LINKS = {
+    "up": Text(en="up", fr="actif"),
+    "partly": Text(en="cut to some", fr="coupé vers certains"),
+    "down": Text(en="down", fr="coupé"),
+    "unknown": UNKNOWN,
+}
+NODE = Text(en="{node}: {state}{links}", fr="{node} : {state}{links}")
+LINK = Text(en="Link {number}", fr="Lien {number}")
+LINK_IS = Text(en=", link {number} {state}", fr=", lien {number} {state}")
+NEEDED = Text(en="{needed} needed", fr="il en faut {needed}")
+NOW = Text(en="Now", fr="Maintenant")
+AFTER = Text(en="After", fr="Après")
+PANEL = Text(en="{name}: {votes}", fr="{name} : {votes}")
+VOTE_SUMMARY = Text(
+    en="{present} of {expected} {expected:vote|votes}, {told}", fr="{present} voix sur {expected}, {told}"
+)
+QUORATE = Text(en="survives {failures}", fr="supporte {failures}")
+NOT_QUORATE = Text(en="no quorum", fr="pas de quorum")

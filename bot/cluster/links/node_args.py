@@ -1,0 +1,86 @@
+"""MERGED
+
+What is typed after `build NAME`: a host and its address on each link.
+
+What is typed after `links add` and `links priority`: a node's address, and a link's priority.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from ipaddress import ip_address
+from typing import ClassVar, Self
+
+from bot.cluster.conf.model import is_ip
+from bot.cluster.links.args import HIGHEST_PRIORITY, MAX_LINKS, LinkNumber
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+
+
+class NodeLinks(str):
+    """`pve01=10.0.1.11,10.0.2.11`: link 0, then link 1. Raise `Refused` if *word* is nothing of the kind."""
+
+    SHOWN: ClassVar = "NODE=ADDRESS,ADDRESS"
+    node: NodeName
+    links: Mapping[int, str]
+
+    def __new__(cls, word: str) -> Self:
+        node, _, typed = word.partition("=")
+        addresses = typed.split(",")
+        if not node or len(addresses) > MAX_LINKS or not all(map(is_ip, addresses)):
+            raise UserError(NO_NODE_LINKS.format(word=truncate(word), most=MAX_LINKS))
+        self = super().__new__(cls, word)
+        self.node, self.links = NodeName(node), {number: str(ip_address(ip)) for number, ip in enumerate(addresses)}
+        return self
+
+
+NO_NODE_LINKS = Text(
+    en="“{word}” is not NODE=ADDRESS,…, as in pve01=10.0.1.11,10.0.2.11: the IP address of a host on link 0, then on link 1; "
+    "{most} links at most",
+    fr="« {word} » n'est pas NŒUD=ADRESSE,…, comme pve01=10.0.1.11,10.0.2.11 : l'adresse IP d'un hôte sur le lien 0, puis sur le "
+    "lien 1 ; {most} liens au plus",
+)
+
+
+class NodeAddress(str):
+    """`pve01=10.0.2.11`. Raise `Refused` if *word* is nothing of the kind; a host name is no address here."""
+
+    SHOWN: ClassVar = "NODE=ADDRESS"
+    node: NodeName
+    ip: str
+
+    def __new__(cls, word: str) -> Self:
+        node, _, ip = word.partition("=")
+        if not node or not is_ip(ip):
+            raise UserError(NOT_AN_ADDRESS.format(word=truncate(word)))
+        self = super().__new__(cls, word)
+        self.node, self.ip = NodeName(node), str(ip_address(ip))
+        return self
+
+
+class LinkPriority(str):
+    """`1=10`: link 1 gets priority 10. Raise `Refused` if *word* is nothing of the kind."""
+
+    SHOWN: ClassVar = "N=P"
+    link: LinkNumber
+    priority: int
+
+    def __new__(cls, word: str) -> Self:
+        link, _, digits = word.partition("=")
+        sound = digits.isascii() and digits.isdecimal() and len(digits) <= len(str(HIGHEST_PRIORITY))
+        if not link or not sound or int(digits) > HIGHEST_PRIORITY:
+            raise UserError(NOT_A_PRIORITY.format(word=truncate(word)))
+        self = super().__new__(cls, word)
+        self.link, self.priority = LinkNumber(link), int(digits)
+        return self
+
+
+NOT_AN_ADDRESS = Text(
+    en="“{word}” is not NODE=ADDRESS, as in pve01=10.0.2.11, with an IP address: a host name may come to mean another one later",
+    fr="« {word} » n'est pas NŒUD=ADRESSE, comme pve01=10.0.2.11, avec une adresse IP : un nom d'hôte peut en désigner une "
+    "autre plus tard",
+)
+NOT_A_PRIORITY = Text(
+    en="“{word}” is not N=P, as in 1=10: the priority of link N, from 0 to 255, and the higher one carries the traffic",
+    fr="« {word} » n'est pas N=P, comme 1=10 : la priorité du lien N, de 0 à 255, et la plus haute porte le trafic",
+)

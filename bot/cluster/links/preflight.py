@@ -1,0 +1,343 @@
+"""MERGED
+
+The sentences of `network_findings`.
+
+What is wrong with the networks of links that are to be: on the node itself, and on the way to the others. Pure.
+
+`refused` forbids; all else is for people to judge. UDP is not tried: nobody answers there before corosync runs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from ipaddress import ip_address
+
+from bot.cluster.conf.model import DEFAULT_PRIORITY
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.reachability import Paths, Ping, PingResult, PortState
+from bot.cluster.links.args import HIGHEST_PRIORITY
+from bot.cluster.links.checks import ONE_LINK, ONE_LINK_FIX
+from bot.cluster.links.planned import (
+    FIRST_UDP_PORT,
+    TCP_PORTS,
+    LinkRoute,
+    PlannedLinks,
+    find_interface,
+    max_payload,
+    tcp_targets,
+)
+from bot.core.action import Finding, PerNode, Severity, blocker
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+# What forbids
+LOOPBACK = Text(
+    code="network.loopback-address",
+    en="Link {link} would be {ip}, which no other host can reach",
+    fr="Le lien {link} serait {ip}, que nul autre hôte ne peut atteindre",
+)
+LOOPBACK_FIX = Text(
+    en="Take an address of a network card. If it is what the host's own name means: in /etc/hosts, give the name its real "
+    "address, and remove a line 127.0.1.1",
+    fr="Prenez une adresse d'une carte réseau. Si c'est ce que désigne le nom de l'hôte : dans /etc/hosts, donnez au nom sa "
+    "vraie adresse, et ôtez une ligne 127.0.1.1",
+)
+NOT_LOCAL = Text(
+    code="network.address-not-local",
+    en="Link {link} would be {ip}, which is no address of {node}",
+    fr="Le lien {link} serait {ip}, qui n'est pas une adresse de {node}",
+)
+NOT_LOCAL_FIX = Text(en="{node} has {known}", fr="{node} a {known}")
+DUPLICATE_ADDRESS = Text(
+    code="network.duplicate-address",
+    en="Links {one} and {other} would both be {ip}",
+    fr="Les liens {one} et {other} seraient tous deux {ip}",
+)
+USE_ANOTHER = Text(
+    en="A second link is there for when the first network fails: give it another one",
+    fr="Un second lien sert quand le premier réseau tombe : donnez-lui un autre réseau",
+)
+# What people judge
+SHARED_SUBNET = Text(
+    code="network.shared-subnet",
+    en="Links {one} and {other} are in one network: what fails takes both",
+    fr="Les liens {one} et {other} sont dans le même réseau : une panne prend les deux",
+)
+DOWN = Text(
+    code="network.interface-down",
+    en="Link {link} would be on {interface}, which is down on {node}",
+    fr="Le lien {link} serait sur {interface}, qui est hors service sur {node}",
+)
+DOWN_FIX = Text(en="See its cable, and: ip link set {name} up", fr="Voyez son câble, et : ip link set {name} up")
+DEDICATED = Text(
+    code="network.no-dedicated-link",
+    en="Corosync's traffic would go over link {link}, the management network, and only when that fails over link {other}, which "
+    "has a network of its own",
+    fr="Le trafic de corosync passerait par le lien {link}, le réseau de gestion, et seulement s'il tombe par le lien {other}, "
+    "qui a un réseau à lui",
+)
+DEDICATED_FIX = Text(
+    en="The dedicated network first: {words}; or give it the higher priority",
+    fr="Le réseau dédié d'abord : {words} ; ou donnez-lui la priorité plus haute",
+)
+PREFERRED_FIX = Text(
+    en="Let the dedicated network carry it: /pve-cluster links priority {changes}",
+    fr="Faites passer par le réseau dédié : /pve-cluster links priority {changes}",
+)
+NOT_IN_SUBNET = Text(
+    code="network.no-address-in-subnet",
+    en="{node} has no address in the network of link {link}",
+    fr="{node} n'a pas d'adresse dans le réseau du lien {link}",
+)
+NOT_IN_SUBNET_FIX = Text(
+    en="It needs one there to join: the nodes of a cluster have the same links",
+    fr="Il lui en faut une pour rejoindre : les nœuds d'un cluster ont les mêmes liens",
+)
+MTU = Text(
+    code="network.interface-mtu-mismatch",
+    en="The ends of link {link} do not have the same MTU: {mtus}",
+    fr="Les bouts du lien {link} n'ont pas le même MTU : {mtus}",
+)
+MTU_FIX = Text(
+    en="Set one MTU on all interfaces and switches of that network",
+    fr="Mettez un seul MTU sur toutes les interfaces et tous les commutateurs de ce réseau",
+)
+NO_PING = Text(
+    code="network.ping-not-installed",
+    en="{node} has no ping: latency and MTU of its links are unknown",
+    fr="{node} n'a pas ping : latence et MTU de ses liens sont inconnus",
+)
+NO_PING_FIX = Text(en="On {node}: apt install iputils-ping", fr="Sur {node} : apt install iputils-ping")
+REACHABILITY_UNKNOWN = Text(
+    code="network.reachability-unknown",
+    en="{node} does not say whom it reaches: {why}",
+    fr="{node} ne dit pas qui il atteint : {why}",
+)
+NO_ANSWER = Text(
+    code="network.ping-failed",
+    en="On link {link}, {node} gets no answer from {target} ({ip})",
+    fr="Sur le lien {link}, {node} n'a pas de réponse de {target} ({ip})",
+)
+CHECK_ROUTE = Text(
+    en="See cable, VLAN and firewall: ping and UDP {port} must pass both ways",
+    fr="Voyez câble, VLAN et pare-feu : ping et UDP {port} doivent passer dans les deux sens",
+)
+FRAGMENTS = Text(
+    code="network.path-mtu-low",
+    en="On link {link}, small packets from {node} reach {target}, but none with {size} bytes, which the interfaces allow",
+    fr="Sur le lien {link}, de petits paquets de {node} atteignent {target}, mais aucun de {size} octets, que les interfaces "
+    "permettent",
+)
+FRAGMENTS_FIX = Text(
+    en="Look for a switch, bridge or tunnel with a smaller MTU on that path",
+    fr="Cherchez un commutateur, un pont ou un tunnel de MTU plus petit sur ce chemin",
+)
+SLOW = Text(
+    code="network.latency-high",
+    en="On link {link}, {target} is {ms} ms away from {node}: 5 is the limit for a steady cluster",
+    fr="Sur le lien {link}, {target} est à {ms} ms de {node} : 5 est la limite d'un cluster stable",
+)
+TOO_SLOW = Text(
+    code="network.latency-too-high",
+    en="On link {link}, {target} is {ms} ms away from {node}: above 10 a cluster of more than three hardly works",
+    fr="Sur le lien {link}, {target} est à {ms} ms de {node} : au-delà de 10, un cluster de plus de trois ne marche guère",
+)
+SLOW_FIX = Text(
+    en="Give corosync a network of its own, without storage or migration traffic, and no long way between the nodes",
+    fr="Donnez à corosync un réseau à lui, sans trafic de stockage ni de migration, et sans longue distance entre les nœuds",
+)
+PORT = Text(
+    code="network.tcp-port-unreachable",
+    en="From {node}, TCP {port} of {target} ({ip}) is {door}",
+    fr="Depuis {node}, TCP {port} de {target} ({ip}) est {door}",
+)
+CLOSED = Text(en="closed", fr="fermé")
+FILTERED = Text(en="silent, as behind a firewall", fr="muet, comme derrière un pare-feu")
+PORT_FIX = Text(
+    en="Open TCP 22 and 8006 between the nodes: joining needs 8006, migration and consoles 22",
+    fr="Ouvrez TCP 22 et 8006 entre les nœuds : rejoindre demande 8006, migrations et consoles 22",
+)
+UDP = Text(
+    code="network.udp-not-checked",
+    en="Whether UDP {ports} passes cannot be seen before corosync runs at both ends",
+    fr="On ne peut voir si UDP {ports} passe avant que corosync tourne aux deux bouts",
+)
+UDP_FIX = Text(
+    en="Let UDP 5405-5412 pass between the nodes in every firewall; nc -zu proves nothing. Afterwards: corosync-cfgtool -n",
+    fr="Laissez passer UDP 5405-5412 entre les nœuds dans chaque pare-feu ; nc -zu ne prouve rien. Ensuite : corosync-cfgtool -n",
+)
+
+
+PORT_STATE_LABELS = {PortState.REFUSED: CLOSED, PortState.SILENT: FILTERED}
+SLOW_MS = 5  # pvecm.adoc, "Cluster Network": below 5 ms between all nodes …
+TOO_SLOW_MS = 10  # … and above 10 ms it hardly works with more than three
+
+
+def check_link_addresses(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[Finding]:
+    """Addresses that are not the node's own or that nobody else could reach, and one that two links have.
+
+    `pvecm create` takes all of these, and its cluster then never gets a second node.
+    """
+    own = addresses.by_node.get(wanted.node)
+    found = [
+        finding for link, ip in sorted(wanted.links.items()) for finding in _check_address(wanted.node, link, ip, own)
+    ]
+    seen: dict[object, int] = {}
+    for link, ip in sorted(wanted.links.items()):
+        first = seen.setdefault(ip_address(ip), link)
+        if first != link:
+            found.append(blocker(DUPLICATE_ADDRESS.format(ip=ip, one=first, other=link), USE_ANOTHER))
+    return found
+
+
+def check_planned_links(wanted: PlannedLinks, addresses: PerNode[Addresses], paths: PerNode[Paths]) -> list[Finding]:
+    """Of the links themselves, of each way along them, and of the TCP ports."""
+    return [
+        *check_interfaces(wanted, addresses),
+        *check_subnets(wanted, addresses),
+        *_check_redundancy(wanted),
+        *check_mtus(wanted, addresses),
+        *check_routes(tuple(wanted.routes), addresses, paths),
+        *_check_ports(wanted, paths),
+        *note_udp_untested(wanted),
+    ]
+
+
+def suggest_link_order(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Of a cluster that is to be: the links in another order."""
+    if elsewhere := _idle_dedicated_links(wanted, addresses):
+        better = [*elsewhere, *(link for link in sorted(wanted.links) if link not in elsewhere)]
+        order = zip(sorted(wanted.links), (wanted.links[link] for link in better), strict=True)
+        words = " ".join(f"--link{number} {ip}" for number, ip in order)
+        yield Finding(
+            Severity.NOTE,
+            DEDICATED.format(link=wanted.active_link, other=elsewhere[0]),
+            DEDICATED_FIX.format(words=words),
+        )
+
+
+def suggest_link_priority(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Of a cluster that is there: its links keep their numbers."""
+    if elsewhere := _idle_dedicated_links(wanted, addresses):
+        first, other = wanted.active_link, elsewhere[0]
+        above = wanted.priorities.get(first, DEFAULT_PRIORITY) + 1
+        # Above the highest there is nothing: then the first one makes room.
+        room = above <= HIGHEST_PRIORITY
+        changes = f"{other}={above}" if room else f"{other}={HIGHEST_PRIORITY} {first}={HIGHEST_PRIORITY - 1}"
+        yield Finding(Severity.NOTE, DEDICATED.format(link=first, other=other), PREFERRED_FIX.format(changes=changes))
+
+
+def _idle_dedicated_links(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[int]:
+    """Links with a network of their own, where the traffic would go over the management network."""
+    own, contact = addresses.by_node.get(wanted.node), wanted.contacts.get(wanted.node)
+    management = own.network_of(contact) if own and contact else None
+    if own is None or management is None or own.network_of(wanted.links[wanted.active_link]) != management:
+        return []
+    return [link for link, ip in sorted(wanted.links.items()) if own.network_of(ip) not in {None, management}]
+
+
+def _check_address(node: NodeName, link: int, ip: str, own: Addresses | None) -> Iterator[Finding]:
+    address = ip_address(ip)
+    if address.is_loopback or address.is_link_local:
+        yield blocker(LOOPBACK.format(link=link, ip=ip), LOOPBACK_FIX)
+    elif own is not None and not own.has(ip):
+        known = ", ".join(str(one.ip) for each in own.interfaces for one in each.addresses if _is_routable(str(one.ip)))
+        yield blocker(
+            NOT_LOCAL.format(link=link, ip=ip, node=node), NOT_LOCAL_FIX.format(node=node, known=known or "—")
+        )
+
+
+def _is_routable(ip: str) -> bool:
+    return not (ip_address(ip).is_loopback or ip_address(ip).is_link_local)
+
+
+def check_interfaces(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    for link, ip in sorted(wanted.links.items()):
+        end = find_interface(addresses, wanted.node, ip)
+        if end is not None and end.is_down:
+            found = DOWN.format(link=link, interface=end.name, node=wanted.node)
+            yield Finding(Severity.WARNING, found, DOWN_FIX.format(name=end.name))
+
+
+def check_subnets(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Two links in one network are one link."""
+    own, networks = addresses.by_node.get(wanted.node), dict[object, int]()
+    for link, ip in sorted(wanted.links.items()):
+        network = own.network_of(ip) if own else None
+        first = networks.setdefault(network, link)
+        if network is not None and first != link:
+            yield Finding(Severity.WARNING, SHARED_SUBNET.format(one=first, other=link), USE_ANOTHER)
+
+
+def _check_redundancy(wanted: PlannedLinks) -> Iterator[Finding]:
+    if len(wanted.links) == 1:
+        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
+
+
+def check_mtus(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    ends = {link: {wanted.node: ip} for link, ip in sorted(wanted.links.items())}
+    for peer, theirs in sorted(wanted.peers.items()):
+        for link in sorted(wanted.links):
+            if link in theirs:
+                ends[link][peer] = theirs[link]
+            elif peer in addresses.by_node:
+                yield Finding(Severity.WARNING, NOT_IN_SUBNET.format(node=peer, link=link), NOT_IN_SUBNET_FIX)
+    for link, by_node in ends.items():
+        found = {node: find_interface(addresses, node, ip) for node, ip in by_node.items()}
+        mtus = {node: end.mtu for node, end in found.items() if end}
+        if len(set(mtus.values())) > 1:
+            listed = " · ".join(f"{node}: {mtu}" for node, mtu in mtus.items())
+            yield Finding(Severity.WARNING, MTU.format(link=link, mtus=listed), MTU_FIX)
+
+
+def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths: PerNode[Paths]) -> Iterator[Finding]:
+    sources = {way.source for way in ways}
+    blind = sorted(node for node, own in paths.by_node.items() if not own.echoes and node in sources)
+    for node in blind:
+        yield Finding(Severity.UNKNOWN, NO_PING.format(node=node), NO_PING_FIX.format(node=node))
+    for node, why in sorted(paths.silent.items()):
+        yield Finding(Severity.UNKNOWN, REACHABILITY_UNKNOWN.format(node=node, why=why))
+    for way in ways:
+        if way.source in paths.by_node and way.source not in blind:
+            yield from _check_route(way, paths.by_node[way.source], max_payload(way, addresses))
+
+
+def _check_route(way: LinkRoute, own: Paths, size: int) -> Iterator[Finding]:
+    small, large = own.echoes.get(Ping(way.to)), own.echoes.get(Ping(way.to, size))
+    if _is_lost(small) and _is_lost(large):
+        yield Finding(
+            Severity.WARNING,
+            _format_route(way, NO_ANSWER).format(ip=way.to),
+            CHECK_ROUTE.format(port=FIRST_UDP_PORT + way.link),
+        )
+    elif _is_lost(large):
+        yield Finding(Severity.WARNING, _format_route(way, FRAGMENTS).format(size=size), FRAGMENTS_FIX)
+    latency = own.latency_ms(way.to)
+    if latency is not None and latency > TOO_SLOW_MS:
+        yield Finding(Severity.BAD, _format_route(way, TOO_SLOW).format(ms=latency), SLOW_FIX)
+    elif latency is not None and latency >= SLOW_MS:
+        yield Finding(Severity.WARNING, _format_route(way, SLOW).format(ms=latency), SLOW_FIX)
+
+
+def _is_lost(echo: PingResult | None) -> bool:
+    return echo is not None and echo.received == 0
+
+
+def _check_ports(wanted: PlannedLinks, paths: PerNode[Paths]) -> Iterator[Finding]:
+    names = {ip: node for node, ip in wanted.contacts.items()}
+    for source, to in tcp_targets(wanted):
+        own = paths.by_node.get(source)
+        for port in TCP_PORTS:
+            door = own.port_state(to, port) if own else None
+            if door is not None and door is not PortState.OPEN:
+                said = PORT.format(node=source, port=port, target=names[to], ip=to, door=PORT_STATE_LABELS[door])
+                yield Finding(Severity.WARNING, said, PORT_FIX)
+
+
+def note_udp_untested(wanted: PlannedLinks) -> Iterator[Finding]:
+    ports = ", ".join(str(FIRST_UDP_PORT + link) for link in sorted(wanted.links))
+    yield Finding(Severity.NOTE, UDP.format(ports=ports), UDP_FIX)
+
+
+def _format_route(way: LinkRoute, text: Text) -> Text:
+    return text.format(link=way.link, node=way.source, target=way.target)

@@ -1,0 +1,265 @@
+"""MERGED
+
+What a running corosync knows of each link to each other node: connected, latency, mtu, how often it went down.
+
+Each link between each two nodes, put together from what both ends see.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import ClassVar, Self
+
+from bot.cluster.conf.model import CorosyncConf, is_ip
+from bot.cluster.corosync.cmap import parse_cmap
+from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.links.failover_log import mark_link_tests
+from bot.core.action import NOT_QUERIED, CommandResult, ParseError, PerNode
+from bot.core.names import NodeName
+
+_KEY = re.compile(r"stats\.knet\.node(\d{1,10})\.link(\d{1,9})\.(\w+)")
+
+
+@dataclass(frozen=True)
+class LinkStat:
+    """One link to one peer, seen from one node. Latencies in microseconds; *samples* 0: never measured.
+
+    *down_count* counts from the start of corosync and includes the first moment before a link comes up.
+    """
+
+    connected: bool
+    enabled: bool
+    latency_us: int
+    latency_max_us: int
+    samples: int
+    mtu: int
+    down_count: int
+    tx_errors: int
+
+
+@dataclass(frozen=True)
+class LinkStats:
+    """By the id of the peer and the link number, the node itself included; None: corosync does not run there."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "-m", "stats", "stats.knet")
+
+    links: Mapping[tuple[int, int], LinkStat] | None
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and not (output.stdout or output.stderr or output.truncated):
+            return cls({})  # no key matched: corosync runs without knet (recorded from 3.1.7 with udpu)
+        keys = parse_cmap(output)
+        if keys is None:
+            return cls(None)
+        found: dict[tuple[int, int], dict[str, int]] = {}
+        for key, value in keys.items():
+            match = _KEY.fullmatch(key)
+            if match and isinstance(value, int):
+                found.setdefault((int(match[1]), int(match[2])), {})[match[3]] = value
+        return cls({at: _parse_stat(at, values) for at, values in sorted(found.items())})
+
+
+def _parse_stat(at: tuple[int, int], values: Mapping[str, int]) -> LinkStat:
+    try:
+        return LinkStat(
+            connected=values["connected"] == 1,
+            enabled=values["enabled"] == 1,
+            latency_us=values["latency_ave"],
+            latency_max_us=values["latency_max"],
+            samples=values["latency_samples"],
+            mtu=values["mtu"],
+            down_count=values["down_count"],
+            tx_errors=values["tx_total_errors"],
+        )
+    except KeyError as missing:
+        raise ParseError(f"stats.knet.node{at[0]}.link{at[1]} has no {missing}") from missing
+
+
+SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
+TOO_SLOW_US = 10_000
+MIN_MTU_V4, MIN_MTU_V6 = 576, 1280  # knet starts just below these until discovery ends (libknet 1.31, links.c)
+_FIRST_DOWN = 1  # seen: a link counts one "down" before it first comes up
+
+
+@dataclass(frozen=True)
+class LinkFacts:
+    conf: PerNode[CorosyncConf]
+    stats: PerNode[LinkStats]
+    log: PerNode[CorosyncLog]
+    addresses: PerNode[Addresses] = NOT_QUERIED
+
+
+@dataclass(frozen=True)
+class LinkPair:
+    """One link between two nodes; an end that could not be asked is None. *turned_us*: when it last came up or went down.
+
+    *orderly_downs*: how many of `downs` a link test, or a shutdown or restart of either node, explains.
+    *interface_mtu*: the larger MTU of the two interfaces, or `knet_mtu` if that is set; None if unknown.
+    """
+
+    link: int
+    a: NodeName
+    b: NodeName
+    from_a: LinkStat | None
+    from_b: LinkStat | None
+    turned_us: int | None
+    orderly_downs: int = 0
+    interface_mtu: int | None = None
+    is_ipv6: bool = False
+
+    @property
+    def ends(self) -> tuple[LinkStat, ...]:
+        return tuple(end for end in (self.from_a, self.from_b) if end)
+
+    @property
+    def connected(self) -> bool | None:
+        """Whether every end that answered says so; None if none answered."""
+        return all(end.connected for end in self.ends) if self.ends else None
+
+    @property
+    def one_sided(self) -> bool:
+        return len({end.connected for end in self.ends}) > 1
+
+    @property
+    def latency_us(self) -> int | None:
+        """The worse average of the two ends; None if never measured, or not connected: a dead link keeps the one it had."""
+        return max((end.latency_us for end in self._measured), default=None)
+
+    @property
+    def latency_max_us(self) -> int | None:
+        return max((end.latency_max_us for end in self._measured), default=None)
+
+    @property
+    def _measured(self) -> tuple[LinkStat, ...]:
+        return tuple(end for end in self.ends if end.connected and end.samples)
+
+    @property
+    def mtu(self) -> int | None:
+        """The smaller one; None unless connected, for a dead link keeps the mtu it had."""
+        return min((end.mtu for end in self.ends if end.connected), default=None)
+
+    @property
+    def downs(self) -> int:
+        """How often it went down since corosync started, by the end that saw it more often."""
+        return max((max(0, end.down_count - _FIRST_DOWN) for end in self.ends), default=0)
+
+    @property
+    def errors(self) -> int:
+        return sum(end.tx_errors for end in self.ends)
+
+
+def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:
+    """Every link of every two nodes of *conf*, whether or not anybody could be asked about it."""
+    facts = replace(facts, log=replace(facts.log, by_node=mark_link_tests(facts.log.by_node)))
+    names, turned = sorted(conf.nodes), _last_event_times(facts)
+    ips = {(name, link): link_ip(facts, conf, name, link) for name in names for link in conf.links}
+    mtus = {(name, link): _interface_mtu(facts, conf, name, ip) for (name, link), ip in ips.items()}
+    return tuple(
+        LinkPair(
+            link,
+            a,
+            b,
+            _find_stat(facts, conf, a, b, link),
+            _find_stat(facts, conf, b, a, link),
+            max(turned.get((a, conf.nodes[b].id, link), 0), turned.get((b, conf.nodes[a].id, link), 0)) or None,
+            orderly_downs=_orderly_downs(facts, conf, a, b, link),
+            interface_mtu=max(mtus[a, link], mtus[b, link]) or None,
+            is_ipv6=":" in ips[a, link],
+        )
+        for link in conf.links
+        for index, a in enumerate(names)
+        for b in names[index + 1 :]
+    )
+
+
+def link_ip(facts: LinkFacts, conf: CorosyncConf, node: NodeName, link: int) -> str:
+    """Return a node's IP address on a link, or "" if unknown. For a host name, it is the address that corosync logged."""
+    listed = conf.nodes[node].addresses.get(link, "") if node in conf.nodes else ""
+    if not listed or is_ip(listed):
+        return listed
+    log = facts.log.by_node.get(node)
+    bound = log.local_addresses.get(link, "") if log else ""
+    return bound if is_ip(bound) else ""
+
+
+def isolated_nodes(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[NodeName, ...]:
+    """The nodes that no other one reaches over any link. If all who answered are apart, none of them is the one to blame."""
+    names = sorted({name for pair in found for name in (pair.a, pair.b)})
+    lost = [name for name in names if _is_lost([pair for pair in found if name in (pair.a, pair.b)])]
+    running = [name for name in names if _is_running(facts, name)]
+    apart = set(running) <= set(lost)
+    return tuple(name for name in lost if name not in running or not apart)
+
+
+def stopped_nodes(facts: LinkFacts) -> tuple[NodeName, ...]:
+    return tuple(node for node, stats in facts.stats.by_node.items() if stats.links is None)
+
+
+def most_common_mtus(found: tuple[LinkPair, ...]) -> Mapping[int, int]:
+    """The mtu that most pairs of each link have; of equals the greater."""
+    by_link: dict[int, list[int]] = {}
+    for pair in found:
+        if pair.mtu is not None:
+            by_link.setdefault(pair.link, []).append(pair.mtu)
+    return {link: max(set(mtus), key=lambda mtu: (mtus.count(mtu), mtu)) for link, mtus in by_link.items()}
+
+
+def _is_lost(pairs: list[LinkPair]) -> bool:
+    seen = {pair.connected for pair in pairs}
+    return False in seen and True not in seen and not any(pair.one_sided for pair in pairs)
+
+
+def _is_running(facts: LinkFacts, node: NodeName) -> bool:
+    stats = facts.stats.by_node.get(node)
+    return stats is not None and stats.links is not None
+
+
+def _find_stat(facts: LinkFacts, conf: CorosyncConf, on: NodeName, peer: NodeName, link: int) -> LinkStat | None:
+    stats = facts.stats.by_node.get(on)
+    return None if stats is None or stats.links is None else stats.links.get((conf.nodes[peer].id, link))
+
+
+def _interface_mtu(facts: LinkFacts, conf: CorosyncConf, node: NodeName, ip: str) -> int:
+    manual = conf.root.last("totem", "knet_mtu")
+    if manual and manual.int_value:
+        return manual.int_value
+    own = facts.addresses.by_node.get(node)
+    interface = own.interface_of(ip) if own and ip else None
+    network = own.network_of(ip) if own and ip else None
+    # In a routed mesh the address is on a loopback or dummy interface, whose MTU says nothing about the path.
+    return interface.mtu if interface and network and network.num_addresses > 1 else 0
+
+
+def _orderly_downs(facts: LinkFacts, conf: CorosyncConf, a: NodeName, b: NodeName, link: int) -> int:
+    counts = {
+        (node, peer): max(0, stat.down_count - _FIRST_DOWN)
+        for node, peer in ((a, b), (b, a))
+        if (stat := _find_stat(facts, conf, node, peer, link))
+    }
+    if not any(counts.values()):
+        return 0
+    failures = 0
+    for (node, peer), count in counts.items():
+        log = facts.log.by_node.get(node)
+        downs = log.downs.get((conf.nodes[peer].id, link), []) if log else []
+        routine = [line in log.routine for line in downs] if log else []
+        if log and not log.is_partial:
+            failures = max(failures, count - sum(routine))
+        else:  # both ends count a failure, whereas a restart resets the counter of one end
+            tested = len(log.tested.intersection(downs)) if log else 0
+            failures = max(failures, min(counts.values()) - tested, min(count, routine.count(False)))
+    return max(counts.values()) - failures
+
+
+def _last_event_times(facts: LinkFacts) -> Mapping[tuple[NodeName, int, int], int]:
+    """When the log of each node last said that its link to a peer came up or went down; read once, for a log may be long."""
+    found: dict[tuple[NodeName, int, int], int] = {}
+    for node, log in facts.log.by_node.items():
+        for turn in log.link_events:
+            at = node, turn.peer_id, turn.link
+            found[at] = max(turn.at_us, found.get(at, 0))
+    return found

@@ -1,0 +1,85 @@
+"""The form of Proxmox VE's own configuration files (SectionConfig.pm): `type: id`, then indented `key value` lines. Pure."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import UserError
+from bot.core.names import NodeName
+
+MAX_FILE_BYTES = 900_000
+_HEAD = re.compile(r"([a-z][a-z0-9-]*):\s*([A-Za-z0-9][A-Za-z0-9._-]*)\s*")
+_KEY = re.compile(r"\s+([A-Za-z][\w-]*)(?:\s+(.*?))?\s*")
+_FILE = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
+_ABSENT = "No such file or directory"
+
+
+@dataclass(frozen=True)
+class ConfigSection:
+    """One section. *line*: where it begins. A key without a value has the value "1"."""
+
+    type: str
+    id: str
+    line: int = 0
+    keys: Mapping[str, str] = field(default_factory=dict)
+
+    def get_list(self, key: str) -> tuple[str, ...]:
+        """A list as these files have them: divided by commas, semicolons or spaces."""
+        return tuple(re.split(r"[,;\s]+", self.keys[key])) if self.keys.get(key) else ()
+
+    def nodes(self) -> tuple[NodeName, ...]:
+        """Those under `nodes`. Raise `Unreadable` if one is no node's name."""
+        return tuple(parse_node_name(word, self.line) for word in self.get_list("nodes"))
+
+    def get_bool(self, key: str) -> bool:
+        return self.keys.get(key, "0") not in {"0", "no", "off", "false"}
+
+
+def parse_node_name(word: str, line: int) -> NodeName:
+    """Raise `Unreadable`, naming the line, for what is none."""
+    try:
+        return NodeName(word)
+    except UserError as refused:
+        raise ParseError(f"line {line}: {refused}") from refused
+
+
+def parse_sections(text: str) -> tuple[ConfigSection, ...]:
+    """Raise `Unreadable`, naming the line, for one that is neither a head nor a key."""
+    found: list[ConfigSection] = []
+    for number, line in enumerate(text.splitlines(), 1):
+        if not line.strip() or line.lstrip().startswith("#"):  # pve-common, SectionConfig.pm: parse_config
+            continue
+        if head := _HEAD.fullmatch(line):
+            found.append(ConfigSection(head[1], head[2], number))
+        elif found and (key := _KEY.fullmatch(line)):
+            last = found[-1]
+            found[-1] = ConfigSection(last.type, last.id, last.line, {**last.keys, key[1]: key[2] or "1"})
+        else:
+            raise ParseError(f"line {number}: {line[:200]!r}")
+    return tuple(found)
+
+
+def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
+    """Of an answer to `cat`; none where there is no such file."""
+    if output.exit != 0 and _ABSENT in output.stderr:
+        return ()
+    if output.exit != 0 or output.truncated:
+        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+    return parse_sections(output.stdout)
+
+
+def split_head_output(output: CommandResult, paths: tuple[str, ...]) -> dict[str, str]:
+    """The texts of an answer to `head -v -c LIMIT`, by path; "" for what is not there. Raise `Unreadable` if one was cut."""
+    before, *parts = _FILE.split(output.stdout)
+    found = dict(zip(parts[::2], parts[1::2], strict=True))
+    if before or not found.keys() <= set(paths):
+        raise ParseError(f"line 1: {output.stdout[:80]!r}")
+    if output.truncated or any(len(text) >= MAX_FILE_BYTES for text in found.values()):
+        raise ParseError("the answer was cut off")
+    if output.stderr.count(_ABSENT) + len(found) != len(paths):
+        raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+    # head puts an empty line between two files.
+    return {path: found.get(path, "") for path in paths}

@@ -1,0 +1,43 @@
+"""What is typed after `evacuate NODE`: where its guests may go, and which of them stay."""
+
+from __future__ import annotations
+
+from typing import ClassVar, Self
+
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName, truncate
+
+_MAX_DIGITS = 9  # digits of a guest's number (JSONSchema.pm, pve-vmid)
+
+
+class NodeNames(str):
+    """`pve02,pve03`. Raise `Refused` if one of them is no node's name."""
+
+    SHOWN: ClassVar = "NODE,NODE…"
+    names: tuple[NodeName, ...]
+
+    def __new__(cls, word: str) -> Self:
+        self = super().__new__(cls, word)
+        self.names = tuple(dict.fromkeys(map(NodeName, word.split(","))))
+        return self
+
+
+class GuestIds(str):
+    """`101,105`. Raise `Refused` if one of them is no guest's number."""
+
+    SHOWN: ClassVar = "ID,ID…"
+    ids: tuple[int, ...]
+
+    def __new__(cls, word: str) -> Self:
+        parts = word.split(",")
+        if not all(part.isascii() and part.isdecimal() and len(part) <= _MAX_DIGITS for part in parts):
+            raise UserError(INVALID_IDS.format(word=truncate(word)))
+        self = super().__new__(cls, word)
+        self.ids = tuple(dict.fromkeys(map(int, parts)))
+        return self
+
+
+INVALID_IDS = Text(
+    en="“{word}” is not a list of guests: their numbers with commas between, as in 101,105",
+    fr="« {word} » n'est pas une liste de machines : leurs numéros séparés par des virgules, comme 101,105",
+)

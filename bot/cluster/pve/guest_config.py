@@ -1,0 +1,108 @@
+"""MERGED
+
+The guests as files in one node's copy of /etc/pve: what is there also where corosync and pvestatd say nothing.
+
+What a guest's own file says of where its disks are and who holds it: `/etc/pve/nodes/NODE/qemu-server|lxc/ID.conf`.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+NODES_DIR = "/etc/pve/nodes"
+_FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
+_ABSENT = ("No such file or directory", "Transport endpoint is not connected")
+
+
+@dataclass(frozen=True)
+class LocalGuests:
+    """*by_node*: the numbers of the guests. *mounted* False: there is no /etc/pve to look into, so nobody knows."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "3", "-maxdepth", "3", "-name", "*.conf")
+
+    mounted: bool
+    by_node: Mapping[str, tuple[int, ...]] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 and any(reason in output.stderr for reason in _ABSENT):
+            return cls(mounted=False)
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        found: dict[str, tuple[int, ...]] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if not line.startswith(f"{NODES_DIR}/"):
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            if match := _FILE.fullmatch(line):
+                node, _, id_ = match.groups()
+                found[node] = tuple(sorted((*found.get(node, ()), int(id_))))
+        return cls(mounted=True, by_node=found)
+
+    def on(self, node: str) -> tuple[int, ...]:
+        return self.by_node.get(node, ())
+
+
+_KEYS = "lock|template|rootfs|mp[0-9]+|(ide|sata|scsi|virtio)[0-9]+|efidisk0|tpmstate0|(hostpci|usb|dev)[0-9]+"
+# Nothing else is read, for a guest's file may hold passwords; nor what stands under a snapshot's name.
+SCRIPT = f"""set -eu
+for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
+  [ -e "$file" ] || continue
+  echo "file $file"
+  sed '/^\\[/,$d' "$file" | grep -E '^({_KEYS}):' || true
+done
+"""
+_DEVICE = re.compile(r"(hostpci|usb|dev)\d+")
+
+
+@dataclass(frozen=True)
+class GuestFile:
+    """*storages*: of its disks, CD-ROMs left out. *devices*: what of its node it uses. *lock*: "" for none.
+
+    *exists* False: no node has such a guest. A template never runs.
+    """
+
+    exists: bool = False
+    storages: tuple[str, ...] = ()
+    devices: tuple[str, ...] = ()
+    lock: str = ""
+    is_template: bool = False
+
+    @staticmethod
+    def argv(id_: int) -> tuple[str, ...]:
+        """Any node of the ring can be asked."""
+        return ("sh", "-c", SCRIPT, "guest-file", str(id_))
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated or output.stderr:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        lines = output.stdout.splitlines()
+        if not lines:
+            return cls()
+        if not lines[0].startswith(f"file {NODES_DIR}/"):
+            raise ParseError(f"line 1: {lines[0][:80]!r}")
+        pairs = [_parse_line(number, line) for number, line in enumerate(lines[1:], 2)]
+        words, values = {"lock", "template"}, dict(pairs)
+        disks = (value for key, value in pairs if key not in words and not _DEVICE.fullmatch(key))
+        storages = {storage for value in disks if (storage := _storage_id(value))}
+        devices = tuple(key for key, value in pairs if _DEVICE.fullmatch(key) and "spice" not in value)
+        is_template = values.get("template") == "1"
+        return cls(True, tuple(sorted(storages)), devices, values.get("lock", ""), is_template)
+
+
+def _parse_line(number: int, line: str) -> tuple[str, str]:
+    key, colon, value = line.partition(":")
+    if not colon:
+        raise ParseError(f"line {number}: {line[:80]!r}")
+    return key, value.strip()
+
+
+def _storage_id(value: str) -> str:
+    """`local-lvm` of `local-lvm:vm-101-disk-0,size=32G`; "" of a CD-ROM, an empty drive, or a directory of the node."""
+    volume, _, options = value.partition(",")
+    return "" if "media=cdrom" in options or volume.startswith("/") else volume.partition(":")[0].replace("none", "")

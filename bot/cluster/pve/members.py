@@ -1,0 +1,75 @@
+"""What the cluster file system on one node says of the members: `/etc/pve/.members`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, ClassVar, Self
+
+from bot.cluster.conf.model import is_ip
+from bot.cluster.parsing.json_output import read_json
+from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import UserError
+from bot.core.names import NodeName
+
+# No pmxcfs: the mount point is empty, or the mount outlived the process.
+_NOT_MOUNTED = ("No such file or directory", "Transport endpoint is not connected")
+
+
+@dataclass(frozen=True)
+class MemberEntry:
+    """A node of the cluster's node list. *address* is "" for one that never was online."""
+
+    id: int
+    online: bool
+    address: str = ""
+
+
+@dataclass(frozen=True)
+class Members:
+    """*mounted* is False where pmxcfs does not run, *cluster* is "" on a host that is in no cluster.
+
+    *quorate* is also whether /etc/pve can be written on this node.
+    """
+
+    ARGV: ClassVar = ("cat", "/etc/pve/.members")
+
+    mounted: bool
+    me: str = ""
+    cluster: str = ""
+    version: int = 0
+    quorate: bool = False
+    nodes: Mapping[NodeName, MemberEntry] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0:
+            if any(reason in output.stderr for reason in _NOT_MOUNTED):
+                return cls(mounted=False)
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        document = read_json(output.stdout)
+        try:
+            return cls._from_json(document)
+        except (KeyError, TypeError, AttributeError, ValueError, OverflowError, UserError) as error:
+            raise ParseError(f"line 1: not a list of members: {error}") from error
+
+    @classmethod
+    def _from_json(cls, document: Any) -> Self:
+        if "cluster" not in document:
+            return cls(mounted=True, me=str(document["nodename"]))
+        cluster = document["cluster"]
+        return cls(
+            mounted=True,
+            me=str(document["nodename"]),
+            cluster=str(cluster["name"]),
+            version=int(cluster["version"]),
+            quorate=bool(cluster["quorate"]),
+            nodes={NodeName(name): _parse_member(node) for name, node in document["nodelist"].items()},
+        )
+
+
+def _parse_member(node: Mapping[str, Any]) -> MemberEntry:
+    address = str(node.get("ip", ""))
+    if address and not is_ip(address):
+        raise ValueError(f"{address[:80]!r} is no address")
+    return MemberEntry(int(node["id"]), bool(node["online"]), address)

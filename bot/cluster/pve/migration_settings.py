@@ -1,0 +1,80 @@
+"""What decides a migration's size and speed but is missing from the API's precondition answer."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.cluster.pve.storages import migration_limit
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+NAME = "migration-settings"
+# Only these keys are read: the files may hold passwords.
+SCRIPT = """\
+set -eu
+cd "/etc/pve/nodes/$1"
+for file in /etc/pve/datacenter.cfg qemu-server/*.conf lxc/*.conf; do
+  [ ! -e "$file" ] || sed -nE "/^\\[/q; s,^(bwlimit|migrate_speed|unused[0-9]+):,$file &,p" "$file"
+  echo
+done
+state=/var/lib/pve-manager/pve-replication-state.json
+[ ! -s "$state" ] || { printf 'replication '; cat "$state"; }
+"""
+_GUEST_KEY = re.compile(r"(?:qemu-server|lxc)/(\d{1,9})\.conf (\w+):\s*(\S*)\s*")
+
+
+@dataclass(frozen=True)
+class MigrationSettings:
+    """Limits are in bytes per second, 0 for none: *bwlimit* of the datacenter, *speeds* of single VMs (`migrate_speed`).
+
+    *unused*: detached volumes by guest. *synced*: each guest and target with a completed replication; None if unknown.
+    """
+
+    bwlimit: int = 0
+    speeds: Mapping[int, int] = field(default_factory=dict)
+    unused: Mapping[int, tuple[str, ...]] = field(default_factory=dict)
+    synced: frozenset[tuple[int, str]] | None = None
+
+    @staticmethod
+    def argv(node: NodeName) -> tuple[str, ...]:
+        """Run this on *node* itself: the replication state is a local file."""
+        return ("sh", "-c", SCRIPT, NAME, node)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        bwlimit, synced = 0, None
+        speeds: dict[int, int] = {}
+        unused: dict[int, tuple[str, ...]] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            if line.startswith("replication "):
+                synced = _synced(line.partition(" ")[2])
+            elif line.startswith("/etc/pve/datacenter.cfg bwlimit:"):
+                bwlimit = migration_limit(line.partition(":")[2])
+            elif found := _GUEST_KEY.fullmatch(line):
+                id_, key, value = int(found[1]), found[2], found[3]
+                if key.startswith("unused"):
+                    unused[id_] = (*unused.get(id_, ()), value.removeprefix("volume="))
+                elif key == "migrate_speed" and value.isdecimal():
+                    speeds[id_] = int(value) * 1024**2  # qemu-server 9.2.6, QemuMigrate.pm
+            elif line:
+                raise ParseError(f"line {number}: {line[:80]!r}")
+        return cls(bwlimit, speeds, unused, synced)
+
+
+def _synced(text: str) -> frozenset[tuple[int, str]]:
+    """The state is keyed by guest, then by `local/TARGET` (pve-guest-common 1aa4d84, ReplicationState.pm)."""
+    try:
+        return frozenset(
+            (int(guest), target.removeprefix("local/"))
+            for guest, jobs in read_json(text).items()
+            for target, state in jobs.items()
+            if state.get("last_sync")
+        )
+    except (AttributeError, ValueError) as error:
+        raise ParseError(f"not a replication state: {error}") from error

@@ -1,0 +1,58 @@
+"""MERGED
+
+When `pvecm updatecerts` last wrote a node's files: the file that it writes anew each time, as its last act but one.
+
+The directories of nodes in /etc/pve: a removed node's stays.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.core.action import CommandResult, ParseError
+
+_KNOWN_HOSTS = "/etc/pve/local/ssh_known_hosts"
+_TIME = re.compile(r"(\d{1,12})\.(\d{6})\d{3}\n")
+
+
+@dataclass(frozen=True)
+class NodeFiles:
+    """*written_us*: Unix time in microseconds by the cluster's clock; None: it was never written."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("stat", "-c", "%.9Y", _KNOWN_HOSTS)
+
+    written_us: int | None
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and "No such file or directory" in output.stderr:
+            return cls(None)
+        found = _TIME.fullmatch(output.stdout)
+        if output.exit != 0 or found is None:
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
+        return cls(int(found[1] + found[2]))
+
+
+@dataclass(frozen=True)
+class NodeFolders:
+    """*by_node*: the names of what lies in each, of files and of directories."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "1", "-maxdepth", "2")
+
+    by_node: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        found: dict[str, tuple[str, ...]] = {}
+        for number, line in enumerate(output.stdout.splitlines(), 1):
+            node, _, name = line.removeprefix(f"{NODES_DIR}/").partition("/")
+            if not line.startswith(f"{NODES_DIR}/") or "/" in name:
+                raise ParseError(f"line {number}: {line[:200]!r}")
+            found[node] = (*found.get(node, ()), *([name] if name else []))
+        return cls({node: tuple(sorted(names)) for node, names in found.items()})

@@ -1,0 +1,118 @@
+"""What the cluster's API says of its guests, nodes and storages at once: how much there is, and how much of it is in use."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any, ClassVar, Self
+
+from bot.cluster.parsing.json_output import read_json
+from bot.core.action import CommandResult, ParseError
+from bot.core.i18n import UserError
+from bot.core.names import NodeName
+
+QEMU, LXC = "qemu", "lxc"
+
+
+@dataclass(frozen=True)
+class Resource:
+    """A guest, or a template. *kind*: "qemu" or "lxc". *status*: "running", "stopped", "paused" and the like, "unknown" where
+    its node says nothing. *memory*: what it may take, in bytes. *cpus*: how many it was given.
+    """
+
+    id: int
+    kind: str
+    node: NodeName
+    name: str
+    status: str
+    memory: int
+    cpus: float = 0
+
+    @property
+    def is_running(self) -> bool:
+        """It takes memory: also one that is paused."""
+        return self.status not in {"stopped", "unknown"}
+
+
+@dataclass(frozen=True)
+class Capacity:
+    """A node's memory in bytes, and what of it is in use now; its processors."""
+
+    memory: int
+    used: int
+    cpus: float
+
+
+@dataclass(frozen=True)
+class StorageUsage:
+    """A storage on one node, in bytes. *is_there*: it can be used there now."""
+
+    size: int
+    used: int
+    is_there: bool = True
+    is_shared: bool = False
+
+    @property
+    def free(self) -> int:
+        return self.size - self.used
+
+
+@dataclass(frozen=True)
+class Resources:
+    """*nodes*: only those that are online. *rooms*: by node and storage."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
+
+    guests: Mapping[int, Resource] = field(default_factory=dict)
+    nodes: Mapping[NodeName, Capacity] = field(default_factory=dict)
+    rooms: Mapping[tuple[NodeName, str], StorageUsage] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+        rows = read_json(output.stdout)
+        try:
+            return cls(_parse_guests(rows), _parse_nodes(rows), _parse_storages(rows))
+        except (KeyError, TypeError, AttributeError, ValueError, OverflowError, UserError) as error:
+            raise ParseError(f"line 1: not a list of resources: {error}") from error
+
+    def on(self, node: str) -> tuple[Resource, ...]:
+        """The guests of *node*, by their numbers."""
+        return tuple(self.guests[id_] for id_ in sorted(self.guests) if self.guests[id_].node == node)
+
+
+def _parse_guests(rows: Sequence[Mapping[str, Any]]) -> dict[int, Resource]:
+    found = (_parse_guest(row) for row in rows if row["type"] in {QEMU, LXC})
+    return {guest.id: guest for guest in found}
+
+
+def _parse_guest(row: Mapping[str, Any]) -> Resource:
+    return Resource(
+        id=int(row["vmid"]),
+        kind=str(row["type"]),
+        node=NodeName(row["node"]),
+        name=str(row.get("name", "")),
+        status=str(row.get("status", "unknown")),
+        memory=int(row.get("maxmem", 0)),
+        cpus=float(row.get("maxcpu", 0)),
+    )
+
+
+def _parse_nodes(rows: Sequence[Mapping[str, Any]]) -> dict[NodeName, Capacity]:
+    online = (row for row in rows if row["type"] == "node" and row.get("status") == "online")
+    return {
+        NodeName(row["node"]): Capacity(int(row["maxmem"]), int(row.get("mem", 0)), float(row.get("maxcpu", 0)))
+        for row in online
+        if "maxmem" in row  # of one that has just come its daemon has said nothing yet
+    }
+
+
+def _parse_storages(rows: Sequence[Mapping[str, Any]]) -> dict[tuple[NodeName, str], StorageUsage]:
+    storages = (row for row in rows if row["type"] == "storage")
+    return {(NodeName(row["node"]), str(row["storage"])): _parse_storage(row) for row in storages}
+
+
+def _parse_storage(row: Mapping[str, Any]) -> StorageUsage:
+    is_there = row.get("status") == "available"
+    return StorageUsage(int(row.get("maxdisk", 0)), int(row.get("disk", 0)), is_there, bool(int(row.get("shared", 0))))

@@ -1,0 +1,69 @@
+"""The storages of the cluster, and on which nodes each may be used: `/etc/pve/storage.cfg`."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import ClassVar, Self
+
+from bot.cluster.parsing.section_config import ConfigSection, parse_config_output
+from bot.core.action import CommandResult
+from bot.core.names import NodeName
+
+# Shared without the option (pve-storage, Storage/Plugin.pm: @SHARED_STORAGE; glusterfs in older versions).
+_SHARED_TYPES = frozenset({"cephfs", "cifs", "drbd", "glusterfs", "iscsi", "iscsidirect", "nfs", "pbs", "rbd", "zfs"})
+
+
+@dataclass(frozen=True)
+class Storage:
+    """*nodes* empty: it may be used on every node. *bwlimit*: for migrations, in bytes per second; 0 for none.
+
+    *has_snapshot_chains*: snapshots are volumes of their own (`snapshot-as-volume-chain`).
+    """
+
+    type: str
+    nodes: tuple[NodeName, ...] = ()
+    is_sparse: bool = False
+    has_snapshot_chains: bool = False
+    bwlimit: int = 0
+    is_shared: bool = False
+    is_disabled: bool = False
+
+
+@dataclass(frozen=True)
+class Storages:
+    ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/storage.cfg")
+
+    by_id: Mapping[str, Storage] = field(default_factory=dict)
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        return cls({entry.id: _parse_storage(entry) for entry in parse_config_output(output)})
+
+    def remaining_nodes(self, node: str) -> dict[str, tuple[NodeName, ...]]:
+        """The storages that name *node*, and which nodes would be left."""
+        return {
+            id_: tuple(name for name in storage.nodes if name != node)
+            for id_, storage in self.by_id.items()
+            if node in storage.nodes
+        }
+
+
+def _parse_storage(entry: ConfigSection) -> Storage:
+    bwlimit = migration_limit(entry.keys.get("bwlimit", ""))
+    return Storage(
+        entry.type,
+        entry.nodes(),
+        entry.get_bool("sparse"),
+        entry.get_bool("snapshot-as-volume-chain"),
+        bwlimit,
+        is_shared=entry.type in _SHARED_TYPES or entry.get_bool("shared"),
+        is_disabled=entry.get_bool("disable"),
+    )
+
+
+def migration_limit(bwlimit: str) -> int:
+    """Convert a `bwlimit` option (KiB/s by operation) to bytes per second (pve-storage, Storage.pm: get_bandwidth_limit)."""
+    limits = dict(re.findall(r"(migration|default)=(\d{1,15}(?:\.\d+)?)", bwlimit))
+    return int(float(limits.get("migration") or limits.get("default") or 0) * 1024)

@@ -1,0 +1,117 @@
+"""What the votes of a cluster mean: no quorum, no margin, who is missing, a QDevice without a vote. Pure."""
+
+from __future__ import annotations
+
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.quorumtool import QuorumView
+from bot.cluster.quorum.views import ClusterViews
+from bot.cluster.quorum.votes import failure_tolerance, min_expected_votes, suggest_expected, votes_needed
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+
+
+def check_margin(views: ClusterViews, view: QuorumView) -> list[Finding]:
+    if views.unknown_nodes:
+        apart = describe_sides(views)
+        return [
+            Finding(
+                Severity.BAD,
+                BLOCKED_ON_REACHABLE.format(heard=apart["heard"]),
+                FIND_OUT.format(unheard=apart["unheard"]),
+            )
+        ]
+    if not view.quorate:
+        return [Finding(Severity.BAD, BLOCKED, SEE_EXPECTED)]
+    return (
+        [Finding(Severity.WARNING, NO_MARGIN, _margin_fix(views))]
+        if failure_tolerance(view) == 0 and view.expected > 1
+        else []
+    )
+
+
+def check_wait_for_all(view: QuorumView) -> list[Finding]:
+    """Explain why enough votes give no quorum (corosync 3.1, votequorum(5), `wait_for_all`)."""
+    is_waiting = not view.quorate and "WaitForAll" in view.flags and view.total >= view.needed
+    return [Finding(Severity.BAD, WAITS_FOR_ALL)] if is_waiting else []
+
+
+def _margin_fix(views: ClusterViews) -> Text:
+    """What gives it a margin: where all are there, only another vote does."""
+    is_even = len(views.ids) % 2 == 0
+    is_alone = views.file is not None and views.file.device is None
+    return ONE_MORE_VOTE if is_alone and is_even and not views.missing() else BRING_BACK
+
+
+def check_offline_nodes(views: ClusterViews) -> list[Finding]:
+    # One whose corosync answered is in another partition or stopped: that is said already, with its own fix.
+    dark = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
+    return [Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node)) for node in dark]
+
+
+def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:
+    if views.file is None or views.file.device is None:
+        return []
+    if suspended := qdevice_votes.restore_findings(views):
+        return suspended
+    if not views.unknown_nodes and (view.qdevice is None or view.qdevice.cast == 0):
+        return [Finding(Severity.WARNING, QDEVICE_NOT_VOTING, SEE_QDEVICE)]
+    return []
+
+
+def check_qdevice_blocking(view: QuorumView) -> list[Finding]:
+    """That no number of expected votes brings the quorum back. *view* has the QDevice that is expected (`Views.counted`)."""
+    if view.quorate or not view.total or suggest_expected(view):
+        return []
+    told = qdevice_votes.BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
+    return [Finding(Severity.BAD, told, qdevice_votes.FORCE_QUORUM.format(n=view.total))]
+
+
+def describe_sides(views: ClusterViews) -> dict[str, str]:
+    """Who was heard, and where there may be quorum for all that was seen."""
+    return {"heard": ", ".join(views.known_nodes), "unheard": ", ".join(views.unknown_nodes)}
+
+
+BLOCKED = Text(
+    code="quorum.blocked",
+    en="/etc/pve is read-only and nothing can be started or changed; running guests go on, unless HA is armed",
+    fr="/etc/pve est en lecture seule, rien ne démarre ni ne change ; les machines continuent, sauf si la HA est armée",
+)
+BLOCKED_ON_REACHABLE = Text(
+    code="quorum.blocked-on-reachable-nodes",
+    en="Without quorum on {heard}: there /etc/pve is read-only and nothing can be started or changed; running guests go "
+    "on, unless HA is armed",
+    fr="Sans quorum sur {heard} : /etc/pve y est en lecture seule, rien n'y démarre ni n'y change ; les machines "
+    "continuent, sauf si la HA est armée",
+)
+FIND_OUT = Text(
+    en="First find out, at their console, how {unheard} are: they may be running, with quorum and with guests",
+    fr="Voyez d'abord, à la console, l'état de {unheard} : ils tournent peut-être, avec quorum et machines",
+)
+SEE_EXPECTED = Text(
+    en="Bring missing nodes back first. The arithmetic: /pve-cluster expected",
+    fr="Ramenez d'abord les nœuds absents. Le calcul : /pve-cluster expected",
+)
+NO_MARGIN = Text(
+    code="quorum.no-margin", en="One more failure ends the quorum", fr="Une panne de plus et le quorum est perdu"
+)
+BRING_BACK = Text(en="Stop no node now, and bring missing ones back", fr="N'arrêtez aucun nœud, et ramenez les absents")
+ONE_MORE_VOTE = Text(
+    en="All nodes are there: a vote from outside, or one more node, gives it a margin: /pve-cluster help qdevice",
+    fr="Tous les nœuds sont là : une voix extérieure, ou un nœud de plus, lui donne une marge : /pve-cluster help qdevice",
+)
+OFFLINE = Text(
+    code="node.offline",
+    en="{node} is offline: it is not in the ring",
+    fr="{node} est hors ligne : il n'est pas dans l'anneau",
+)
+POWER = Text(en="See whether {node} has power and network", fr="Voyez si {node} a du courant et du réseau")
+QDEVICE_NOT_VOTING = Text(
+    code="quorum.qdevice-vote-missing", en="The QDevice gives no vote", fr="Le QDevice ne donne pas sa voix"
+)
+SEE_QDEVICE = Text(en="See why: /pve-cluster qdevice status", fr="Voir pourquoi : /pve-cluster qdevice status")
+WAITS_FOR_ALL = Text(
+    code="quorum.waiting-for-all",
+    en="After a start, corosync waits for all nodes to be online once before it grants quorum (wait_for_all, implied by two_node)",
+    fr="Après un démarrage, corosync attend que tous les nœuds aient été en ligne avant d'accorder le quorum (wait_for_all, "
+    "activé par two_node)",
+)

@@ -1,0 +1,63 @@
+"""What is typed after `qdevice setup`: the address of the host where qnetd runs, and the network it is reached in."""
+
+from __future__ import annotations
+
+from ipaddress import IPv6Address, ip_address, ip_network
+from typing import Self
+
+from bot.cluster.conf.model import is_ip
+from bot.cluster.host.addresses import Network
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+
+class DeviceAddress(str):
+    """As the library writes it. Raise `Refused` if *word* is none that all nodes can reach one host by: pvecm takes no host name here."""
+
+    SHOWN = "IP"
+
+    def __new__(cls, word: str) -> Self:
+        if not is_ip(word):
+            raise UserError(INVALID_ADDRESS.format(word=truncate(word)))
+        address = ip_address(word)
+        mapped = address.ipv4_mapped if isinstance(address, IPv6Address) else None
+        own = mapped or address
+        if own.is_loopback or own.is_unspecified or own.is_multicast or own.is_link_local:
+            raise UserError(UNROUTABLE_ADDRESS.format(word=truncate(word)))
+        return super().__new__(cls, str(own))
+
+
+class Cidr(str):
+    """As the library writes it. Raise `Refused` if *word* is no network."""
+
+    SHOWN = "CIDR"
+
+    def __new__(cls, word: str) -> Self:
+        try:
+            network = ip_network(word)
+        except ValueError as error:
+            raise UserError(INVALID_NETWORK.format(word=truncate(word))) from error
+        if "/" not in word:
+            raise UserError(INVALID_NETWORK.format(word=truncate(word)))
+        return super().__new__(cls, str(network))
+
+    @property
+    def network(self) -> Network:
+        return ip_network(self)
+
+    def contains(self, address: str) -> bool:
+        return ip_address(address) in self.network
+
+
+INVALID_ADDRESS = Text(
+    en="“{word}” is not an IP address. pvecm takes no host name for a QDevice: a name may come to mean another host",
+    fr="« {word} » n'est pas une adresse IP. pvecm n'accepte pas de nom d'hôte pour un QDevice : un nom peut désigner un autre hôte",
+)
+UNROUTABLE_ADDRESS = Text(
+    en="“{word}” is not the address of another host that all nodes can reach: it is their own, of a link, of a group, or none",
+    fr="« {word} » n'est pas l'adresse d'un autre hôte que tous les nœuds atteignent : c'est la leur, celle d'un lien, d'un groupe, ou aucune",
+)
+INVALID_NETWORK = Text(
+    en="“{word}” is not a network: it is written like 10.0.1.0/24, without bits of a host",
+    fr="« {word} » n'est pas un réseau : il s'écrit comme 10.0.1.0/24, sans bits d'hôte",
+)

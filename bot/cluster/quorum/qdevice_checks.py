@@ -1,0 +1,125 @@
+"""What is wrong with the QDevice: its daemon on each node, its host, and the number of nodes. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.cluster.conf.model import Device
+from bot.cluster.quorum import qdevice_votes
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.views import ClusterViews, errors_by_node
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text, pluralize
+from bot.core.names import NodeName
+
+
+def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: Device) -> list[Finding]:
+    found = daemon_findings(views, daemons)
+    known = errors_by_node(views.quorum, views.members)
+    found += [
+        Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=why))
+        for node, reasons in errors_by_node(daemons).items()
+        if node not in known
+        for why in reasons
+    ]
+    inside = (
+        [name for name, node in views.file.nodes.items() if device.host in node.addresses.values()]
+        if views.file
+        else []
+    )
+    found += [Finding(Severity.BAD, HOST_IN_CLUSTER.format(host=device.host, node=node), MOVE_OUT) for node in inside]
+    if len(views.ids) % 2:
+        fix = REMOVE_IT if views.best and views.best.quorate and not views.missing() else None
+        found.append(
+            Finding(
+                Severity.WARNING, ODD_NODE_COUNT.format(nodes=len(views.ids), votes=format_device_votes(device)), fix
+            )
+        )
+    return found
+
+
+def daemon_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> list[Finding]:
+    """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
+    summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
+    can_restore = not qdevice_votes.restore_refusals(views) and all(one.installed for one in daemons.by_node.values())
+    found = list(summary)
+    for node in views.ids:
+        for finding in _check_daemon(node, daemons.by_node.get(node)):
+            if finding.code != DAEMON_OFF.code or node not in pending:
+                found.append(finding)
+            elif not summary:
+                found.append(replace(finding, ask=qdevice_votes.RESTORE_COMMAND) if can_restore else finding)
+    return _group_nodes(found)
+
+
+def _group_nodes(found: list[Finding]) -> list[Finding]:
+    """Merge the findings about a stopped or missing daemon that differ only in their node."""
+    groups: dict[object, list[Finding]] = {}
+    for index, finding in enumerate(found):
+        key = (finding.code, finding.ask) if finding.code in {DAEMON_OFF.code, NO_PACKAGE.code} else index
+        groups.setdefault(key, []).append(finding)
+    return [_merge(group) if len(group) > 1 else group[0] for group in groups.values()]
+
+
+def _merge(group: list[Finding]) -> Finding:
+    first, nodes = group[0], ", ".join(str(finding.text.values["node"]) for finding in group)
+    return replace(first, text=first.text.format(node=nodes), fix=first.fix and first.fix.format(node=nodes))
+
+
+def _check_daemon(node: NodeName, daemon: QdeviceDaemon | None) -> list[Finding]:
+    if daemon is None or daemon.connected:
+        return []
+    if not daemon.installed:
+        return [Finding(Severity.WARNING, NO_PACKAGE.format(node=node), INSTALL.format(node=node))]
+    if not daemon.running:
+        return [Finding(Severity.WARNING, DAEMON_OFF.format(node=node), START.format(node=node))]
+    return [Finding(Severity.WARNING, UNCONNECTED.format(node=node, host=daemon.host, state=daemon.state), CHECK_QNETD)]
+
+
+def format_device_votes(device: Device) -> Text:
+    return pluralize(device.votes, en=("vote", "votes"), fr=("voix", "voix"))
+
+
+ODD_NODE_COUNT = Text(
+    code="qdevice.odd-node-count",
+    en="{nodes} nodes is an odd number: the QDevice ({votes}) becomes nearly a single point of failure",
+    fr="{nodes} nœuds est un nombre impair : le QDevice ({votes}) devient presque un point unique de panne",
+)
+REMOVE_IT = Text(
+    en="Without it an odd cluster is safer: /pve-cluster qdevice remove; or add a node",
+    fr="Sans lui un cluster impair est plus sûr : /pve-cluster qdevice remove ; ou ajoutez un nœud",
+)
+DAEMON_UNKNOWN = Text(
+    code="qdevice.daemon-unknown",
+    en="{node} did not say how its QDevice daemon is: {why}",
+    fr="{node} n'a pas dit l'état de son démon QDevice : {why}",
+)
+HOST_IN_CLUSTER = Text(
+    code="qdevice.host-in-cluster",
+    en="The QDevice host {host} is the node {node}: its vote fails together with that node",
+    fr="L'hôte du QDevice {host} est le nœud {node} : sa voix tombe avec ce nœud",
+)
+MOVE_OUT = Text(en="Move qnetd to a machine outside the cluster", fr="Déplacez qnetd sur une machine hors du cluster")
+NO_PACKAGE = Text(
+    code="qdevice.package-missing",
+    en="The package corosync-qdevice is not installed on {node}",
+    fr="Il manque à {node} le paquet corosync-qdevice",
+)
+INSTALL = Text(en="On {node}: apt install corosync-qdevice", fr="Sur {node} : apt install corosync-qdevice")
+DAEMON_OFF = Text(
+    code="qdevice.daemon-stopped",
+    en="corosync-qdevice does not run on {node}: the QDevice's vote is not counted there",
+    fr="corosync-qdevice ne tourne pas sur {node} : la voix du QDevice n'y est pas comptée",
+)
+START = Text(
+    en="On {node}: systemctl enable --now corosync-qdevice", fr="Sur {node} : systemctl enable --now corosync-qdevice"
+)
+UNCONNECTED = Text(
+    code="qdevice.disconnected",
+    en="{node} has no connection to qnetd on {host} ({state})",
+    fr="{node} n'a pas de connexion à qnetd sur {host} ({state})",
+)
+CHECK_QNETD = Text(
+    en="See that the host is up, corosync-qnetd runs there, and TCP 5403 is open from the nodes",
+    fr="Vérifiez que l'hôte est allumé, que corosync-qnetd y tourne, et que TCP 5403 est ouvert depuis les nœuds",
+)

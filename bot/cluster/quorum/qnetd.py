@@ -1,0 +1,81 @@
+"""What the other end of a QDevice says, on its own host: `corosync-qnetd-tool -l`, and whose certificates it has signed."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import Self
+
+from bot.core.action import CommandResult, ParseError
+
+STORE = "/etc/corosync/qnetd/nssdb"
+LIST = ("corosync-qnetd-tool", "-l")
+_CLUSTER = re.compile(r'Cluster "(.*)":')
+_CERTIFICATE = re.compile(rf"{re.escape(STORE)}/cluster-(.+)\.crt")
+NOT_RUNNING = "Can't connect to qnetd socket"
+_NOT_INSTALLED = 127
+
+
+@dataclass(frozen=True)
+class Qnetd:
+    """*clusters*: those of which a node is connected now. *running* is also False where it is not *installed*."""
+
+    running: bool
+    installed: bool = True
+    clusters: tuple[str, ...] = ()
+
+    @staticmethod
+    def argv() -> tuple[str, ...]:
+        return LIST
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == _NOT_INSTALLED:
+            return cls(running=False, installed=False)
+        if output.exit != 0 and NOT_RUNNING in output.stderr:
+            return cls(running=False)
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        unindented = (
+            (n, line) for n, line in enumerate(output.stdout.splitlines(), 1) if line and not line[0].isspace()
+        )
+        return cls(running=True, clusters=tuple(_parse_cluster_line(number, line) for number, line in unindented))
+
+
+@dataclass(frozen=True)
+class QnetdCertificates:
+    """*clusters*: all that were ever set up with it, connected or not."""
+
+    clusters: tuple[str, ...] = ()
+
+    @staticmethod
+    def argv() -> tuple[str, ...]:
+        return ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt")
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit != 0 and "No such file or directory" in output.stderr:
+            return cls()
+        if output.exit != 0 or output.truncated:
+            raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+        return cls(
+            tuple(
+                sorted(
+                    _parse_certificate_path(number, line) for number, line in enumerate(output.stdout.splitlines(), 1)
+                )
+            )
+        )
+
+
+def _parse_cluster_line(number: int, line: str) -> str:
+    found = _CLUSTER.fullmatch(line.rstrip())
+    if found is None:
+        raise ParseError(f"line {number}: {line[:200]!r}")
+    return found[1]
+
+
+def _parse_certificate_path(number: int, line: str) -> str:
+    found = _CERTIFICATE.fullmatch(line)
+    if found is None:
+        raise ParseError(f"line {number}: {line[:200]!r}")
+    return found[1]

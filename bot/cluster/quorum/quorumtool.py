@@ -1,0 +1,121 @@
+"""What corosync on one node says of the quorum: the answer of `corosync-quorumtool -siH`."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass
+from typing import ClassVar, Self
+
+from bot.core.action import CommandResult, ParseError
+
+_FIELD = re.compile(r"([A-Z][A-Za-z ]*?):\s+(.*?)\s*")
+_MEMBER = re.compile(r"\s*0x([0-9a-f]{8})\s+(\d{1,9})\s+(?:(N?A,N?V,N?MW|NR)\s+)?(\S+)(\s\(local\))?(?:\s.*)?")
+_QDEVICE = re.compile(r"\s*0x0{8}\s+(\d{1,9})\s+Qdevice(?:\s+\(votes (\d{1,9})\))?\s*")
+_TITLES = ("Quorum information", "Votequorum information", "Membership information")
+_NO_COROSYNC = "Cannot initialize C"  # "… CMAP service" (seen), "… CFG service" (quorumtool.c)
+_TRUNCATED = "the answer was cut off"
+
+
+@dataclass(frozen=True)
+class Member:
+    """A node in the ring. *cell* is its QDevice column (`A,V,NMW`, `NR`), or "" without a QDevice."""
+
+    id: int
+    votes: int
+    address: str
+    cell: str = ""
+    local: bool = False
+
+
+@dataclass(frozen=True)
+class QdeviceVotes:
+    """*cast*: the votes it gives now, as this node counts them; *worth*: what it is worth when it works."""
+
+    cast: int
+    worth: int
+
+
+@dataclass(frozen=True)
+class QuorumView:
+    """The quorum as one node sees it."""
+
+    quorate: bool
+    ring: str
+    node_id: int
+    expected: int
+    highest: int
+    total: int
+    needed: int
+    flags: tuple[str, ...]
+    members: tuple[Member, ...]
+    qdevice: QdeviceVotes | None = None
+
+    @property
+    def member_ids(self) -> frozenset[int]:
+        return frozenset(member.id for member in self.members)
+
+
+@dataclass(frozen=True)
+class Quorum:
+    """*view* is None where corosync does not run."""
+
+    ARGV: ClassVar = ("corosync-quorumtool", "-siH")
+
+    view: QuorumView | None
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        if output.exit == 1 and _NO_COROSYNC in output.stderr:
+            return cls(None)
+        # 2: not quorate, which is an answer (quorumtool(8)).
+        if output.exit not in {0, 2}:
+            raise ParseError(f"exit {output.exit}: {_first_line(output.stderr or output.stdout)!r}")
+        if output.truncated:
+            raise ParseError(_TRUNCATED)
+        return cls(_parse_view(output.stdout))
+
+
+def _first_line(text: str) -> str:
+    return text.strip().split("\n", 1)[0][:200]
+
+
+def _parse_view(text: str) -> QuorumView:
+    fields: dict[str, str] = {}
+    members: list[Member] = []
+    qdevice: QdeviceVotes | None = None
+    for number, line in enumerate(text.splitlines(), start=1):
+        if found := _QDEVICE.fullmatch(line):
+            qdevice = QdeviceVotes(int(found[1]), int(found[2] or found[1]))
+        elif found := _MEMBER.fullmatch(line):
+            id_, votes, cell, address, local = found.groups()
+            members.append(Member(int(id_, 16), int(votes), address, cell or "", bool(local)))
+        elif found := _FIELD.fullmatch(line):
+            fields[found[1]] = found[2]
+        elif not _is_decoration(line):
+            raise ParseError(f"line {number}: {line[:200]!r}")
+    return _build_view(fields, tuple(members), qdevice)
+
+
+def _is_decoration(line: str) -> bool:
+    words = line.split()
+    return not line.strip(" -~") or line.strip() in _TITLES or words[:2] == ["Nodeid", "Votes"] or line == "Flags:"
+
+
+def _build_view(fields: dict[str, str], members: tuple[Member, ...], qdevice: QdeviceVotes | None) -> QuorumView:
+    try:
+        return QuorumView(
+            quorate={"Yes": True, "No": False}[fields["Quorate"]],
+            ring=fields["Ring ID"],
+            node_id=int(fields["Node ID"], 16),
+            expected=int(fields["Expected votes"]),
+            highest=int(fields["Highest expected"]),
+            total=int(fields["Total votes"]),
+            needed=int(fields["Quorum"].split()[0]),
+            flags=tuple(fields.get("Flags", "").split()),
+            members=members,
+            qdevice=qdevice,
+        )
+    except KeyError as missing:
+        raise ParseError(f"no line {missing}") from missing
+    except (ValueError, IndexError) as error:
+        raise ParseError(f"not a number: {error}") from error

@@ -1,0 +1,384 @@
+"""What all nodes together say of their cluster, and where they do not say the same."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from bot.cluster.conf.model import CorosyncConf, newest_conf
+from bot.cluster.pve.members import Members
+from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum, QuorumView
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+@dataclass(frozen=True)
+class ClusterViews:
+    """The three things every node is asked about its cluster."""
+
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+
+    @property
+    def by_node(self) -> dict[NodeName, QuorumView]:
+        """The view of each node whose corosync runs."""
+        return {node: quorum.view for node, quorum in self.quorum.by_node.items() if quorum.view}
+
+    @property
+    def best(self) -> QuorumView | None:
+        """The view of the partition that counts: the quorate one, else the one with the most votes."""
+        return max(self.by_node.values(), key=lambda v: (v.quorate, v.total, len(v.members)), default=None)
+
+    @property
+    def ring(self) -> dict[NodeName, QuorumView]:
+        """The views of the nodes in it that answer, of the ring that counts; nothing where no node has a view."""
+        best = self.best
+        return {node: view for node, view in self.by_node.items() if view.node_id in best.member_ids} if best else {}
+
+    @property
+    def lowest_node(self) -> NodeName:
+        """Of that ring, the node with the lowest id that answers. Raise `ValueError` where there is none."""
+        ring = self.ring
+        return min(ring, key=lambda node: ring[node].node_id)
+
+    @property
+    def file(self) -> CorosyncConf | None:
+        """The newest corosync.conf that was seen."""
+        return newest_conf(self.conf)
+
+    def with_configured_qdevice(self, view: QuorumView) -> QuorumView:
+        """*view* with the QDevice of the file: corosync expects its votes also where its daemon runs nowhere and no row shows it."""
+        device = self.file.device if self.file else None
+        return replace(view, qdevice=QdeviceVotes(0, device.votes)) if device and not view.qdevice else view
+
+    @property
+    def name(self) -> str:
+        named = [m.cluster for m in self.members.by_node.values() if m.cluster]
+        return self.file.name if self.file else next(iter(named), "")
+
+    @property
+    def standalone(self) -> bool:
+        """Whether the nodes that answered belong to no cluster at all."""
+        lists = self.members.by_node.values()
+        return bool(lists) and not self.by_node and not self.file and all(m.mounted and not m.cluster for m in lists)
+
+    def is_unjoined(self, node: NodeName) -> bool:
+        """Whether *node* is a standalone host that the cluster does not list."""
+        members = self.members.by_node.get(node)
+        is_clustered = node in self.ids or node in self.by_node or node in self.conf.by_node
+        return members is not None and members.mounted and not members.cluster and not is_clustered
+
+    @property
+    def is_unreachable(self) -> bool:
+        return not (self.quorum.by_node or self.members.by_node or self.conf.by_node)
+
+    @property
+    def ids(self) -> dict[NodeName, int]:
+        """The nodes of the cluster, offline ones included, and their numbers."""
+        if self.file:
+            return {name: node.id for name, node in self.file.nodes.items()}
+        listed = (m.nodes for m in self.members.by_node.values())
+        return {name: node.id for nodes in listed for name, node in nodes.items()}
+
+    def online(self, node: NodeName) -> bool | None:
+        """Whether *node* is in the ring; None if nobody could say: not its own corosync, nor that of a quorate side."""
+        if self.best is None or node in self.unknown_nodes:
+            return None
+        return self.ids.get(node) in self.best.member_ids
+
+    @property
+    def unknown_nodes(self) -> tuple[NodeName, ...]:
+        """Where there may be quorum for all that was seen: nodes that said nothing, while nobody that did has quorum."""
+        best = self.best
+        if best is None or best.quorate:
+            return ()
+        nodes = {name: id_ for name, id_ in self.ids.items() if id_ not in best.member_ids}
+        return tuple(name for name in nodes or ({} if self.ids else self.quorum.silent) if self._has_no_answer(name))
+
+    @property
+    def known_nodes(self) -> tuple[NodeName, ...]:
+        """The nodes that spoke of the quorum, and those that are in the ring with them."""
+        return tuple(dict.fromkeys([*self.by_node, *(node for node in self.ids if self.online(node))]))
+
+    def qdevice_flags(self, node: NodeName) -> str | None:
+        """The QDevice column as the node's own corosync has it, else as another one has; None: it is in no ring."""
+        view = self.by_node.get(node) or self.best
+        return next((m.cell for m in view.members if m.id == self.ids.get(node)), None) if view else None
+
+    def _has_no_answer(self, node: NodeName) -> bool:
+        return node not in self.quorum.by_node
+
+    def offline_nodes(self) -> tuple[NodeName, ...]:
+        return tuple(node for node in self.ids if self.online(node) is False)
+
+    def missing(self) -> tuple[NodeName, ...]:
+        """The dead, and those of which nobody could say."""
+        return tuple(node for node in self.ids if not self.online(node))
+
+
+def check_views(views: ClusterViews) -> tuple[Finding, ...]:
+    """Everything about these views that a person should know, the worst first."""
+    found = [
+        *_check_unreachable(views),
+        *_check_stopped(views),
+        *_check_partitions(views),
+        *_check_pmxcfs(views),
+        *_check_agreement(views),
+    ]
+    found += _check_inventory(views)
+    return tuple(sorted(found, key=lambda finding: _ORDER.index(finding.level)))
+
+
+def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
+    """Why each node gave no answer to something, every reason once."""
+    found: dict[NodeName, dict[str, Text]] = {}
+    for each in asked:
+        for node, why in each.silent.items():
+            found.setdefault(node, {})[why.render("en")] = why
+    return {node: tuple(reasons.values()) for node, reasons in found.items()}
+
+
+def _check_unreachable(views: ClusterViews) -> list[Finding]:
+    # A node without a corosync.conf is no riddle where its file system says why.
+    explained = {n for n, m in views.members.by_node.items() if not m.mounted or not m.cluster}
+    conf = PerNode(views.conf.by_node, {n: why for n, why in views.conf.silent.items() if n not in explained})
+    outages = pmxcfs_outages(views)
+    return [
+        _unreachable_finding(views, node, why)
+        for node, reasons in errors_by_node(views.quorum, views.members, conf).items()
+        for why in reasons
+        if node not in outages
+    ]
+
+
+def pmxcfs_outages(views: ClusterViews) -> dict[NodeName, Finding]:
+    """Find the nodes where pmxcfs is stopped or hangs, including those that reject the bot's login as a result."""
+    lists = views.members.by_node
+    found = {
+        node: Finding(Severity.BAD, NO_PMXCFS.format(node=node), START_PMXCFS.format(node=node))
+        for node, members in lists.items()
+        if not members.mounted
+    }
+    peers = [lists[peer] for peer in views.ring if peer in lists and _is_connected(peer, lists[peer])]
+    for node, why in views.members.silent.items():
+        # `online` follows the process group of pmxcfs, not corosync's membership (pve-cluster 9.1.6, status.c).
+        online = [peer.nodes[node].online for peer in peers if node in peer.nodes]
+        if why.code == "ssh.command-timeout" and node in views.quorum.by_node:
+            found[node] = Finding(Severity.BAD, PMXCFS_HANGS.format(node=node), RESTART_PMXCFS.format(node=node))
+        elif views.online(node) and online and not any(online):
+            reason = KEYS_GONE if why.code == "ssh.login-refused" and why.values.get("user") == "root" else why
+            found[node] = Finding(
+                Severity.BAD, PMXCFS_OFFLINE.format(node=node, why=reason), USE_CONSOLE.format(node=node)
+            )
+    return found
+
+
+def _is_connected(node: NodeName, members: Members) -> bool:
+    return members.quorate and node in members.nodes and members.nodes[node].online
+
+
+def _unreachable_finding(views: ClusterViews, node: NodeName, why: Text) -> Finding:
+    """Others can speak for it only where one of them sees the ring, and has not heard otherwise from the node itself."""
+    is_member = views.online(node)
+    spoken_for = is_member is not None and node not in views.quorum.by_node
+    text = MEMBER_UNREACHABLE if is_member and spoken_for else UNREACHABLE
+    return Finding(Severity.WARNING, text.format(node=node, why=why), REPORTED_BY_PEERS if spoken_for else None)
+
+
+def _check_stopped(views: ClusterViews) -> list[Finding]:
+    if views.standalone:
+        return []
+    off = [node for node, quorum in views.quorum.by_node.items() if quorum.view is None and not views.is_unjoined(node)]
+    return [Finding(Severity.BAD, COROSYNC_STOPPED.format(node=node), READ_LOG.format(node=node)) for node in off]
+
+
+def _check_partitions(views: ClusterViews) -> list[Finding]:
+    best = views.best
+    if best is None:
+        return []
+    apart = {node: view for node, view in views.by_node.items() if view.node_id not in best.member_ids}
+    sides = [Finding(Severity.BAD, OTHER_PARTITION.format(node=node), CHECK_LINKS) for node in apart]
+    if best.quorate and any(view.quorate for view in apart.values()):
+        sides.insert(0, Finding(Severity.BAD, SPLIT_BRAIN, STOP_GUESTS))
+    return sides
+
+
+def _check_pmxcfs(views: ClusterViews) -> list[Finding]:
+    lists = views.members.by_node
+    read_only = [
+        n for n, v in views.by_node.items() if v.quorate and n in lists and lists[n].mounted and not lists[n].quorate
+    ]
+    return [
+        *pmxcfs_outages(views).values(),
+        *(
+            Finding(Severity.WARNING, READ_ONLY.format(node=node), WAIT_FOR_PMXCFS.format(node=node))
+            for node in read_only
+        ),
+    ]
+
+
+def _check_agreement(views: ClusterViews) -> list[Finding]:
+    best = views.best
+    ring = {n: v for n, v in views.by_node.items() if best and v.node_id in best.member_ids}
+    compared: list[tuple[Text, Mapping[NodeName, object], Text]] = [
+        (QUORATE, {n: v.quorate for n, v in ring.items()}, ASK_AGAIN),
+        (EXPECTED, {n: v.expected for n, v in ring.items()}, ASK_AGAIN),
+        (VOTES, {n: v.total for n, v in ring.items()}, ASK_AGAIN),
+        (MEMBERS, {n: ",".join(map(str, sorted(v.member_ids))) for n, v in ring.items()}, ASK_AGAIN),
+        (VERSION, {n: conf.version for n, conf in views.conf.by_node.items()}, OLD_VERSION),
+    ]
+    return [
+        Finding(Severity.WARNING, DISAGREE.format(what=what, views=format_by_value(said)), fix)
+        for what, said, fix in compared
+        if len(set(said.values())) > 1
+    ]
+
+
+def format_by_value(said: Mapping[NodeName, object]) -> str:
+    """`pve01, pve02: 3 · pve03: 2`, the most common value first."""
+    by_value: dict[str, list[str]] = {}
+    for node, value in said.items():
+        by_value.setdefault(str(value), []).append(node)
+    groups = sorted(by_value.items(), key=lambda group: -len(group[1]))
+    return " · ".join(f"{', '.join(nodes)}: {value}" for value, nodes in groups)
+
+
+def _check_inventory(views: ClusterViews) -> list[Finding]:
+    if not views.ids:
+        return []
+    asked = {*views.quorum.by_node, *views.quorum.silent}
+    unknown = [node for node in views.ids if node not in asked]
+    foreign = [node for node in sorted(asked) if node not in views.ids and not views.is_unjoined(node)]
+    unjoined = filter(views.is_unjoined, sorted(asked))
+    return [
+        *(
+            Finding(Severity.NOTE, UNJOINED.format(node=node, cluster=views.name), JOIN.format(node=node))
+            for node in unjoined
+        ),
+        *(Finding(Severity.NOTE, NOT_CONFIGURED.format(node=node), CONFIGURE.format(node=node)) for node in unknown),
+        *(
+            Finding(Severity.WARNING, NOT_IN_CLUSTER.format(node=node, cluster=views.name), UNCONFIGURE)
+            for node in foreign
+        ),
+    ]
+
+
+_ORDER = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE, Severity.GOOD)
+UNREACHABLE = Text(code="node.unreachable", en="{node} gave no answer: {why}", fr="{node} n'a pas répondu : {why}")
+MEMBER_UNREACHABLE = Text(
+    code="node.member-unreachable",
+    en="{node} is in the ring, but gave the bot no answer: {why}",
+    fr="{node} est dans l'anneau, mais n'a pas répondu au bot : {why}",
+)
+REPORTED_BY_PEERS = Text(
+    en="What is said of it here is what the other nodes say", fr="Ce qui en est dit ici vient des autres nœuds"
+)
+COROSYNC_STOPPED = Text(
+    code="corosync.stopped",
+    en="{node} answers, but corosync does not run there",
+    fr="{node} répond, mais corosync n'y tourne pas",
+)
+READ_LOG = Text(en="See why: /pve-cluster corosync log {node}", fr="Voir pourquoi : /pve-cluster corosync log {node}")
+OTHER_PARTITION = Text(
+    code="quorum.other-partition",
+    en="{node} runs corosync in another partition: the two sides do not see each other",
+    fr="{node} fait tourner corosync dans une autre partition : les deux côtés ne se voient pas",
+)
+CHECK_LINKS = Text(en="See the links: /pve-cluster links status", fr="Voir les liens : /pve-cluster links status")
+SPLIT_BRAIN = Text(
+    code="quorum.split-brain",
+    en="Two partitions are quorate at once: guests may run twice on the same disks",
+    fr="Deux partitions ont le quorum en même temps : des machines peuvent tourner deux fois sur les mêmes disques",
+)
+STOP_GUESTS = Text(
+    en="Choose one side, stop the guests on the other, then power it off",
+    fr="Choisissez un côté, arrêtez les machines de l'autre, puis éteignez-le",
+)
+NO_PMXCFS = Text(
+    code="pmxcfs.not-mounted",
+    en="The cluster file system (pmxcfs) does not run on {node}: /etc/pve is empty there",
+    fr="Le système de fichiers du cluster (pmxcfs) ne tourne pas sur {node} : /etc/pve y est vide",
+)
+START_PMXCFS = Text(
+    en="On {node}: systemctl status pve-cluster, then start it",
+    fr="Sur {node} : systemctl status pve-cluster, puis démarrez-le",
+)
+READ_ONLY = Text(
+    code="pmxcfs.read-only",
+    en="/etc/pve is read-only on {node}, although corosync is quorate",
+    fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
+)
+WAIT_FOR_PMXCFS = Text(
+    en="That is normal for about 10 s after a start; if it stays: systemctl restart pve-cluster on {node}",
+    fr="C'est normal environ 10 s après un démarrage ; si cela dure : systemctl restart pve-cluster sur {node}",
+)
+DISAGREE = Text(
+    code="quorum.nodes-disagree",
+    en="The nodes do not agree on {what}: {views}",
+    fr="Les nœuds ne disent pas la même chose ; {what} : {views}",
+)
+QUORATE = Text(en="whether there is quorum", fr="le quorum")
+EXPECTED = Text(en="the expected votes", fr="les voix attendues")
+VOTES = Text(en="the votes present", fr="les voix présentes")
+MEMBERS = Text(en="who is in the ring (node IDs)", fr="les membres de l'anneau (ID des nœuds)")
+VERSION = Text(en="the version of corosync.conf", fr="la version de corosync.conf")
+ASK_AGAIN = Text(
+    en="During a change that lasts seconds: ask again. If it stays: /pve-cluster links status",
+    fr="Pendant un changement, cela dure quelques secondes : redemandez. Si cela dure : /pve-cluster links status",
+)
+OLD_VERSION = Text(
+    en="A node with an older file must not restart corosync before the file is equalised",
+    fr="Un nœud au fichier plus ancien ne doit pas redémarrer corosync avant que le fichier soit le même partout",
+)
+NOT_CONFIGURED = Text(
+    code="node.not-configured",
+    en="{node} belongs to the cluster, but the bot was not told of it",
+    fr="{node} appartient au cluster, mais le bot ne le connaît pas",
+)
+CONFIGURE = Text(
+    en="Add {node} to the nodes of this cluster in config.toml",
+    fr="Ajoutez {node} aux nœuds de ce cluster dans config.toml",
+)
+NOT_IN_CLUSTER = Text(
+    code="node.not-a-member",
+    en="{node} is configured here, but is not a node of {cluster}",
+    fr="{node} est configuré ici, mais n'est pas un nœud de {cluster}",
+)
+UNCONFIGURE = Text(en="Check the name in config.toml", fr="Vérifiez le nom dans config.toml")
+UNJOINED = Text(
+    code="node.standalone",
+    en="{node} is a standalone host and has not joined {cluster}",
+    fr="{node} est un hôte autonome et n'a pas rejoint {cluster}",
+)
+JOIN = Text(
+    en="Add it with `join`. To check the prerequisites: /pve-cluster diagnose join {node}",
+    fr="Ajoutez-le avec `join`. Pour vérifier les prérequis : /pve-cluster diagnose join {node}",
+)
+PMXCFS_HANGS = Text(
+    code="pmxcfs.unresponsive",
+    en="The cluster file system (pmxcfs) hangs on {node}: reads of /etc/pve time out while other commands work",
+    fr="Le système de fichiers du cluster (pmxcfs) est bloqué sur {node} : les lectures de /etc/pve expirent alors que "
+    "les autres commandes fonctionnent",
+)
+RESTART_PMXCFS = Text(
+    en="On {node}: journalctl -u pve-cluster -u corosync, then systemctl restart pve-cluster",
+    fr="Sur {node} : journalctl -u pve-cluster -u corosync, puis systemctl restart pve-cluster",
+)
+PMXCFS_OFFLINE = Text(
+    code="pmxcfs.offline",
+    en="The cluster file system (pmxcfs) is down on {node}: the node is a corosync member, but offline in the other "
+    "nodes' /etc/pve/.members. {why}",
+    fr="Le système de fichiers du cluster (pmxcfs) est arrêté sur {node} : le nœud est membre de corosync, mais hors "
+    "ligne dans /etc/pve/.members des autres nœuds. {why}",
+)
+KEYS_GONE = Text(
+    en="SSH logins fail because root's keys are stored in /etc/pve",
+    fr="Les connexions SSH échouent car les clés de root sont stockées dans /etc/pve",
+)
+USE_CONSOLE = Text(
+    en="At the console of {node}: systemctl status pve-cluster, then systemctl restart pve-cluster",
+    fr="À la console de {node} : systemctl status pve-cluster, puis systemctl restart pve-cluster",
+)

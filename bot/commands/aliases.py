@@ -1,0 +1,170 @@
+"""MERGED
+
+The grammar's words as French speakers type them, with or without accents: `statut`, `liens ajouter`. Pure.
+
+Words that people know from the shell, and what they are here.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from collections.abc import Mapping, Sequence
+
+FRENCH_ACTIONS: Mapping[str, str] = {
+    **dict.fromkeys(("statut", "etat"), "status"),
+    **dict.fromkeys(("noeud", "noeuds", "membres"), "nodes"),
+    **dict.fromkeys(("attendu", "attendus"), "expected"),
+    **dict.fromkeys(("lien", "liens"), "links"),
+    **dict.fromkeys(("certificat", "certificats"), "certs"),
+    "creer": "create",
+    "construire": "build",
+    **dict.fromkeys(("rejoindre", "ajouter"), "join"),
+    **dict.fromkeys(("retirer", "supprimer", "enlever"), "remove"),
+    "reinitialiser": "reset",
+    "evacuer": "evacuate",
+    **dict.fromkeys(("diagnostic", "diagnostiquer"), "diagnose"),
+    **dict.fromkeys(("demande", "demandes"), "requests"),
+    **dict.fromkeys(("registre", "historique"), "audit"),
+    **dict.fromkeys(("assistant", "--assistant"), "wizard"),
+}
+# By the word of the verb: one French word may stand for several, of which each action has one.
+FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
+    "status": frozenset({"statut", "etat"}),
+    "show": frozenset({"montrer", "afficher", "voir"}),
+    "list": frozenset({"liste", "lister"}),
+    "log": frozenset({"journal"}),
+    "lint": frozenset({"verifier"}),
+    "verify": frozenset({"verifier"}),
+    "add": frozenset({"ajouter"}),
+    "remove": frozenset({"retirer", "supprimer", "enlever"}),
+    "set": frozenset({"regler", "changer"}),
+    "edit": frozenset({"modifier", "editer"}),
+    "reload": frozenset({"recharger"}),
+    "restart": frozenset({"redemarrer"}),
+    "start": frozenset({"demarrer"}),
+    "stop": frozenset({"arreter"}),
+    "priority": frozenset({"priorite"}),
+    "test": frozenset({"tester"}),
+    "restore": frozenset({"retablir"}),
+    "setup": frozenset({"installer"}),
+    "update": frozenset({"actualiser"}),
+    "renew": frozenset({"renouveler"}),
+    "renew-ca": frozenset({"renouveler-ca"}),
+    "backup": frozenset({"sauvegarder", "sauvegarde"}),
+    "account": frozenset({"compte"}),
+    "register": frozenset({"enregistrer"}),
+    "domain": frozenset({"domaine"}),
+    "order": frozenset({"commander"}),
+    "enter": frozenset({"entrer", "commencer"}),
+    "leave": frozenset({"quitter", "sortir", "terminer"}),
+    "arm": frozenset({"armer"}),
+    "disarm": frozenset({"desarmer"}),
+    "join": frozenset({"rejoindre"}),
+    "certs": frozenset({"certificats"}),
+    "request": frozenset({"demande"}),
+    "chart": frozenset({"graphique", "dessiner"}),
+    "export": frozenset({"exporter"}),
+    "cancel": frozenset({"annuler"}),
+    "deny": frozenset({"refuser"}),
+}
+
+_FRENCH_KEYWORDS = frozenset(FRENCH_ACTIONS).union(*FRENCH_SUBCOMMANDS.values())
+_WORD = re.compile(r"(?<!\S)[^\W\d_]+(?:-[^\W\d_]+)*(?!\S)")
+
+
+def strip_keyword_accents(line: str) -> str:
+    """*line*, its French words of the grammar in plain letters; any other word stays as it was typed."""
+    return _WORD.sub(lambda word: _fold(word[0]) if _fold(word[0]) in _FRENCH_KEYWORDS else word[0], line)
+
+
+def translate_action(words: Sequence[str]) -> list[str]:
+    """*words* with the first, if it is French for an action, as the grammar has it."""
+    return [FRENCH_ACTIONS.get(_fold(words[0]), words[0]), *words[1:]] if words else []
+
+
+def matches_keyword(typed: str, word: str) -> bool:
+    """Whether *typed* is *word* of a verb's name, or French for it."""
+    folded = _fold(typed)
+    return folded == word or folded in FRENCH_SUBCOMMANDS.get(word, ())
+
+
+def _fold(word: str) -> str:
+    """Without capitals and accents, as phones and hurry leave it."""
+    letters = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
+    return "".join(letter for letter in letters if not unicodedata.combining(letter))
+
+
+# What reads: the first words typed → what they are here. The longest match counts; what follows stays.
+ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
+    ("pvecm", "status"): ("status",),
+    ("pvecm", "nodes"): ("nodes",),
+    ("pvecm", "expected"): ("expected",),
+    ("pvecm", "create"): ("create",),
+    ("pvecm", "add"): ("join",),
+    ("pvecm", "delnode"): ("remove",),
+    ("pvecm", "qdevice"): ("qdevice",),
+    ("pvecm", "updatecerts"): ("certs", "update"),
+    ("pvecm",): ("help",),
+    ("corosync-quorumtool",): ("status",),
+    ("corosync-quorumtool", "-s"): ("status",),
+    ("corosync-quorumtool", "-sih"): ("status",),
+    ("corosync-quorumtool", "-l"): ("nodes",),
+    ("corosync-quorumtool", "-e"): ("expected",),
+    ("corosync-cfgtool",): ("links", "status"),
+    ("corosync-cfgtool", "-s"): ("links", "status"),
+    ("corosync-cfgtool", "-n"): ("links", "status"),
+    ("corosync-cfgtool", "-r"): ("corosync", "reload"),  # typed -R
+    ("corosync-cfgtool", "-c"): ("corosync", "lint"),  # no such option; what people want of it
+    ("corosync", "-t"): ("corosync", "lint"),
+    ("corosync-qdevice-tool",): ("qdevice", "status"),
+    ("corosync-qdevice-tool", "-s"): ("qdevice", "status"),
+    ("corosync-qdevice-tool", "-sv"): ("qdevice", "status"),
+    ("cat", "/etc/pve/corosync.conf"): ("corosync", "show"),
+    ("cat", "/etc/corosync/corosync.conf"): ("corosync", "show"),
+    ("journalctl", "-u", "corosync"): ("corosync", "log"),
+    ("journalctl", "-u", "corosync", "-f"): ("corosync", "log"),
+    ("systemctl", "restart", "corosync"): ("corosync", "restart"),
+    ("pvenode", "cert", "info"): ("certs", "status"),
+    ("pvenode", "acme", "cert", "list"): ("certs", "status"),  # no such command; what people want of it
+    ("pvenode", "acme", "cert", "order"): ("certs", "acme", "order"),
+    ("pvenode", "acme", "account", "list"): ("certs", "acme", "list"),
+    ("pvenode", "acme", "plugin", "list"): ("certs", "acme", "list"),
+    ("pvenode", "acme", "plugin", "add", "dns"): ("certs", "acme", "plugin", "add"),
+    ("pvenode", "acme"): ("certs", "acme"),
+    ("certs", "acme", "account", "list"): ("certs", "acme", "list"),
+    ("certs", "acme", "plugin", "list"): ("certs", "acme", "list"),
+    ("ha-manager", "crm-command", "node-maintenance", "enable"): ("maintenance", "enter"),
+    ("ha-manager", "crm-command", "node-maintenance", "disable"): ("maintenance", "leave"),
+    ("ha-manager", "crm-command", "disarm-ha"): ("ha", "disarm"),
+    ("ha-manager", "crm-command", "arm-ha"): ("ha", "arm"),
+    ("ha-manager", "config"): ("ha", "status"),
+    ("ha-manager",): ("ha",),
+    ("maintenance", "enable"): ("maintenance", "enter"),
+    ("maintenance", "disable"): ("maintenance", "leave"),
+    ("quorum",): ("status",),
+    ("node",): ("nodes",),
+    ("members",): ("nodes",),
+    ("link",): ("links",),
+    ("rings",): ("links",),
+    ("cert",): ("certs",),
+    ("certificates",): ("certs",),
+    ("delnode",): ("remove",),
+    ("add",): ("join",),
+    ("delete",): ("remove",),
+    ("updatecerts",): ("certs", "update"),
+    ("--wizard",): ("wizard",),
+    ("-wizard",): ("wizard",),
+}
+# What pvecm took until 2019 (Proxmox VE 5), and notes still say.
+OLD_OPTIONS: Mapping[str, str] = {f"--ring{n}-addr": f"--link{n}" for n in range(8)}
+_MAX_ALIAS_WORDS = max(map(len, ALIASES))
+
+
+def expand_alias(words: Sequence[str]) -> list[str]:
+    """The words of this grammar for *words*; those that are no alias come back as they are."""
+    for length in range(min(_MAX_ALIAS_WORDS, len(words)), 0, -1):
+        found = ALIASES.get(tuple(word.lower() for word in words[:length]))
+        if found:
+            return [*found, *words[length:]]
+    return list(words)

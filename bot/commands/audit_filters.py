@@ -1,0 +1,55 @@
+"""The filters of `audit`, as `who: alice since: la semaine dernière`: where they are in a line, however they are quoted."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator, Mapping
+
+from bot.core.free_text import FreeTextSpan
+
+# What is typed, in either language → what it is called here.
+FILTER_ALIASES: Mapping[str, str] = {
+    **dict.fromkeys(("who", "qui", "actor", "by", "par"), "who"),
+    **dict.fromkeys(("what", "quoi", "kind", "action"), "what"),
+    "cluster": "cluster",
+    **dict.fromkeys(("node", "noeud", "nœud"), "node"),
+    **dict.fromkeys(("outcome", "issue", "resultat", "résultat"), "outcome"),
+    **dict.fromkeys(("since", "from", "depuis"), "since"),
+    **dict.fromkeys(("until", "jusque", "jusqu'a", "jusqu'à", "jusqu’à", "jusqu’a"), "until"),
+    **dict.fromkeys(("request", "demande"), "request"),
+    **dict.fromkeys(("text", "texte"), "text"),
+}
+FILTER_NAMES = tuple(dict.fromkeys(FILTER_ALIASES.values()))
+_DASH = "[-\u2010-\u2015\u2212\ufe63\uff0d]"
+_NAMES = "|".join(sorted(map(re.escape, FILTER_ALIASES), key=len, reverse=True))
+# Who comes from the shell types --since yesterday. --cluster is an option of every command.
+_KEY = rf"(?:(?:{_NAMES})\s*:|{_DASH}{{1,2}}(?!cluster)(?:{_NAMES})(?:\s*[:=]|(?!\S)))"
+_AROUND_NAME = re.compile(rf"{_DASH}|[\s:=]")
+_OPENED, _CLOSED = '"\u201c-\u201f\u00ab\u00bb\u2033', '"\u201c-\u201f\u00ab\u00bb\u2033'
+_SHELL = r"""(?:'[^']*'|"(?:\\.|[^"\\])*")+"""
+_AUDIT_COMMAND = re.compile(r"\s*(?:/pve-cluster\s+)?(?:audit|registre|historique)\b", re.IGNORECASE)
+_FILTER = re.compile(
+    rf"(?<!\S)(?:(?P<key>{_KEY})\s*(?:[{_OPENED}](?P<quoted>[^{_CLOSED}]*)[{_CLOSED}](?!\S)"
+    rf"|(?P<plain>.*?)(?=\s+{_KEY}|\s+{_DASH}{{1,2}}\w|\s*$))"
+    rf"|(?P<word>{_SHELL})(?!\S))",
+    re.IGNORECASE | re.DOTALL,
+)
+_QUOTED_FILTER = re.compile(rf"(?P<key>{_KEY})\s*(?P<plain>.*)", re.IGNORECASE | re.DOTALL)
+
+
+def find_filters(line: str) -> Iterator[FreeTextSpan]:
+    """Each filter in *line*, as one word `name:value`; none in a line that is not about the ledger."""
+    if not _AUDIT_COMMAND.match(line):
+        return
+    for match in _FILTER.finditer(line):
+        key, value = match["key"], match["quoted"] if match["quoted"] is not None else match["plain"]
+        if match["word"]:  # all of it in one, as a shell has it
+            whole = _QUOTED_FILTER.fullmatch(shlex.split(match["word"])[0])
+            if whole is None:
+                continue
+            key, value = whole["key"], whole["plain"]
+        own = " ".join(value.split())
+        yield FreeTextSpan(
+            (f"{FILTER_ALIASES[_AROUND_NAME.sub('', key).lower()]}:{own}",), own, match.start(), match.end()
+        )

@@ -1,0 +1,260 @@
+"""From the words typed after /pve-cluster to an action and its typed arguments."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from typing import Any
+
+from bot.commands.aliases import OLD_OPTIONS, expand_alias, matches_keyword, translate_action
+from bot.commands.tokenizer import tokenize
+from bot.commands.usage import Parameter, common_options, options, positionals, usage
+from bot.core.action import Action, AnySubcommand
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName, truncate
+
+SLASH = "/pve-cluster"
+_HELP_FLAGS = frozenset({"--help", "-h", "-help", "-?"})
+_HELP_WORDS = frozenset({"help", "aide", "man"})
+
+
+@dataclass(frozen=True)
+class Command:
+    """A verb with its arguments: what one person asked for, and of which cluster if they said.
+
+    *taken_as*: what was typed in an old form, and what it was taken as.
+    """
+
+    action: Action
+    verb: AnySubcommand
+    args: Any
+    cluster: ClusterName | None = None
+    reason: str = ""
+    ticket: str = ""
+    dry_run: bool = False
+    taken_as: tuple[tuple[str, str], ...] = ()
+
+
+class IncompleteCommandError(UserError):
+    """A verb without all the words that it needs. *begun*: the command, its arguments those that were typed, by name."""
+
+    def __init__(self, text: Text, begun: Command) -> None:
+        super().__init__(text)
+        self.begun = begun
+
+
+def parse(line: str, actions: Mapping[str, Action]) -> Command:
+    """Find the verb and build each argument with its declared type, which checks it. Raise `Refused` with the reason,
+    `Incomplete` if nothing is wrong but that words are missing.
+    """
+    typed = tokenize(line)
+    if typed[:1] == [SLASH]:
+        typed = typed[1:]
+    typed, cluster = _extract_cluster(typed)
+    if not typed or typed[0].lower() in _HELP_WORDS or _HELP_FLAGS.intersection(typed):
+        return _help_command(typed, actions, cluster)
+    typed = expand_alias(translate_action(typed))
+    action, verb, rest = _find_subcommand(typed, actions)
+    try:
+        values = _parse_arguments(action, verb, rest)
+    except IncompleteCommandError as incomplete:
+        incomplete.begun = replace(incomplete.begun, cluster=cluster)
+        raise
+    shared = {word.name: values.pop(word.name) for word in common_options(verb) if word.name in values}
+    return Command(action, verb, verb.args(**values), cluster, **shared, taken_as=_renamed_options(rest))
+
+
+def _extract_cluster(typed: list[str]) -> tuple[list[str], ClusterName | None]:
+    rest: list[str] = []
+    named: list[str] = []
+    each = iter(typed)
+    for word in each:
+        option, equals, value = word.partition("=")
+        if option.lower() not in {"--cluster", "-cluster"}:
+            rest.append(word)
+        else:
+            named.append(value if equals else next(each, ""))
+    if len(named) > 1:
+        raise UserError(DUPLICATE_OPTION.format(option="--cluster"))
+    if named == [""]:
+        raise UserError(NO_VALUE.format(option="--cluster", usage=f"{SLASH} status --cluster NAME"))
+    return rest, ClusterName(named[0]) if named else None
+
+
+def _help_command(typed: list[str], actions: Mapping[str, Action], cluster: ClusterName | None) -> Command:
+    if "help" not in actions:
+        raise UserError(CHOICES.format(known=", ".join(actions)))
+    topics = [word for word in typed if not word.startswith("-")]
+    if topics and topics[0].lower() in _HELP_WORDS:
+        topics = topics[1:]
+    topics = translate_action(topics)
+    action = actions["help"]
+    return Command(
+        action,
+        action.verbs[0],
+        _build_args(action, action.verbs[0], topics if len(topics) < 2 else expand_alias(topics)[:1]),
+        cluster,
+    )
+
+
+def _find_subcommand(typed: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
+    """The verb that *typed* begins with, and the words that follow it."""
+    name, *rest = typed
+    action = actions.get(name.lower())
+    if action is None:
+        raise UserError(_unknown_word_message(name, actions, SLASH, NO_SUCH_ACTION))
+    verbs = {verb.name: verb for verb in action.verbs}
+    found = _longest_match(rest, verbs)
+    if found:
+        return action, verbs[found], rest[len(found.split()) :]
+    first = action.verbs[0]
+    bare = next((verb for verb in action.verbs if verb.is_bare), None)
+    if bare is not None and any(not word.startswith("-") for word in rest):
+        return action, bare, rest
+    if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:
+        begun = [verb for verb in verbs if verb.startswith(f"{rest[0].lower()} ")]
+        raise UserError(
+            _unknown_word_message(
+                " ".join(rest[:2]) if begun else rest[0], begun or verbs, f"{SLASH} {action.name}", NO_SUCH_SUBCOMMAND
+            )
+        )
+    return action, first, rest
+
+
+def _longest_match(typed: list[str], verbs: Iterable[str]) -> str:
+    """The verb that *typed* begins with; its name may have several words. "" for none."""
+    begins = [verb for verb in verbs if _starts_with(typed, verb.split())]
+    return max(begins, key=len, default="")
+
+
+def _starts_with(typed: list[str], name: list[str]) -> bool:
+    return len(typed) >= len(name) and all(map(matches_keyword, typed, name))
+
+
+def _build_args(action: Action, verb: AnySubcommand, typed: list[str]) -> Any:
+    return verb.args(**_parse_arguments(action, verb, typed))
+
+
+def _parse_arguments(action: Action, verb: AnySubcommand, typed: list[str]) -> dict[str, Any]:
+    known = {word.option: word for word in (*options(verb), *common_options(verb))}
+    places = positionals(verb)
+    values: dict[str, Any] = {}
+    plain: list[str] = []
+    each = iter(typed)
+    for word in each:
+        if not word.startswith("-"):
+            plain.append(word)
+            continue
+        option, value = _find_option(word, known, action, verb)
+        if option.name in values:
+            raise UserError(DUPLICATE_OPTION.format(option=option.option))
+        values[option.name] = (
+            _parse_flag(option, value)
+            if option.is_flag
+            else _parse_option_value(option, value or next(each, ""), verb, action)
+        )
+    values |= _parse_positionals(places, plain, verb, action)
+    for missing in (word for word in (*places, *known.values()) if not word.optional and word.name not in values):
+        text = MISSING.format(name=missing.metavar, usage=_usage(action, verb))
+        raise IncompleteCommandError(text, Command(action, verb, values))
+    return values
+
+
+def _normalize_option(word: str) -> str:
+    """The name of an option as the grammar has it."""
+    return "--" + word.partition("=")[0].lstrip("-").replace("_", "-").lower()
+
+
+def _renamed_options(typed: Iterable[str]) -> tuple[tuple[str, str], ...]:
+    old = [word.partition("=")[0] for word in typed if word.startswith("-") and _normalize_option(word) in OLD_OPTIONS]
+    return tuple((word, OLD_OPTIONS[_normalize_option(word)]) for word in old)
+
+
+def _parse_positionals(
+    places: tuple[Parameter, ...], plain: list[str], verb: AnySubcommand, action: Action
+) -> dict[str, Any]:
+    """The value of each place that a word was typed for."""
+    last = places[-1] if places and places[-1].takes_rest else None
+    single = places[:-1] if last else places
+    rest = plain[len(single) :]
+    if rest and last is None:
+        raise UserError(TOO_MANY.format(word=truncate(rest[0]), usage=_usage(action, verb)))
+    found = {place.name: _convert(place, word, verb, action) for place, word in zip(single, plain, strict=False)}
+    if last and rest:
+        found[last.name] = tuple(_convert(last, word, verb, action) for word in rest)
+    return found
+
+
+def _find_option(
+    word: str, known: Mapping[str, Parameter], action: Action, verb: AnySubcommand
+) -> tuple[Parameter, str]:
+    name, _, value = word.partition("=")
+    option = OLD_OPTIONS.get(_normalize_option(word), _normalize_option(word))
+    if option not in known:
+        raise UserError(_unknown_word_message(name, known, _usage(action, verb), NO_SUCH_OPTION))
+    return known[option], value
+
+
+def _parse_flag(option: Parameter, value: str) -> bool:
+    if value:
+        raise UserError(UNEXPECTED_VALUE.format(option=option.option))
+    return True
+
+
+def _parse_option_value(option: Parameter, value: str, verb: AnySubcommand, action: Action) -> Any:
+    if not value or value.startswith("-"):
+        raise UserError(NO_VALUE.format(option=option.option, usage=_usage(action, verb)))
+    return _convert(option, value, verb, action)
+
+
+def _convert(place: Parameter, word: str, verb: AnySubcommand, action: Action) -> Any:
+    try:
+        return place.kind(word)
+    except ValueError as error:
+        raise UserError(
+            BAD_VALUE.format(word=truncate(word), name=place.name.upper(), usage=_usage(action, verb))
+        ) from error
+
+
+def _usage(action: Action, verb: AnySubcommand) -> str:
+    return f"{SLASH} {usage(action, verb)}"
+
+
+def _unknown_word_message(word: str, known: Iterable[str], usage_: str, text: Text) -> Text:
+    names = list(known)
+    near = get_close_matches(word.lower(), names, n=1, cutoff=0.5)
+    hint = (
+        DID_YOU_MEAN.format(near=near[0]) if near else CHOICES.format(known=", ".join(names)) if names else NO_CHOICES
+    )
+    return text.format(word=truncate(word), hint=hint, usage=usage_)
+
+
+NO_SUCH_ACTION = Text(
+    en="There is no action “{word}”. {hint} All of them: {usage} help",
+    fr="Il n'y a pas d'action « {word} ». {hint} Toutes : {usage} help",
+)
+NO_SUCH_SUBCOMMAND = Text(
+    en="“{word}” is not something this action does. {hint} Help: {usage} --help",
+    fr="Cette action ne sait pas faire « {word} ». {hint} Aide : {usage} --help",
+)
+NO_SUCH_OPTION = Text(
+    en="There is no option “{word}” here. {hint} Usage: {usage} [--cluster NAME]",
+    fr="Il n'y a pas d'option « {word} » ici. {hint} Utilisation : {usage} [--cluster NOM]",
+)
+DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
+CHOICES = Text(en="I know: {known}.", fr="Je connais : {known}.")
+NO_CHOICES = Text(en="There is none but --cluster.", fr="Il n'y en a pas d'autre que --cluster.")
+DUPLICATE_OPTION = Text(en="{option} is given twice: keep one", fr="{option} est donné deux fois : n'en gardez qu'un")
+UNEXPECTED_VALUE = Text(en="{option} takes no value: leave it out", fr="{option} ne prend pas de valeur : retirez-la")
+NO_VALUE = Text(
+    en="{option} needs a value after it. Usage: {usage}", fr="{option} attend une valeur. Utilisation : {usage}"
+)
+TOO_MANY = Text(
+    en="“{word}” is one word too many. Usage: {usage}", fr="« {word} » est un mot de trop. Utilisation : {usage}"
+)
+MISSING = Text(en="{name} is missing. Usage: {usage}", fr="Il manque {name}. Utilisation : {usage}")
+BAD_VALUE = Text(
+    en="“{word}” is not a valid {name}. Usage: {usage}",
+    fr="« {word} » n'est pas un {name} valable. Utilisation : {usage}",
+)

@@ -1,0 +1,137 @@
+"""From what was asked and what was seen to the plan that people approve, and whether it still holds later. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import replace
+from itertools import chain
+from typing import Any
+
+from bot.approvals.requirements import ApprovalRequirements
+from bot.commands.parser import Command
+from bot.commands.plan_format import format_steps
+from bot.commands.policy import risk_of
+from bot.commands.usage import positionals
+from bot.core.action import Change, Finding, Json, Report, Severity, Step
+from bot.core.i18n import Text
+from bot.core.introspect import argument_tokens
+from bot.core.names import NodeName
+from bot.core.plan import Host, Plan
+
+
+def run_checks(command: Command, facts: Any) -> tuple[Finding, ...]:
+    """All that the check found, what blocks first; and what was taken for something else than what was typed."""
+    found = sorted(change_of(command).check(command.args, facts), key=lambda finding: not finding.blocks)
+    taken = (
+        Finding(Severity.NOTE, OPTION_RENAMED.format(typed=typed, meant=meant)) for typed, meant in command.taken_as
+    )
+    return (*found, *taken)
+
+
+def build_plan(command: Command, cluster: str, line: str, facts: Any, demand: ApprovalRequirements) -> Plan:
+    """What would run, on the facts as they are; its hosts are not in it yet. *cluster*: "" where none takes part."""
+    change, args = change_of(command), command.args
+    before, after = change.votes(args, facts)
+    return Plan(
+        cluster=cluster,
+        line=line,
+        action=command.action.name,
+        verb=command.verb.name,
+        risk=risk_of(command),
+        words=change.words(args, facts),
+        steps=change.plan(args, facts),
+        undo=change.undo(args, facts),
+        rests_on=change.rests_on(args, facts),
+        findings=run_checks(command, facts),
+        before=before,
+        after=after,
+        confirm=change.confirm(args, facts) or ((cluster or command.action.name) if demand.typed else ""),
+        statement=change.statement(args, facts),
+    )
+
+
+def change_of(command: Command) -> Change[Any, Any]:
+    """Raise `TypeError` for a verb that only reads."""
+    if command.verb.change is None:
+        raise TypeError(f"{command.action.name} {command.verb.name} changes nothing")
+    return command.verb.change
+
+
+def stale_reason(approved: Plan, now: Plan) -> Text | None:
+    """Why the approved plan no longer stands on what is seen now; None if it does."""
+    blocking = next((found for found in now.findings if found.blocks), None)
+    if blocking is not None:
+        return FORBIDDEN.format(finding=blocking.text)
+    differing = _changed_keys(approved.rests_on, now.rests_on)
+    if differing:
+        return CHANGED.format(what=", ".join(differing))
+    if approved.hosts != now.hosts:
+        return HOST_CHANGED.format(nodes=", ".join(_changed_keys(_logins(approved.hosts), _logins(now.hosts))))
+    return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
+
+
+def _untitled_steps(made: Plan) -> list[Step]:
+    """What nodes are sent, without its words: those of a stored plan are filled in already."""
+    return [replace(step, title=NODE) for step in made.steps]
+
+
+def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
+    """What is told when a check forbids it: every finding, and that nobody was asked."""
+    action, verb = command.action, command.verb
+    named = [action.name] if verb.is_bare or verb.name == action.name else [action.name, verb.name]
+    given = [getattr(command.args, word.name) for word in positionals(verb)]
+    what = " ".join([*named, *(word for value in given for word in argument_tokens(value))])
+    data: dict[str, Json] = {"refused": [f.text.render("en") for f in found if f.blocks]}
+    return Report(Severity.BAD, BLOCKED.format(action=what), findings=found, data=data)
+
+
+def dry_run_report(made: Plan, needs: Text) -> Report:
+    """The plan and all findings; nothing is asked, nothing is run."""
+    steps = tuple(chain.from_iterable(format_steps(made.steps, _step_title)))
+    data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
+    pairs = ((UNDO, made.undo), (NEEDS, needs))
+    return Report(Severity.NOTE, DRY_RUN.format(words=made.words), pairs, made.findings, code=steps, data=data)
+
+
+def _step_title(number: int, step: Step) -> Text:
+    return STEP.format(number=number, title=step.title, node=step.on)
+
+
+def _logins(hosts: Mapping[NodeName, Host]) -> dict[str, Json]:
+    return {node: f"{host.login} {host.fingerprint}" for node, host in hosts.items()}
+
+
+def _changed_keys(one: Mapping[str, Json], other: Mapping[str, Json]) -> list[str]:
+    """The keys of what differs; that a fact is nothing is another thing than that it is not there."""
+    both = one.keys() & other.keys()
+    return sorted((one.keys() ^ other.keys()) | {key for key in both if one[key] != other[key]})
+
+
+OPTION_RENAMED = Text(
+    code="request.option-renamed",
+    en="{typed} was taken as {meant}: pvecm knows the old name no longer",
+    fr="{typed} a été pris pour {meant} : pvecm ne connaît plus l'ancien nom",
+)
+BLOCKED = Text(en="{action} is refused; nobody was asked", fr="{action} est refusé ; personne n'a été sollicité")
+DRY_RUN = Text(en="Dry run, nothing was asked: {words}", fr="À blanc, rien n'a été demandé : {words}")
+NODE = Text(en="Node", fr="Nœud")
+STEP = Text(en="{number}. {title} · on {node}", fr="{number}. {title} · sur {node}")
+UNDO = Text(en="To undo", fr="Pour annuler")
+NEEDS = Text(en="Would need", fr="Il faudrait")
+FORBIDDEN = Text(en="A check forbids it now: {finding}", fr="Un contrôle l'interdit maintenant : {finding}")
+CHANGED = Text(
+    en="The facts it was approved on have changed: {what}",
+    fr="Les faits sur lesquels elle reposait ont changé : {what}",
+)
+HOST_CHANGED = Text(
+    en="Login or host key is no longer the approved one: {nodes}",
+    fr="L'accès ou la clé d'hôte n'est plus celui approuvé : {nodes}",
+)
+STEPS_CHANGED = Text(
+    en="The commands would no longer be the approved ones: the cluster or the bot's version changed. Submit the request again",
+    fr="Les commandes ne seraient plus celles approuvées : le cluster ou la version du bot a changé. Refaites la demande",
+)
+POLICY_CHANGED = Text(
+    en="The policy, or what is configured of its cluster, has changed since it was asked for; ask again",
+    fr="La politique, ou ce qui est configuré de son cluster, a changé depuis la demande ; redemandez",
+)

@@ -1,0 +1,257 @@
+"""Who may use what, and how much each verb can hurt: one table. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
+from bot.commands.parser import Command
+from bot.core.action import Risk
+from bot.core.i18n import Text, UserError
+from bot.core.identity import MembershipStatus, User, permanent_group_error
+from bot.core.names import ClusterName
+
+# How much each verb of each action can hurt. What is not listed is taken as destructive.
+RISKS: Mapping[tuple[str, str], Risk] = {
+    ("status", "status"): Risk.READ,
+    ("nodes", "nodes"): Risk.READ,
+    ("expected", "expected"): Risk.READ,
+    ("expected", "set"): Risk.DESTRUCTIVE,
+    ("reset", "reset"): Risk.DESTRUCTIVE,
+    ("build", "build"): Risk.DESTRUCTIVE,
+    ("create", "create"): Risk.DESTRUCTIVE,
+    ("join", "join"): Risk.DESTRUCTIVE,
+    ("remove", "remove"): Risk.DESTRUCTIVE,
+    ("evacuate", "evacuate"): Risk.DESTRUCTIVE,
+    ("requests", "list"): Risk.READ,
+    # These move a request by `decide`, never a cluster.
+    ("requests", "cancel"): Risk.READ,
+    ("requests", "deny"): Risk.READ,
+    ("requests", "stop"): Risk.READ,
+    ("audit", "list"): Risk.READ,
+    ("audit", "show"): Risk.READ,
+    ("audit", "request"): Risk.READ,
+    ("audit", "verify"): Risk.READ,
+    ("audit", "chart"): Risk.READ,
+    ("audit", "export"): Risk.CHANGE,
+    ("qdevice", "status"): Risk.READ,
+    ("qdevice", "setup"): Risk.DESTRUCTIVE,
+    ("qdevice", "restore"): Risk.DESTRUCTIVE,
+    ("qdevice", "remove"): Risk.DESTRUCTIVE,
+    ("links", "status"): Risk.READ,
+    ("links", "add"): Risk.DESTRUCTIVE,
+    ("links", "remove"): Risk.DESTRUCTIVE,
+    ("links", "priority"): Risk.CHANGE,
+    ("wizard", "wizard"): Risk.READ,  # opens a form; what is sent is `build`
+    ("diagnose", "diagnose"): Risk.READ,
+    ("diagnose", "join"): Risk.READ,
+    ("diagnose", "quorum"): Risk.READ,
+    ("diagnose", "corosync"): Risk.READ,
+    ("diagnose", "certs"): Risk.READ,
+    ("links", "test"): Risk.DESTRUCTIVE,
+    ("certs", "status"): Risk.READ,
+    ("certs", "update"): Risk.CHANGE,
+    ("certs", "renew"): Risk.CHANGE,
+    ("certs", "backup"): Risk.READ,
+    ("certs", "renew-ca"): Risk.DESTRUCTIVE,
+    ("certs", "acme list"): Risk.READ,
+    ("certs", "acme account register"): Risk.CHANGE,
+    ("certs", "acme plugin add"): Risk.CHANGE,
+    ("certs", "acme domain"): Risk.CHANGE,
+    ("certs", "acme order"): Risk.CHANGE,
+    ("corosync", "show"): Risk.READ,
+    ("corosync", "lint"): Risk.READ,
+    ("corosync", "log"): Risk.READ,
+    ("corosync", "edit"): Risk.READ,  # opens the file; what is sent is `replace`
+    ("corosync", "set"): Risk.DESTRUCTIVE,
+    ("corosync", "replace"): Risk.DESTRUCTIVE,
+    ("corosync", "reload"): Risk.DESTRUCTIVE,
+    ("corosync", "restart"): Risk.DESTRUCTIVE,
+    ("corosync", "start"): Risk.DESTRUCTIVE,
+    ("corosync", "stop"): Risk.DESTRUCTIVE,
+    ("maintenance", "status"): Risk.READ,
+    ("maintenance", "enter"): Risk.CHANGE,
+    ("maintenance", "leave"): Risk.CHANGE,
+    ("ha", "status"): Risk.READ,
+    ("ha", "add"): Risk.DESTRUCTIVE,
+    ("ha", "remove"): Risk.DESTRUCTIVE,
+    ("ha", "set"): Risk.DESTRUCTIVE,
+    ("ha", "disarm"): Risk.DESTRUCTIVE,
+    ("ha", "arm"): Risk.DESTRUCTIVE,
+    ("help", "help"): Risk.READ,
+}
+
+VISIBILITY_ACTION = "requests"  # who may not list the requests of a cluster may see none of them
+
+
+@dataclass(frozen=True)
+class Rule:
+    """One `[[policy]]` of the configuration. An empty set means any. *groups*: who may ask for it.
+
+    The rest is what a request needs; None and empty ask for nothing. Times are seconds. *typed*: the approvers type
+    the cluster's name even where the action does not want it.
+    """
+
+    actions: frozenset[str] = frozenset()
+    clusters: frozenset[str] = frozenset()
+    risks: frozenset[Risk] = frozenset()
+    groups: frozenset[str] = frozenset()
+    approvals: tuple[ApproverQuota, ...] = ()
+    reason: bool = False
+    ticket: str = ""
+    typed: bool = False
+    hours: str = ""
+    approve_within_s: int | None = None
+    execute_within_s: int | None = None
+    cooldown_s: int = 0
+    escalate_to: str | None = None
+
+
+DEFAULTS: Mapping[Risk, ApprovalRequirements] = {
+    Risk.READ: ApprovalRequirements(()),
+    Risk.CHANGE: ApprovalRequirements((ApproverQuota(REQUESTER),)),
+    Risk.DESTRUCTIVE: ApprovalRequirements((ApproverQuota(ANYONE),)),
+}
+
+
+def risk_of(command: Command) -> Risk:
+    return RISKS.get((command.action.name, command.verb.name), Risk.DESTRUCTIVE)
+
+
+def requirements_for(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> ApprovalRequirements:
+    """What a request for *command* needs: the safe default, and whatever any rule asks beyond it.
+
+    *cluster* None: what it gives away may be of any of them, so a rule for one holds as well.
+    """
+    default = DEFAULTS[risk_of(command)]
+    wanted = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
+    speaking = [rule for rule in wanted if _matches_command(rule, command, cluster)]
+    return replace(
+        default,
+        slots=_merge_quotas(default, speaking),
+        needs_reason=any(rule.reason for rule in speaking),
+        typed=any(rule.typed for rule in speaking),
+        tickets=tuple(sorted({rule.ticket for rule in speaking if rule.ticket})),
+        hours=tuple(sorted({rule.hours for rule in speaking if rule.hours})),
+        approve_within_s=min(_with_default(default.approve_within_s, (rule.approve_within_s for rule in speaking))),
+        execute_within_s=min(_with_default(default.execute_within_s, (rule.execute_within_s for rule in speaking))),
+        cooldown_s=max(rule.cooldown_s for rule in speaking) if speaking else 0,
+        escalate_to=next((rule.escalate_to for rule in speaking if rule.escalate_to), None),
+        seen_by=_viewer_groups(cluster, rules),
+    )
+
+
+def _viewer_groups(cluster: ClusterName | None, rules: Sequence[Rule]) -> tuple[tuple[str, ...], ...]:
+    """Of each rule that keeps the requests of *cluster* to some groups, these."""
+    keeping = (rule for rule in rules if rule.groups and _matches(rule, VISIBILITY_ACTION, Risk.READ, cluster))
+    return tuple(sorted({tuple(sorted(rule.groups)) for rule in keeping}))
+
+
+def _merge_quotas(default: ApprovalRequirements, rules: Sequence[Rule]) -> tuple[ApproverQuota, ...]:
+    """The most that any rule wants of each group; each of them takes somebody else than the requester, as the default."""
+    most: dict[str, int] = {}
+    for slot in (slot for rule in rules for slot in rule.approvals):
+        most[slot.group] = max(slot.count, most.get(slot.group, 0))
+    return tuple(ApproverQuota(group, count) for group, count in sorted(most.items())) or default.slots
+
+
+def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
+    return [default, *(value for value in values if value is not None)]
+
+
+def authorize(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
+    """Raise `Refused`, with the reason, unless *who* may ask for *command* on *cluster* (None: on no cluster yet).
+
+    Every rule that speaks of the command must be met: a rule can only ask for more.
+    """
+    if who.standing not in ALLOWED_STATUSES:
+        raise UserError(STATUS_REFUSALS[who.standing].format(name=who.name))
+    if who.standing is MembershipStatus.UNMAPPED and risk_of(command) is not Risk.READ:
+        raise UserError(STATUS_REFUSALS[MembershipStatus.UNMAPPED].format(name=who.name))
+    for rule in rules:
+        if rule.groups and _matches_command(rule, command, cluster) and not who.groups & rule.groups:
+            raise UserError(_not_in_group(who, rule).format(action=command.action.name))
+
+
+def is_authorized(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
+    """Whether `require` has nothing against it."""
+    try:
+        authorize(who, command, cluster, rules)
+    except UserError:
+        return False
+    return True
+
+
+def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> dict[ClusterName, Text]:
+    """The clusters on which *who* may not ask for *command*, each with the reason; of those that any rule names."""
+    found: dict[ClusterName, Text] = {}
+    for name in sorted({ClusterName(name) for rule in rules for name in rule.clusters}):
+        try:
+            authorize(who, command, name, rules)
+        except UserError as refused:
+            found[name] = refused.text
+    return found
+
+
+def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
+    """Return the groups that `require` consults for a command."""
+    risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
+    return {group for rule in rules if _matches(rule, action, risk, cluster) for group in rule.groups}
+
+
+def _not_in_group(who: User, rule: Rule) -> Text:
+    unknown = sorted(rule.groups & who.unknown_groups.keys())
+    if unknown:
+        groups, reason = ", ".join(unknown), who.unknown_groups[unknown[0]]
+        return permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason)
+    return NOT_IN_GROUP.format(groups=", ".join(sorted(rule.groups)))
+
+
+def _matches_command(rule: Rule, command: Command, cluster: ClusterName | None) -> bool:
+    return _matches(rule, command.action.name, risk_of(command), cluster)
+
+
+def _matches(rule: Rule, action: str, risk: Risk, cluster: ClusterName | None) -> bool:
+    return (
+        (not rule.actions or action in rule.actions)
+        and (not rule.risks or risk in rule.risks)
+        and (not rule.clusters or cluster in rule.clusters)
+    )
+
+
+ALLOWED_STATUSES = frozenset({MembershipStatus.MEMBER, MembershipStatus.OPERATOR, MembershipStatus.UNMAPPED})
+STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
+    MembershipStatus.GUEST: Text(
+        en="{name} is a guest in this workspace: only full members may use this bot",
+        fr="{name} est un invité de cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
+    ),
+    MembershipStatus.INVITED: Text(
+        en="{name} has not joined this workspace yet: accept the invitation first",
+        fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
+    ),
+    MembershipStatus.BOT: Text(
+        en="{name} is a bot: only people may use this bot", fr="{name} est un bot : seules des personnes l'utilisent"
+    ),
+    MembershipStatus.DEACTIVATED: Text(
+        en="The account of {name} is deactivated", fr="Le compte de {name} est désactivé"
+    ),
+    MembershipStatus.EXTERNAL: Text(
+        en="{name} belongs to another organisation: only our own members may use this bot",
+        fr="{name} appartient à une autre organisation : seuls nos propres membres peuvent utiliser ce bot",
+    ),
+    MembershipStatus.UNMAPPED: Text(
+        en="The login {name} is not in [people] of the configuration, so it may only read",
+        fr="Le compte système {name} n'est pas dans [people] de la configuration : il peut seulement lire",
+    ),
+}
+NOT_IN_GROUP = Text(
+    en="“{action}” is for members of: {groups}. Ask one of them, or the owner of the bot's configuration",
+    fr="« {action} » est réservé aux membres de : {groups}. Adressez-vous à l'un d'eux ou au responsable du bot",
+)
+GROUP_UNKNOWN = Text(
+    en="“{action}” is for members of {groups}, and Slack does not say who they are ({reason}). "
+    "Try again in a minute, or name the people in [groups] of the configuration",
+    fr="« {action} » est réservé aux membres de {groups}, et Slack ne dit pas qui ils sont ({reason}). "
+    "Réessayez dans une minute, ou nommez les personnes dans [groups] de la configuration",
+)

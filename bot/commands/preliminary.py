@@ -1,0 +1,43 @@
+"""Reduce a report made from incomplete facts to what can be shown while some nodes are pending."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+
+from bot.core.action import Cell, Report, Severity, Table
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+
+def preliminary(report: Report, pending: Sequence[NodeName]) -> Report:
+    """Keep the observations. Drop the verdict, the advice and the findings about pending nodes or unfinished reads."""
+    names = "|".join(map(re.escape, pending))
+    undecided = re.compile(rf"(?<![\w-])({names})(?![\w-])|{re.escape(NOT_YET.en)}")
+    return Report(
+        Severity.UNKNOWN,
+        HEADLINE.format(nodes=", ".join(pending)),
+        pairs=tuple(pair for pair in report.pairs if not undecided.search(pair[0].render("en"))),
+        findings=tuple(
+            replace(finding, fix=None, ask="")
+            for finding in report.findings
+            if finding.level in {Severity.WARNING, Severity.BAD} and not undecided.search(finding.text.render("en"))
+        ),
+        tables=tuple(_mark_pending(table, pending) for table in report.tables),
+    )
+
+
+def _mark_pending(table: Table, pending: Sequence[NodeName]) -> Table:
+    def marked(row: tuple[Cell, ...]) -> tuple[Cell, ...]:
+        return (PENDING.format(node=row[0]), *("…" for _ in row[1:])) if row[0] in pending else row
+
+    return replace(table, rows=tuple(map(marked, table.rows)))
+
+
+HEADLINE = Text(
+    en="Preliminary result. Pending: {nodes}. The full result follows",
+    fr="Résultat provisoire. En attente : {nodes}. Le résultat complet suit",
+)
+PENDING = Text(en="{node} ⏳ pending", fr="{node} ⏳ en attente")
+NOT_YET = Text(en="this read is still pending", fr="cette lecture est encore en attente")

@@ -1,0 +1,172 @@
+"""From a line as Slack or a phone delivers it to the words that were meant, or a refusal."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import unicodedata
+
+from bot.commands.aliases import strip_keyword_accents
+from bot.commands.audit_filters import find_filters
+from bot.commands.formatting_marks import strip_formatting
+from bot.core.free_text import find_reasons
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+MAX_LINE_LENGTH = 2000
+_TRUNCATED = re.compile(r"… \[(\d{1,9})\]$")
+# Slack writes links, mentions and channels as <target|label>, and & < > as entities (its message formatting).
+_LINKED = re.compile(r"<([@!#]|(?=[A-Za-z][\w+.-]*://|mailto:|tel:))([^\s<>|]+)(?:\|([^<>]*))?>")
+_MAILTO = re.compile(r"^(?:mailto:|tel:)")
+_BEFORE_REASON = re.compile(r"[-\u2010-\u2015]reason[\s=]+$", re.IGNORECASE)
+# Unassigned, but never drawn: reserved as Default_Ignorable_Code_Point, or noncharacters.
+_NEVER_VISIBLE = re.compile(r"[\u2065\ufdd0-\ufdef\ufff0-\ufff8\ufffe\uffff\U000e0000-\U0010ffff]")
+_ENTITIES = (("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&"))
+# iOS and macOS make one long dash of two hyphens.
+_LONG_DASHES = re.compile(r"(?<!\S)-*[\u2012-\u2015]+-*(?=\w)")
+_BLANKS = str.maketrans(
+    {
+        **dict.fromkeys("\t\n\r\u2028\u2029", " "),
+        **dict.fromkeys("\u200b\u200c\u200d\u2060\ufeff\u00ad\ufe0e\ufe0f", ""),  # they show nothing
+    }
+)
+_ASCII_PUNCTUATION = str.maketrans(
+    {
+        **dict.fromkeys("\u201c\u201d\u201e\u201f\u00ab\u00bb\u2033", '"'),
+        **dict.fromkeys("\u2018\u2019\u201a\u201b\u2032", "'"),
+        **dict.fromkeys("\u2010\u2011\u2212\ufe63\uff0d", "-"),
+    }
+)
+_ALLOWED = re.compile(r"[A-Za-z0-9_.:/,=@+\[\]'\" -]")
+
+
+def truncate_line(line: str) -> str:
+    """*line* as it is kept: one too long for a command only as far as it is needed to refuse it, with its true length."""
+    return line if len(line) <= MAX_LINE_LENGTH else f"{line[:MAX_LINE_LENGTH]}… [{len(line)}]"
+
+
+def tokenize(line: str) -> list[str]:
+    """Split *line* into words. Raise `Refused` for what no command can hold: nothing is contacted then."""
+    if len(line) > MAX_LINE_LENGTH:
+        marked = _TRUNCATED.search(line)
+        raise UserError(TOO_LONG.format(length=marked[1] if marked else len(line), most=MAX_LINE_LENGTH))
+    text = _unwrap_links(strip_formatting(_normalize_whitespace(line)))
+    found, at = [], 0
+    for one in sorted((*find_reasons(text), *find_filters(text)), key=lambda one: one.start):
+        if one.start < at:  # within another
+            continue
+        _require_visible(one.own)  # they go nowhere but to people and the ledger
+        found += [*_split(text[at : one.start]), *one.words]
+        at = one.end
+    return found + _split(text[at:])
+
+
+def _split(text: str) -> list[str]:
+    plain = _LONG_DASHES.sub("--", strip_keyword_accents(text.translate(_ASCII_PUNCTUATION))).strip()
+    _require_allowed(plain)
+    try:
+        return shlex.split(plain)
+    except ValueError as error:
+        raise UserError(UNCLOSED_QUOTE.format(line=truncate(plain))) from error
+
+
+def _require_allowed(plain: str) -> None:
+    for character in plain:
+        if not _ALLOWED.fullmatch(character):
+            raise UserError(_character_error(character))
+
+
+def _require_visible(free: str) -> None:
+    """What people say in their own words may hold any letter, but nothing that hides or turns round what is read."""
+    for character in free:
+        if _is_invisible(character):
+            raise UserError(_character_error(character))
+
+
+def _is_invisible(character: str) -> bool:
+    category = unicodedata.category(character)
+    if category == "Cn":  # includes every emoji newer than this Python's Unicode tables
+        return bool(_NEVER_VISIBLE.match(character))
+    return category[0] == "C"
+
+
+def _normalize_whitespace(line: str) -> str:
+    return "".join(" " if unicodedata.category(c) == "Zs" else c for c in line.translate(_BLANKS))
+
+
+def _unwrap_links(line: str) -> str:
+    reasons = list(find_reasons(line))
+
+    def unwrap(link: re.Match[str]) -> str:
+        if any(reason.start < link.start() < reason.end for reason in reasons):
+            return _label_with_address(link)
+        if _BEFORE_REASON.search(line, 0, link.start()):  # the link is the whole reason
+            return shlex.quote(_label_with_address(link))
+        return _label(link)
+
+    text = _LINKED.sub(unwrap, line)
+    for entity, character in _ENTITIES:
+        text = text.replace(entity, character)
+    return text
+
+
+def _label(match: re.Match[str]) -> str:
+    mark, target, label = match.groups()
+    return mark + (label or _MAILTO.sub("", target))
+
+
+def _label_with_address(link: re.Match[str]) -> str:
+    """Add the address unless the label already shows it, as it does when Slack made the link."""
+    label, address = _label(link), _MAILTO.sub("", link[2])
+    is_number = link[2].startswith("tel:") and re.sub(r"\D", "", label) == re.sub(r"\D", "", address)
+    is_shown = is_number or label.rstrip("/") in {address.rstrip("/"), address.partition("://")[2].rstrip("/")}
+    return label if link[1] or is_shown else f"{label} ({address})"
+
+
+def _character_error(character: str) -> Text:
+    code = f"U+{ord(character):04X}"
+    if unicodedata.bidirectional(character) in {
+        "R",
+        "AL",
+        "RLE",
+        "LRE",
+        "RLO",
+        "LRO",
+        "PDF",
+        "RLI",
+        "LRI",
+        "FSI",
+        "PDI",
+    }:
+        return RIGHT_TO_LEFT.format(code=code)
+    if _is_invisible(character):
+        return INVISIBLE.format(code=code)
+    if character.isascii():
+        return SHELL_CHARACTER.format(character=character)
+    return UNSUPPORTED_CHARACTER.format(character=character, code=code)
+
+
+TOO_LONG = Text(
+    en="That is {length} characters long: a command has {most} at most",
+    fr="Ce texte fait {length} caractères : une commande en a {most} au plus",
+)
+UNCLOSED_QUOTE = Text(
+    en="A quote is not closed in “{line}”: close it, or leave the quotes out",
+    fr="Un guillemet n'est pas fermé dans « {line} » : fermez-le, ou n'en mettez pas",
+)
+SHELL_CHARACTER = Text(
+    en="“{character}” has no place here: no shell reads this line. Type one command, without it",
+    fr="« {character} » n'a pas sa place ici : aucun shell ne lit cette ligne. Tapez une seule commande, sans ce signe",
+)
+UNSUPPORTED_CHARACTER = Text(
+    en="“{character}” ({code}) is not used in any command: use plain letters, digits and hyphens",
+    fr="« {character} » ({code}) ne sert dans aucune commande : lettres sans accent, chiffres et tirets seulement",
+)
+RIGHT_TO_LEFT = Text(
+    en="The line holds a right-to-left character ({code}), which can hide what is meant: type it again in plain letters",
+    fr="La ligne contient un caractère de droite à gauche ({code}), qui peut cacher le sens : retapez-la en lettres simples",
+)
+INVISIBLE = Text(
+    en="The line holds an invisible control character ({code}): type it again by hand",
+    fr="La ligne contient un caractère de contrôle invisible ({code}) : retapez-la à la main",
+)

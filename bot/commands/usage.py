@@ -1,0 +1,171 @@
+"""MERGED
+
+What each argument of a verb is called where people fill it in.
+
+How a verb is typed: its words in order and its options, read off the fields of its arguments.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import MISSING, Field, dataclass, fields
+from itertools import groupby
+from types import UnionType
+from typing import Any, Union, get_args, get_origin
+
+from bot.core.action import Action, AnySubcommand
+from bot.core.i18n import Text
+from bot.core.introspect import field_types
+
+
+def field_label(name: str) -> Text:
+    """Of the argument *name*; of numbered ones, as `link0`, with the number. Raise `KeyError` where nobody has named it."""
+    plain = name.rstrip("0123456789")
+    return (
+        FIELD_LABELS[name] if name == plain else NUMBERED.format(label=FIELD_LABELS[plain], number=name[len(plain) :])
+    )
+
+
+NUMBERED = Text(en="{label} {number}", fr="{label} {number}")
+FIELD_LABELS: Mapping[str, Text] = {
+    "account": Text(en="ACME account", fr="Compte ACME"),
+    "address": Text(en="Address of the host outside the cluster", fr="Adresse de l'hôte hors du cluster"),
+    "addresses": Text(en="Address of each node on this link", fr="Adresse de chaque nœud sur ce lien"),
+    "api": Text(en="DNS provider", fr="Fournisseur DNS"),
+    "at_restart": Text(
+        en="Also what holds only from the next start on", fr="Aussi ce qui ne vaut qu'au prochain démarrage"
+    ),
+    "cleanup": Text(en="Also clear away what it left", fr="Enlever aussi ce qu'il a laissé"),
+    "cluster": Text(en="Cluster", fr="Cluster"),
+    "directory": Text(en="ACME directory", fr="Annuaire ACME"),
+    "domain": Text(en="Domains", fr="Domaines"),
+    "dry_run": Text(en="Only show what would be asked", fr="Montrer seulement ce qui serait demandé"),
+    "fingerprint": Text(en="Fingerprint of the member's certificate", fr="Empreinte du certificat du membre"),
+    "force": Text(en="Do it all the same", fr="Le faire quand même"),
+    "id": Text(en="Request", fr="Demande"),
+    "keep": Text(en="Guests that stay", fr="Machines qui restent"),
+    "link": Text(en="Link", fr="Lien"),
+    "mail": Text(en="Mail address", fr="Adresse électronique"),
+    "max_relocate": Text(en="Tries on another node", fr="Essais sur un autre nœud"),
+    "max_restart": Text(en="Tries on the same node", fr="Essais sur le même nœud"),
+    "member": Text(en="Address of a member", fr="Adresse d'un membre"),
+    "mine": Text(en="Only what I did", fr="Seulement ce que j'ai fait"),
+    "minutes": Text(en="For how many minutes", fr="Pour combien de minutes"),
+    "mode": Text(en="What becomes of the services", fr="Ce que deviennent les services"),
+    "n": Text(en="Expected votes", fr="Votes attendus"),
+    "name": Text(en="Name", fr="Nom"),
+    "network": Text(en="Network", fr="Réseau"),
+    "node": Text(en="Node", fr="Nœud"),
+    "nodes": Text(en="Each node with its addresses", fr="Chaque nœud avec ses adresses"),
+    "nodeid": Text(en="Number of the node in corosync", fr="Numéro du nœud dans corosync"),
+    "outcome": Text(en="Outcome", fr="Issue"),
+    "picture": Text(en="Also as a picture", fr="Aussi en image"),
+    "plugin": Text(en="ACME plugin", fr="Greffon ACME"),
+    "prepare": Text(en="Install what is missing", fr="Installer ce qui manque"),
+    "priorities": Text(en="Priority of each link", fr="Priorité de chaque lien"),
+    "reason": Text(en="Why?", fr="Pourquoi ?"),
+    "request": Text(en="Request", fr="Demande"),
+    "seconds": Text(en="For how many seconds", fr="Pendant combien de secondes"),
+    "server": Text(en="Also on the host outside the cluster", fr="Aussi sur l'hôte hors du cluster"),
+    "settings": Text(en="Settings", fr="Réglages"),
+    "sid": Text(en="Guest", fr="Machine"),
+    "since": Text(en="Since", fr="Depuis"),
+    "state": Text(en="State", fr="État"),
+    "text": Text(en="Text", fr="Texte"),
+    "ticket": Text(en="Ticket", fr="Ticket"),
+    "to": Text(en="To these nodes only", fr="Vers ces nœuds seulement"),
+    "until": Text(en="Until the end of", fr="Jusqu'à la fin de"),
+    "use_ssh": Text(en="Over SSH instead of the API", fr="Par SSH plutôt que par l'API"),
+    "votes": Text(en="Votes", fr="Votes"),
+    "what": Text(en="Action or kind of event", fr="Action ou sorte d'événement"),
+    "which": Text(en="Event or request", fr="Événement ou demande"),
+    "who": Text(en="Who", fr="Qui"),
+    "public": Text(en="For all in the channel", fr="Pour tout le canal"),
+}
+
+
+@dataclass(frozen=True)
+class Parameter:
+    """One argument of a verb. *kind* makes its value of a typed word, or raises `Refused`.
+
+    *takes_rest*: it is made of all words that are left, each by *kind*.
+    """
+
+    name: str
+    kind: Any
+    optional: bool
+    takes_rest: bool = False
+
+    @property
+    def option(self) -> str:
+        return "--" + self.name.replace("_", "-")
+
+    @property
+    def metavar(self) -> str:
+        """In a usage: what its kind calls itself (`SHOWN`), as in KEY=VALUE, else the name."""
+        return str(getattr(self.kind, "SHOWN", self.name.upper()))
+
+    @property
+    def is_flag(self) -> bool:
+        return self.kind is bool
+
+
+def positionals(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(verb, field) for field in fields(verb.args) if not field.kw_only)
+
+
+def options(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(verb, field) for field in fields(verb.args) if field.kw_only)
+
+
+def usage(action: Action, verb: AnySubcommand) -> str:
+    """What to type after /pve-cluster; what is in brackets may be left out."""
+    named = [action.name, *_subcommand_words(action, verb)]
+    words = [_format_positional(word) for word in positionals(verb)]
+    return " ".join([*named, *words, *_option_usage((*options(verb), *common_options(verb)))])
+
+
+def _format_positional(word: Parameter) -> str:
+    shown = word.metavar + "…" * word.takes_rest
+    return f"[{shown}]" if word.optional else shown
+
+
+def common_options(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    """The options that every change has: why, for which ticket, or only to see what would be asked."""
+    return COMMON_OPTIONS if verb.change is not None else ()
+
+
+def _subcommand_words(action: Action, verb: AnySubcommand) -> list[str]:
+    if verb.name == action.name or verb.is_bare:
+        return []
+    return [f"[{verb.name}]" if verb is action.verbs[0] and all(w.optional for w in positionals(verb)) else verb.name]
+
+
+def _option_usage(words: Iterable[Parameter]) -> Iterator[str]:
+    """Of numbered ones, as `--link0` to `--link7`, only the first and the last."""
+    for _, run in groupby(words, key=lambda word: word.name.rstrip("0123456789")):
+        first, *others = map(_format_option, run)
+        yield from (first, *others) if len(others) < 2 else (first, "…", others[-1])
+
+
+def _format_option(word: Parameter) -> str:
+    typed = word.option if word.is_flag else f"{word.option} {word.metavar}"
+    return f"[{typed}]" if word.optional else typed
+
+
+COMMON_OPTIONS = (Parameter("reason", str, True), Parameter("ticket", str, True), Parameter("dry_run", bool, True))
+
+
+def _parameter(verb: AnySubcommand, field: Field[Any]) -> Parameter:
+    optional = field.default is not MISSING or field.default_factory is not MISSING
+    hint = field_types(verb.args)[field.name]
+    if get_origin(hint) is tuple:
+        return Parameter(field.name, get_args(hint)[0], optional, takes_rest=True)
+    return Parameter(field.name, _unwrap_optional(hint), optional)
+
+
+def _unwrap_optional(hint: Any) -> Any:
+    """`X` of `X | None`."""
+    if get_origin(hint) in {Union, UnionType}:
+        return next(kind for kind in get_args(hint) if kind is not type(None))
+    return hint

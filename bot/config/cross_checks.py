@@ -1,0 +1,318 @@
+"""Where two places of config.toml must agree. Looked at as written, so that it is told with every other mistake."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import suppress
+from difflib import get_close_matches
+from itertools import combinations
+from typing import Any
+
+from bot.core.i18n import Text
+from bot.core.time_windows import windows_overlap
+
+ACCOUNT = re.compile(r"(?:(E\w+)/)?(T\w+)/([UW]\w+)")
+ANYONE = "*"
+RESERVED_PREFIX = "@"  # demands name who asked `@requester`
+# What a rule can ask for; one that asks for nothing protects nothing.
+REQUIREMENT_KEYS = (
+    "groups",
+    "approvals",
+    "reason",
+    "ticket",
+    "typed",
+    "hours",
+    "approve_within_min",
+    "execute_within_min",
+    "cooldown_min",
+    "escalate_to",
+)
+_TRANSPORT_SECRETS = {"socket": "app_token", "http": "signing_secret"}
+
+
+def cross_check(document: Mapping[str, Any]) -> Iterator[Text]:
+    """Raise nothing, whatever *document* holds: a value of another type is somebody else's mistake to tell."""
+    yield from _check_transport(document)
+    for name, cluster in _tables(document, "clusters"):
+        yield from _check_nodes(f"clusters.{name}.nodes", cluster)
+        yield from _check_qnetd_host(f"clusters.{name}.qnetd", cluster)
+        yield from _check_watch_channel(f"clusters.{name}.watch", cluster)
+    yield from _check_jump_hosts(document)
+    yield from _check_shared_nodes(document)
+    yield from _check_single_default(document)
+    yield from _check_reserved_names(document)
+    yield from _check_escalations(document)
+    yield from _check_time_windows(document)
+    yield from _check_references(document)
+    yield from _check_unique(document, "people", ("accounts", "logins"))
+    yield from _check_unique(document, "clusters", ("channels",))
+    yield from _check_signing_key(document)
+
+
+def _check_signing_key(document: Mapping[str, Any]) -> Iterator[Text]:
+    """A place for checkpoints, and nobody to sign them: nothing would ever be there."""
+    audit = document.get("audit")
+    if isinstance(audit, Mapping) and "key" not in audit:
+        for name in ("channel", "file", "webhook"):
+            if name in audit:
+                yield UNSIGNED.format(key=f"audit.{name}")
+
+
+def check_action_names(document: Mapping[str, Any], actions: Collection[str]) -> Iterator[Text]:
+    """A rule for an action that nobody can type protects nothing, and says nothing of it."""
+    for number, rule in enumerate(_list(document, "policy")):
+        for name in sorted(set(_strings(rule, "actions")) - set(actions)):
+            near = get_close_matches(name.lower(), sorted(actions), n=1)
+            hint = DID_YOU_MEAN.format(near=near[0]) if near else KNOWN.format(known=", ".join(sorted(actions)))
+            yield NO_ACTION.format(key=f"policy[{number}].actions", name=name, hint=hint)
+
+
+def _check_transport(document: Mapping[str, Any]) -> Iterator[Text]:
+    slack = document.get("slack")
+    if not isinstance(slack, Mapping):
+        return
+    transport = slack.get("transport", "socket")
+    needed = _TRANSPORT_SECRETS.get(transport) if isinstance(transport, str) else None
+    if needed and needed not in slack:
+        yield TRANSPORT.format(key="slack", transport=transport, needed=needed)
+
+
+def _check_nodes(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
+    if cluster.get("nodes") == []:
+        yield NO_NODE.format(key=key)
+    names = [node.get("name") for node in _list(cluster, "nodes") if isinstance(node, Mapping)]
+    for name in dict.fromkeys(name for name in names if isinstance(name, str) and names.count(name) > 1):
+        yield DUPLICATE_NODE.format(key=key, name=name)
+
+
+def _check_qnetd_host(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
+    """A QDevice on a node of its own cluster would fall with it, and its host is asked other things than a node."""
+    qnetd = cluster.get("qnetd")
+    if not isinstance(qnetd, Mapping):
+        return
+    for node in (node for node in _list(cluster, "nodes") if isinstance(node, Mapping)):
+        name = node.get("name")
+        if isinstance(name, str) and (name == qnetd.get("name") or _endpoint(node) == _endpoint(qnetd)):
+            yield QNETD_IS_NODE.format(key=key, name=name)
+
+
+def _check_jump_hosts(document: Mapping[str, Any]) -> Iterator[Text]:
+    """Every `jump` must name a jump host, and no jump host may be reached through itself."""
+    ssh = document.get("ssh")
+    hosts = dict(_tables(ssh, "jump_hosts")) if isinstance(ssh, Mapping) else {}
+    tables = {"ssh": ssh, **{f"ssh.jump_hosts.{name}": table for name, table in hosts.items()}}
+    for name, cluster in _tables(document, "clusters"):
+        tables |= {f"clusters.{name}.{part}": cluster.get(part) for part in ("ssh", "qnetd")}
+    for key, table in tables.items():
+        if (name := _jump(table)) and name not in hosts:
+            yield UNKNOWN_JUMP_HOST.format(key=f"{key}.jump", name=name)
+    for name in hosts:
+        chain = [name]
+        while (hop := _jump(hosts.get(chain[-1]))) and hop not in chain:
+            chain.append(hop)
+        if hop and hop == name:
+            yield JUMP_LOOP.format(key=f"ssh.jump_hosts.{name}.jump", chain=" → ".join([*chain, name]))
+
+
+def _jump(table: object) -> str:
+    name = table.get("jump") if isinstance(table, Mapping) else None
+    return name if isinstance(name, str) else ""
+
+
+def _check_watch_channel(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
+    """A watch that has nobody to tell."""
+    watch = cluster.get("watch")
+    if isinstance(watch, Mapping) and "channel" not in watch and not cluster.get("channels"):
+        yield NO_WATCH_CHANNEL.format(key=key)
+
+
+def _check_shared_nodes(document: Mapping[str, Any]) -> Iterator[Text]:
+    """One change at a time runs on a cluster; a node that is in two of them could be changed by two."""
+    owners: dict[tuple[object, object], str] = {}
+    for name, cluster in _tables(document, "clusters"):
+        for node in (node for node in _list(cluster, "nodes") if isinstance(node, Mapping)):
+            place = _endpoint(node)
+            if owners.setdefault(place, name) != name:
+                yield SHARED.format(key=f"clusters.{name}.nodes", word=place[0], other=owners[place])
+
+
+def _endpoint(host: Mapping[str, Any]) -> tuple[str, str]:
+    return str(host.get("host")), str(host.get("port", 22))
+
+
+def _check_single_default(document: Mapping[str, Any]) -> Iterator[Text]:
+    """A command that names no cluster cannot mean two."""
+    first, *others = [name for name, cluster in _tables(document, "clusters") if cluster.get("default") is True] or [""]
+    for name in others:
+        yield SHARED.format(key=f"clusters.{name}", word="default", other=first)
+
+
+def _check_references(document: Mapping[str, Any]) -> Iterator[Text]:
+    """Names that nothing defines: a rule for a group that does not exist would lock people out, or let them in."""
+    for number, rule in enumerate(_list(document, "policy")):
+        for key in ("groups", "clusters"):
+            defined = dict(_tables(document, key))
+            yield from _unknown_names(f"policy[{number}].{key}", _strings(rule, key), defined)
+        if isinstance(rule, Mapping) and not any(rule.get(key) for key in REQUIREMENT_KEYS):
+            yield EMPTY_RULE.format(key=f"policy[{number}].groups")
+        named = [one.get("group") for one in _list(rule, "approvals") if isinstance(one, Mapping)]
+        yield from _unknown_groups(f"policy[{number}].approvals", [name for name in named if name != ANYONE], document)
+        told = [rule.get("escalate_to")] if isinstance(rule, Mapping) else []
+        yield from _unknown_groups(f"policy[{number}].escalate_to", told, document)
+    audit = document.get("audit")
+    if isinstance(audit, Mapping):
+        yield from _unknown_groups("audit.owners", [audit.get("owners")], document)
+        reading = audit.get("reading")
+        groups = reading.get("groups") if isinstance(reading, Mapping) else None
+        yield from _unknown_groups("audit.reading.groups", [*groups] if isinstance(groups, Mapping) else [], document)
+    glass = document.get("break_glass")
+    if isinstance(glass, Mapping):
+        yield from _unknown_groups("break_glass.group", [glass.get("group")], document)
+    people = dict(_tables(document, "people"))
+    for name, group in _tables(document, "groups"):
+        by_name = [one for one in _strings(group, "people") if not ACCOUNT.fullmatch(one)]
+        yield from _unknown_names(f"groups.{name}.people", by_name, people)
+
+
+def _check_reserved_names(document: Mapping[str, Any]) -> Iterator[Text]:
+    """What would be taken for everybody, or for who asked: a rule could then ask for less than there is without it."""
+    for name, _ in _tables(document, "groups"):
+        if name == ANYONE or name.startswith(RESERVED_PREFIX):
+            yield RESERVED.format(key="groups", name=name)
+
+
+def _check_escalations(document: Mapping[str, Any]) -> Iterator[Text]:
+    """One group is told when nobody answers; of two rules for one request, either would be silently dropped."""
+    for (first, one), (number, other) in _overlapping_rules(document, "escalate_to"):
+        if one != other:
+            yield ESCALATION_CONFLICT.format(key=f"policy[{number}].escalate_to", word=one, other=f"policy[{first}]")
+
+
+def _check_time_windows(document: Mapping[str, Any]) -> Iterator[Text]:
+    """All rules for a request must allow the moment; of two that never do, nothing would ever run."""
+    for (first, one), (number, other) in _overlapping_rules(document, "hours", is_sure=True):
+        with suppress(ValueError):  # no hours: told where they are read
+            if not windows_overlap(one, other):
+                yield DISJOINT_WINDOWS.format(key=f"policy[{number}].hours", word=one, other=f"policy[{first}]")
+
+
+RuleValue = tuple[int, str]
+"""The number of a rule, and what it says."""
+
+
+def _overlapping_rules(
+    document: Mapping[str, Any], key: str, *, is_sure: bool = False
+) -> Iterator[tuple[RuleValue, RuleValue]]:
+    """What two rules say under *key* that may both speak of one request. *is_sure*: not where one names actions and the
+    other risks, for no such action may have such a risk.
+    """
+    rules = [(number, rule) for number, rule in enumerate(_list(document, "policy")) if isinstance(rule, Mapping)]
+    saying = [(number, rule) for number, rule in rules if isinstance(rule.get(key), str) and rule[key]]
+    for (first, one), (number, other) in combinations(saying, 2):
+        if _may_overlap(one, other) and not (is_sure and _use_different_selectors(one, other)):
+            yield (first, one[key]), (number, other[key])
+
+
+def _use_different_selectors(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
+    named = [{key for key in ("actions", "risks") if rule.get(key)} for rule in (one, other)]
+    return bool(named[0] and named[1]) and named[0] != named[1]
+
+
+def _may_overlap(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
+    """Nothing named is everything."""
+    named = [(set(_strings(one, key)), set(_strings(other, key))) for key in ("actions", "clusters", "risks")]
+    return all(mine & theirs or not (mine and theirs) for mine, theirs in named)
+
+
+def _unknown_groups(key: str, named: Sequence[object], document: Mapping[str, Any]) -> Iterator[Text]:
+    words = [name for name in named if isinstance(name, str)]
+    yield from _unknown_names(key, words, dict(_tables(document, "groups")))
+
+
+def _unknown_names(key: str, names: Sequence[str], defined: Mapping[str, object]) -> Iterator[Text]:
+    for name in sorted(set(names) - defined.keys()):
+        yield UNDEFINED.format(key=key, name=name, known=", ".join(defined) or "—")
+
+
+def _check_unique(document: Mapping[str, Any], table: str, keys: Sequence[str]) -> Iterator[Text]:
+    """What says who is meant, a person's account or a cluster's channel, cannot mean two."""
+    owners: dict[str, str] = {}
+    for name, owner in _tables(document, table):
+        for word in (word for key in keys for word in _strings(owner, key)):
+            if owners.setdefault(word, name) != name:
+                yield SHARED.format(key=f"{table}.{name}", word=word, other=owners[word])
+
+
+def _tables(document: Mapping[str, Any], key: str) -> Iterator[tuple[str, Mapping[str, Any]]]:
+    tables = document.get(key)
+    if isinstance(tables, Mapping):
+        yield from ((name, table) for name, table in tables.items() if isinstance(table, Mapping))
+
+
+def _list(table: Any, key: str) -> Sequence[Any]:
+    value = table.get(key) if isinstance(table, Mapping) else None
+    return value if isinstance(value, list) else ()
+
+
+def _strings(table: Any, key: str) -> list[str]:
+    return [word for word in _list(table, key) if isinstance(word, str)]
+
+
+TRANSPORT = Text(
+    en="{key}: transport “{transport}” needs {needed}; add it",
+    fr="{key} : le transport « {transport} » a besoin de {needed} ; ajoutez-le",
+)
+NO_NODE = Text(en="{key}: empty; list at least one node", fr="{key} : vide ; indiquez au moins un nœud")
+DUPLICATE_NODE = Text(
+    en="{key}: node {name} is listed twice; keep one", fr="{key} : le nœud {name} figure deux fois ; n'en gardez qu'un"
+)
+QNETD_IS_NODE = Text(
+    en="{key}: that is the node {name}; the QDevice's host must be outside the cluster, under another name",
+    fr="{key} : c'est le nœud {name} ; l'hôte du QDevice doit être hors du cluster, sous un autre nom",
+)
+NO_WATCH_CHANNEL = Text(
+    en="{key}: the cluster has no channel where that could be told: add `channel`",
+    fr="{key} : le cluster n'a pas de canal où le dire : ajoutez `channel`",
+)
+UNSIGNED = Text(
+    en="{key}: checkpoints go there, and nobody signs any; add audit.key",
+    fr="{key} : les points de contrôle y vont, et personne n'en signe ; ajoutez audit.key",
+)
+UNDEFINED = Text(
+    en="{key}: “{name}” is not defined; defined are: {known}",
+    fr="{key} : « {name} » n'est pas défini ; sont définis : {known}",
+)
+ESCALATION_CONFLICT = Text(
+    en="{key}: {other} tells “{word}” about the same requests; name one group in both",
+    fr="{key} : {other} prévient « {word} » pour les mêmes demandes ; indiquez un même groupe dans les deux",
+)
+DISJOINT_WINDOWS = Text(
+    en="{key}: {other} allows the same requests only at “{word}”, so no moment is left; let them meet",
+    fr="{key} : {other} n'autorise les mêmes demandes que « {word} », donc jamais ; faites-les se recouper",
+)
+RESERVED = Text(
+    en="{key}: no group may be called “{name}”; give it a name without * and @",
+    fr="{key} : aucun groupe ne peut s'appeler « {name} » ; donnez-lui un nom sans * ni @",
+)
+SHARED = Text(
+    en="{key}: {word} also belongs to {other}; remove it from one of them",
+    fr="{key} : {word} appartient aussi à {other} ; retirez-le de l'un des deux",
+)
+NO_ACTION = Text(
+    en="{key}: no action is called “{name}”; {hint}", fr="{key} : aucune action ne s'appelle « {name} » ; {hint}"
+)
+DID_YOU_MEAN = Text(en="did you mean “{near}”?", fr="vouliez-vous dire « {near} » ?")
+KNOWN = Text(en="there are: {known}", fr="il y a : {known}")
+EMPTY_RULE = Text(
+    en="{key}: the rule asks for nothing; name groups, approvals, or what else it wants",
+    fr="{key} : la règle ne demande rien ; indiquez des groupes, des approbations, ou ce qu'elle exige d'autre",
+)
+UNKNOWN_JUMP_HOST = Text(
+    en="{key}: no jump host is named “{name}”; use the name of an [ssh.jump_hosts.NAME] table",
+    fr="{key} : aucun hôte de rebond ne s'appelle « {name} » ; utilisez le nom d'une table [ssh.jump_hosts.NOM]",
+)
+JUMP_LOOP = Text(
+    en="{key}: the jump hosts form a loop ({chain}); remove jump from the first hop",
+    fr="{key} : les hôtes de rebond forment une boucle ({chain}) ; retirez jump du premier",
+)

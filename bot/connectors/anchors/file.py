@@ -1,0 +1,108 @@
+"""A file to which every checkpoint is appended, one JSON object a line. Best on another host's disk."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import SignedCheckpoint, parse_checkpoint
+
+TAIL_BYTES = 8192  # of the last line, and what a crash left of one after it
+
+
+@dataclass(frozen=True)
+class FileAnchor:
+    path: Path
+
+    @property
+    def missing(self) -> Text | None:
+        """That it is not there, in words."""
+        return None if self.path.exists() else MISSING.format(path=self.path)
+
+    def last(self) -> SignedCheckpoint | None:
+        """The last that is there; None: there is none yet. Raise `Refused` if the file cannot be read, or says else."""
+        try:
+            with self.path.open("rb") as file:
+                file.seek(max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES))
+                *whole, _cut_off = file.read().split(b"\n")
+            return parse_checkpoint(whole[-1].decode()) if whole else None
+        except FileNotFoundError:
+            return None
+        except OSError as error:
+            raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
+        except ValueError:
+            return max(self.all(), key=lambda one: one.checkpoint.number, default=None)  # which says where
+
+    def all(self) -> Iterator[SignedCheckpoint]:
+        """What a crash cut off in the middle of a line was never written. Raise `Refused` for any other strange line."""
+        try:
+            lines = self.path.read_bytes().split(b"\n")
+        except FileNotFoundError:
+            return
+        except OSError as error:
+            raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
+        for number, line in enumerate(lines[:-1], start=1):
+            if line:
+                try:
+                    yield parse_checkpoint(line.decode())
+                except ValueError:
+                    raise UserError(INVALID_LINE.format(path=self.path, number=number)) from None
+
+    def append(self, signed: Sequence[SignedCheckpoint]) -> None:
+        """On the disk when this returns. Raise `Refused` if they could not all be written; then none counts as written."""
+        text = "".join(f"{one.line}\n" for one in signed).encode()
+        try:
+            made = not self.path.exists()
+            with self.path.open("a+b") as file:
+                whole = _end_of_lines(file.fileno())
+                try:
+                    os.ftruncate(file.fileno(), whole)
+                    file.write(text)
+                    file.flush()
+                    os.fsync(file.fileno())
+                except OSError:
+                    os.ftruncate(file.fileno(), whole)
+                    raise
+            if made:
+                _sync_directory(self.path.parent)
+        except OSError as error:
+            raise UserError(WRITE_FAILED.format(path=self.path, why=error.strerror)) from None
+
+
+def _end_of_lines(descriptor: int) -> int:
+    """Where the last whole line ends: what follows was cut off by a crash."""
+    size = os.fstat(descriptor).st_size
+    tail = os.pread(descriptor, TAIL_BYTES, max(0, size - TAIL_BYTES))
+    return size if not tail or tail.endswith(b"\n") else size - len(tail) + tail.rfind(b"\n") + 1
+
+
+def _sync_directory(folder: Path) -> None:
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+MISSING = Text(
+    en="audit.file: {path} is not there, so nobody can tell whether this database is older than its checkpoints. Mount the disk that "
+    "it is on; if the file is new, make it: touch {path}",
+    fr="audit.file : {path} n'est pas là, donc personne ne peut dire si cette base est plus ancienne que ses points de contrôle. "
+    "Montez le disque où il est ; si le fichier est nouveau, créez-le : touch {path}",
+)
+READ_FAILED = Text(
+    en="audit.file: {path} cannot be read ({why}). Give the bot's user the right to read and write it",
+    fr="audit.file : {path} est illisible ({why}). Donnez à l'utilisateur du bot le droit de le lire et de l'écrire",
+)
+INVALID_LINE = Text(
+    en="audit.file: line {number} of {path} is no checkpoint. Find out who wrote it; keep the file as it is, and name another",
+    fr="audit.file : la ligne {number} de {path} n'est pas un point de contrôle. Cherchez qui l'a écrite ; gardez le fichier "
+    "tel quel et indiquez-en un autre",
+)
+WRITE_FAILED = Text(
+    en="audit.file: nothing can be written to {path} ({why}). The checkpoints wait in the database",
+    fr="audit.file : impossible d'écrire dans {path} ({why}). Les points de contrôle attendent dans la base",
+)

@@ -1,0 +1,53 @@
+"""Somebody else's server to which every checkpoint is posted, as JSON."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from urllib.parse import urlsplit
+
+import requests
+
+from bot.connectors.http import TIMEOUT_S, post
+from bot.core.i18n import Text, UserError
+from bot.core.names import Secret
+from bot.ledger.checkpoint import SignedCheckpoint, parse_checkpoint
+
+
+@dataclass(frozen=True)
+class WebhookAnchor:
+    """*url* may hold a token, so it is never shown."""
+
+    url: Secret
+
+    def post(self, signed: SignedCheckpoint) -> None:
+        """Raise `Refused` unless the server says that it has it."""
+        done = post(self.url, signed.line.encode(), {"Content-Type": "application/json"})
+        if done.status is None:
+            raise UserError(NO_RESPONSE.format(host=done.host, why=done.why))
+        if not done.is_success:
+            raise UserError(REJECTED.format(host=done.host, status=done.status))
+
+
+def fetch_checkpoints(url: str) -> list[SignedCheckpoint]:
+    """The checkpoints that a server gives, one JSON object a line. Raise `Refused` if it does not."""
+    host = urlsplit(url).hostname or "?"
+    try:
+        answer = requests.get(url, timeout=TIMEOUT_S)
+        answer.raise_for_status()
+        return [parse_checkpoint(line) for line in answer.content.decode().split("\n") if line]
+    except (requests.RequestException, ValueError) as error:
+        raise UserError(FETCH_FAILED.format(host=host, why=type(error).__name__)) from None
+
+
+NO_RESPONSE = Text(
+    en="audit.webhook: {host} does not answer ({why}). The checkpoints wait",
+    fr="audit.webhook : {host} ne répond pas ({why}). Les points de contrôle attendent",
+)
+REJECTED = Text(
+    en="audit.webhook: {host} answers with status {status}. The checkpoints wait",
+    fr="audit.webhook : {host} répond avec le statut {status}. Les points de contrôle attendent",
+)
+FETCH_FAILED = Text(
+    en="the checkpoints at {host} cannot be had ({why})",
+    fr="les points de contrôle chez {host} ne peuvent être obtenus ({why})",
+)

@@ -1,0 +1,106 @@
+"""Who did what, when: one colour for each person, in columns over time and in a bar for each thing that was done."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure
+from matplotlib.ticker import MaxNLocator
+
+from bot.connectors.charts.style import (
+    COLOURS,
+    FAINT,
+    INK,
+    LINE,
+    OTHERS,
+    PAPER,
+    WIDTH_IN,
+    drop_missing_glyphs,
+    new_figure,
+    remove_frame,
+    text_width_in,
+)
+
+TOP_IN, ROW_IN, COLUMNS_IN, BETWEEN_IN, BAR_IN, BOTTOM_IN = 1.0, 0.3, 1.8, 0.6, 0.34, 0.15
+SWATCH_WIDTH = 0.033  # and the room behind it
+LEFT, RIGHT = 0.07, 0.97
+MAX_TICKS = 6  # dates under the columns
+LABEL_WIDTH = 0.36  # how much of the longest bar their names take
+
+
+def draw(given: dict[str, Any]) -> Figure:
+    """*given*: as `bot/services/audit/chart_report.py` has it, in the words of one language."""
+    own = iter(COLOURS)
+    colours = [OTHERS if one["is_rest"] else next(own) for one in given["people"]]
+    legend = _layout_legend([drop_missing_glyphs(one["name"]) for one in given["people"]], colours)
+    top_in, bars_in = TOP_IN + ROW_IN * len(legend), BAR_IN * len(given["what"])
+    high_in = top_in + COLUMNS_IN + BETWEEN_IN + bars_in + BOTTOM_IN
+    figure = new_figure(high_in)
+    figure.text(LEFT, 1 - 0.38 / high_in, given["title"], size=17, weight="bold", va="center")
+    figure.text(LEFT, 1 - 0.70 / high_in, given["span"], size=12, color=FAINT, va="center")
+    for number, row in enumerate(legend):
+        _draw_legend_row(figure, row, 1 - (1.06 + ROW_IN * number) / high_in)
+    low_in = high_in - top_in - COLUMNS_IN
+    _draw_columns(figure.add_axes((LEFT, low_in / high_in, RIGHT - LEFT, COLUMNS_IN / high_in)), given["when"], colours)
+    _draw_bars(figure.add_axes((LEFT, BOTTOM_IN / high_in, RIGHT - LEFT, bars_in / high_in)), given["what"], colours)
+    return figure
+
+
+def _layout_legend(names: list[str], colours: list[str]) -> list[list[tuple[float, str, str]]]:
+    """Each with where it begins and its colour, in as many rows as it takes."""
+    rows: list[list[tuple[float, str, str]]] = [[]]
+    from_ = LEFT
+    for name, colour in zip(names, colours, strict=True):
+        wide = SWATCH_WIDTH + text_width_in(name, 12) / WIDTH_IN
+        if rows[-1] and from_ + wide > RIGHT:
+            rows.append([])
+            from_ = LEFT
+        rows[-1].append((from_, name, colour))
+        from_ += wide + 0.028
+    return rows
+
+
+def _draw_legend_row(figure: Figure, row: list[tuple[float, str, str]], at: float) -> None:
+    for from_, name, colour in row:
+        figure.text(from_, at, "\N{BLACK SQUARE}", size=15, color=colour, va="center_baseline")
+        figure.text(from_ + SWATCH_WIDTH, at, name, size=12, va="center_baseline")
+
+
+def _draw_columns(axes: Axes, when: dict[str, Any], colours: list[str]) -> None:
+    remove_frame(axes)
+    marks = range(len(when["counts"]))
+    _draw_stacked(axes.bar, marks, when["counts"], colours, "bottom", 0.82)
+    every = -(-len(marks) // MAX_TICKS)
+    axes.set_xticks(marks[::every], when["labels"][::every])
+    axes.set_xlim(-0.6, max(len(marks), 6) - 0.4)
+    axes.set_ylim(0, 1.06 * max(map(sum, when["counts"])))
+    axes.yaxis.set_major_locator(MaxNLocator(3, integer=True, prune="lower"))
+    axes.grid(axis="y", color=LINE)
+    axes.axhline(0, color=FAINT, linewidth=0.8)
+    axes.tick_params(labelsize=11)
+    axes.tick_params(axis="x", pad=6)
+
+
+def _draw_bars(axes: Axes, what: list[dict[str, Any]], colours: list[str]) -> None:
+    remove_frame(axes)
+    rows = range(len(what))
+    _draw_stacked(axes.barh, rows, [one["counts"] for one in what], colours, "left", 0.62)
+    most = max(sum(one["counts"]) for one in what)
+    for row, one in zip(rows, what, strict=True):
+        axes.text(-LABEL_WIDTH * most, row, drop_missing_glyphs(one["name"]), ha="left", va="center", color=INK)
+        count = sum(one["counts"])
+        axes.text(count + 0.012 * most, row, f"{count}", ha="left", va="center", color=FAINT)
+    axes.set_xlim(-LABEL_WIDTH * most, 1.1 * most)
+    axes.set_ylim(len(what) - 0.5, -0.5)
+    axes.set_xticks([])
+    axes.set_yticks([])
+
+
+def _draw_stacked(bar: Any, at: range, counts: list[list[int]], colours: list[str], on: str, thick: float) -> None:
+    """One upon the other, in the order of the people."""
+    below = [0] * len(counts)
+    for person, colour in enumerate(colours):
+        own = [each[person] for each in counts]
+        bar(at, own, thick, color=colour, edgecolor=PAPER, linewidth=0.7, **{on: below})
+        below = [one + more for one, more in zip(below, own, strict=True)]

@@ -1,0 +1,63 @@
+"""Has pictures drawn, each in a process of its own that ends with it, and keeps the last ones."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from dataclasses import dataclass, field
+from importlib.util import find_spec
+from pathlib import Path
+
+import structlog
+
+from bot.core.i18n import Text, UserError
+
+log = structlog.get_logger()
+TIMEOUT_S = 60
+CACHE_SIZE = 8
+# Its own cache of fonts is all that the library needs of the environment, in which secrets may be.
+INHERITED_ENV = ("PATH", "HOME", "XDG_CACHE_HOME", "MPLCONFIGDIR", "TMPDIR", "LANG")
+
+
+@dataclass(frozen=True)
+class ChartRenderer:
+    _drawn: dict[str, bytes] = field(default_factory=dict, repr=False)
+
+    def png(self, value: str) -> bytes:
+        """*value*: JSON, with the name of the `picture` and what it shows. Raise `Refused` if it cannot be drawn."""
+        drawn = self._drawn.get(value) or _render(value)
+        self._drawn[value] = drawn
+        for oldest in [*self._drawn][:-CACHE_SIZE]:
+            self._drawn.pop(oldest, None)
+        return drawn
+
+
+def _render(value: str) -> bytes:
+    if find_spec("matplotlib") is None:
+        raise UserError(NO_LIBRARY)
+    environment = {name: os.environ[name] for name in INHERITED_ENV if name in os.environ}
+    try:
+        done = subprocess.run(
+            [sys.executable, "-m", "bot.connectors.charts"],
+            input=value.encode(),
+            capture_output=True,
+            check=True,
+            timeout=TIMEOUT_S,
+            cwd=Path(__file__).parents[3],
+            env={**environment, "OPENBLAS_NUM_THREADS": "1"},
+        )
+    except (OSError, subprocess.SubprocessError) as error:
+        log.warning("a picture was not drawn", error=str(error), said=str(getattr(error, "stderr", None))[-500:])
+        raise UserError(RENDER_FAILED) from None
+    return done.stdout
+
+
+NO_LIBRARY = Text(
+    en="pictures need the extra `pictures` on the bot's server: install it again as '.[postgres,pictures]'",
+    fr="les images demandent l'extra `pictures` sur le serveur du bot : réinstallez-le par '.[postgres,pictures]'",
+)
+RENDER_FAILED = Text(
+    en="it could not be drawn; the log of the bot has the reason",
+    fr="elle n'a pas pu être dessinée ; le journal du bot en dit la raison",
+)

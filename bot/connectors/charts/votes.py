@@ -1,0 +1,67 @@
+"""Votes as a bar, each voter a part of it, and the line of the quorum: what is filled up to there is enough."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from matplotlib.axes import Axes
+from matplotlib.figure import Figure
+from matplotlib.patches import Rectangle
+
+from bot.connectors.charts.style import COLOURS, FAINT, INK, LEFT_IN, PAPER, RIGHT_IN, fit_text, new_canvas, wrap_text
+
+BAR_IN, OVERHANG_IN = 0.34, 0.09  # and how far the line stands out
+PANEL_IN, TOP_IN, LINE_IN, BOTTOM_IN = 1.22, 0.62, 0.28, 0.05
+CAST, NEEDED = COLOURS[0], COLOURS[3]
+
+
+def draw(given: dict[str, Any]) -> Figure:
+    """Before and after, one below the other. *given*: as `bot/cluster/links/diagram.py` has it, in one language."""
+    title = wrap_text(given["title"], 15, RIGHT_IN - LEFT_IN, "bold")
+    above = TOP_IN + LINE_IN * (len(title) - 1)
+    figure, axes = new_canvas(above + PANEL_IN * len(given["panels"]) + BOTTOM_IN)
+    for number, line in enumerate(title):
+        axes.text(LEFT_IN, 0.32 + LINE_IN * number, line, size=15, weight="bold", va="center")
+    most = max(_scale(panel) for panel in given["panels"])
+    for number, panel in enumerate(given["panels"]):
+        top = above + PANEL_IN * number
+        axes.text(LEFT_IN, top + 0.14, panel["name"], size=12, weight="bold", va="center")
+        axes.text(RIGHT_IN, top + 0.14, panel["said"], size=11, color=FAINT, va="center", ha="right")
+        draw_bar(axes, top + 0.34, panel, most)
+    return figure
+
+
+def draw_bar(axes: Axes, top: float, votes: dict[str, Any], most: int = 0) -> None:
+    """Its upper edge *top* inches below that of the sheet. *most*: as many votes go from the left to the right."""
+    unit, at = (RIGHT_IN - LEFT_IN) / (most or _scale(votes)), LEFT_IN
+    for one in votes["voters"]:
+        wide = one["votes"] * unit
+        _draw_voter(axes, at, top, wide, one)
+        at += wide
+    line = LEFT_IN + votes["needed"] * unit
+    axes.plot(
+        [line, line],
+        [top - OVERHANG_IN, top + BAR_IN + OVERHANG_IN],
+        color=NEEDED,
+        linewidth=2.4,
+        solid_capstyle="butt",
+    )
+    is_left = line > (LEFT_IN + RIGHT_IN) / 2
+    beside, side = (-0.06, "right") if is_left else (0.06, "left")
+    axes.text(line + beside, top + BAR_IN + 0.18, votes["line"], size=11, color=NEEDED, va="center", ha=side)
+
+
+def _scale(votes: dict[str, Any]) -> int:
+    return max(sum(int(one["votes"]) for one in votes["voters"]), int(votes["needed"]), 1)
+
+
+def _draw_voter(axes: Axes, at: float, top: float, wide: float, one: dict[str, Any]) -> None:
+    """A vote that is not cast is an empty frame: seen without any colour."""
+    face, edge, how = (CAST, PAPER, "-") if one["is_cast"] else (PAPER, FAINT, ":")
+    inset = min(0.02, wide / 8)
+    box = Rectangle((at + inset, top), wide - 2 * inset, BAR_IN, facecolor=face, edgecolor=edge, linestyle=how)
+    axes.add_patch(box)
+    name = fit_text(one["name"], 10, wide - 0.14)
+    if len(name) > 2 or name == one["name"]:
+        colour = PAPER if one["is_cast"] else INK
+        axes.text(at + wide / 2, top + BAR_IN / 2, name, size=10, color=colour, ha="center", va="center")

@@ -1,0 +1,8 @@
+"""Brings the ledger's events to other systems, in order, none left out; what is not surely there is sent again."""
+
+from bot.connectors.event_sinks.errors import SinkError
+from bot.connectors.event_sinks.forwarder import EventForwarder
+from bot.connectors.event_sinks.syslog_tls import SyslogTlsSink
+from bot.connectors.event_sinks.webhook import WebhookSink
+
+__all__ = ["EventForwarder", "SinkError", "SyslogTlsSink", "WebhookSink"]

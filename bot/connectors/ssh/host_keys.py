@@ -1,0 +1,213 @@
+"""Which host key a node must show, and the words when it shows another. Nothing is ever accepted by itself."""
+
+from __future__ import annotations
+
+import hmac
+from base64 import b64decode, b64encode
+from binascii import Error as NotBase64
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from hashlib import sha256
+
+from bot.config.user_files import read_text
+from bot.connectors.ssh.certificates import UNSUPPORTED, UNTRUSTED, SshCertificate, key_type, matches_pattern, plain_key
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import KNOWN_HOSTS_UNREADABLE, unreachable_error
+from bot.connectors.ssh.transport import CERTIFICATE_SUFFIX
+from bot.core.action import NodeUnreachableError
+from bot.core.i18n import Text, verbatim
+from bot.core.units import SECOND_US
+from bot.services.clock import system_time_us
+
+RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # how a key of the type ssh-rsa signs today (RFC 8332)
+
+
+@dataclass(frozen=True)
+class HostKey:
+    """A public host key. *type* as in known_hosts: `ssh-ed25519`, `ssh-rsa` …"""
+
+    type: str
+    blob: bytes
+    certificate: bytes = field(default=b"", compare=False)
+
+    @property
+    def algorithms(self) -> tuple[str, ...]:
+        """The host key algorithms that make a server present a plain key of this type."""
+        return RSA_SIGNATURES if self.type == "ssh-rsa" else (self.type,)
+
+    @property
+    def authority(self) -> HostKey | None:
+        """The signer that the certificate names, not yet verified."""
+        certificate = SshCertificate.parse(self.certificate)
+        return _host_key(certificate.authority) if certificate else None
+
+    @property
+    def fingerprint(self) -> str:
+        """As `ssh-keygen -l` prints it."""
+        return "SHA256:" + b64encode(sha256(self.blob).digest()).decode().rstrip("=")
+
+
+@dataclass(frozen=True)
+class TrustedHostKeys:
+    """Everything that is known of one node's host keys."""
+
+    keys: frozenset[HostKey] = frozenset()
+    pinned: frozenset[str] = frozenset()
+    revoked: frozenset[HostKey] = frozenset()
+    authorities: frozenset[HostKey] = frozenset()
+    host: str = ""  # the principal that a certificate must list
+
+    @property
+    def fingerprints(self) -> tuple[str, ...]:
+        return tuple(sorted({key.fingerprint for key in self.keys} | self.pinned))
+
+    def accepts(self, offered: HostKey) -> bool:
+        if self.is_revoked(offered):
+            return False
+        return offered.fingerprint in self.fingerprints or self.certificate_problem(offered) is None
+
+    def is_revoked(self, offered: HostKey) -> bool:
+        return offered in self.revoked or offered.authority in self.revoked
+
+    def certificate_problem(self, offered: HostKey) -> Text | None:
+        """Return None only if a trusted authority certifies *offered* for this host now."""
+        certificate = SshCertificate.parse(offered.certificate)
+        if certificate is None or certificate.key != offered.blob:
+            return UNSUPPORTED
+        if (authority := _host_key(certificate.authority)) not in self.authorities:
+            return UNTRUSTED.format(authority=authority.fingerprint)
+        return certificate.host_problem(self.host, system_time_us() / SECOND_US)
+
+    def preferred(self, types: Sequence[str]) -> tuple[str, ...]:
+        """Order *types* so that the host presents a verifiable key: certificates if an authority is known, then known keys."""
+        known = {name for key in self.keys for name in key.algorithms}
+        certified = {name for name in types if self.authorities and name.endswith(CERTIFICATE_SUFFIX)}
+        return tuple(sorted(types, key=lambda name: (name not in certified, name not in known)))
+
+
+def load_trusted_keys(login: Login) -> TrustedHostKeys:
+    """Raise `Unreachable` if the known_hosts file cannot be read. Where fingerprints are pinned it need not be there."""
+    if login.known_hosts is None:
+        return TrustedHostKeys(pinned=login.fingerprints)
+    try:
+        text = read_text(login.known_hosts, errors="replace")
+    except OSError as error:
+        if isinstance(error, FileNotFoundError) and login.fingerprints:
+            return TrustedHostKeys(pinned=login.fingerprints)
+        raise unreachable_error(KNOWN_HOSTS_UNREADABLE, login, error=error.strerror) from error
+    return read_known_hosts(text, login.host, login.port, login.fingerprints)
+
+
+def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = frozenset()) -> TrustedHostKeys:
+    """The keys for *host*; lines that are not keys are skipped, as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
+    name = host.lower() if port == 22 else f"[{host.lower()}]:{port}"
+    found: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
+    for line in text.splitlines():
+        marker, patterns, key = _parse_line(line)
+        if key is None or marker not in found:
+            continue
+        # An authority or revocation without a port applies to every port.
+        if _matches(patterns, name) or (marker and _matches(patterns, host.lower())):
+            found[marker].add(_host_key(plain_key(key.blob)) if marker == "@revoked" else key)
+    return TrustedHostKeys(
+        frozenset(found[""]), pinned, frozenset(found["@revoked"]), frozenset(found["@cert-authority"]), host
+    )
+
+
+def check_host_key(login: Login, known: TrustedHostKeys, offered: HostKey) -> NodeUnreachableError | None:
+    """The reason not to go on with a node that shows *offered*; None if it is the right one."""
+    if known.accepts(offered):
+        return None
+    values = {"offered": offered.fingerprint, "type": offered.type, "accept": _trust_instruction(login, offered)}
+    if offered in known.revoked:
+        return unreachable_error(REVOKED, login, **values)
+    if (authority := offered.authority) and authority in known.revoked:
+        return unreachable_error(AUTHORITY_REVOKED, login, authority=authority.fingerprint)
+    if offered.certificate and known.authorities:
+        return unreachable_error(CERTIFICATE_INVALID, login, problem=known.certificate_problem(offered), **values)
+    if known.fingerprints:
+        return unreachable_error(CHANGED, login, expected=", ".join(known.fingerprints), **values)
+    return unreachable_error(UNKNOWN, login, **values)
+
+
+def _host_key(blob: bytes) -> HostKey:
+    return HostKey(key_type(blob), blob)
+
+
+def _trust_instruction(login: Login, offered: HostKey) -> Text:
+    if login.known_hosts is None or login.fingerprints or login.jump:  # ssh-keyscan cannot use a jump host
+        return verbatim(f'fingerprints = ["{offered.fingerprint}"]')
+    scan = f"ssh-keyscan -t {_keyscan_type(offered.type)} -p {login.port} {login.host} >> {login.known_hosts}"
+    return verbatim(scan)
+
+
+def _keyscan_type(type_: str) -> str:
+    return type_.removeprefix("ssh-") if type_.startswith("ssh-") else "ecdsa"
+
+
+def _parse_line(line: str) -> tuple[str, str, HostKey | None]:
+    words = line.split()
+    marker = words.pop(0) if words and words[0].startswith("@") else ""
+    if len(words) < 3 or words[0].startswith("#"):
+        return marker, "", None
+    try:
+        return marker, words[0], HostKey(words[1], b64decode(words[2], validate=True))
+    except NotBase64:
+        return marker, "", None
+
+
+def _matches(patterns: str, name: str) -> bool:
+    if patterns.startswith("|1|"):
+        return _hash_matches(patterns, name)
+    words = patterns.lower().split(",")
+    if any(word.startswith("!") and matches_pattern(word[1:], name) for word in words):
+        return False
+    return any(matches_pattern(word, name) for word in words)
+
+
+def _hash_matches(pattern: str, name: str) -> bool:
+    try:
+        _, _, salt, digest = pattern.split("|")
+        mac = hmac.digest(b64decode(salt), name.encode(), "sha1")  # HashKnownHosts, ssh_config(5)
+        return hmac.compare_digest(mac, b64decode(digest))
+    except ValueError:  # NotBase64 is one too
+        return False
+
+
+UNKNOWN = Text(
+    code="ssh.host-key-unknown",
+    en="The host key of {host} port {port} is unknown, so nothing was sent. It offers {offered} ({type}). "
+    "Compare it on the node's console (`ssh-keygen -lf /etc/ssh/…pub`), then accept it with: `{accept}`",
+    fr="La clé d'hôte de {host} port {port} est inconnue, donc rien n'a été envoyé. Il présente {offered} ({type}). "
+    "Comparez-la sur la console du nœud (`ssh-keygen -lf /etc/ssh/…pub`), puis acceptez-la par : `{accept}`",
+)
+CHANGED = Text(
+    code="ssh.host-key-changed",
+    en="The host key of {host} port {port} has changed, so nothing was sent. Expected {expected}, offered {offered} "
+    "({type}). Someone may be in between: compare it on the node's console, and only if it is the node's own, "
+    "remove the old key and accept the new one with: `{accept}`",
+    fr="La clé d'hôte de {host} port {port} a changé, donc rien n'a été envoyé. Attendu {expected}, présenté {offered} "
+    "({type}). Quelqu'un est peut-être entre les deux : comparez-la sur la console du nœud et, seulement si c'est bien "
+    "la sienne, retirez l'ancienne clé et acceptez la nouvelle par : `{accept}`",
+)
+REVOKED = Text(
+    code="ssh.host-key-revoked",
+    en="The host key {offered} ({type}) of {host} port {port} is marked @revoked in {known_hosts}, so nothing was sent. "
+    "Give the node a new host key, then accept that one, for example with: `{accept}`",
+    fr="La clé d'hôte {offered} ({type}) de {host} port {port} est marquée @revoked dans {known_hosts}, donc rien n'a "
+    "été envoyé. Donnez une nouvelle clé d'hôte au nœud, puis acceptez celle-là, par exemple par : `{accept}`",
+)
+AUTHORITY_REVOKED = Text(
+    code="ssh.host-authority-revoked",
+    en="The host certificate of {host} port {port} is signed by {authority}, which is marked @revoked in {known_hosts}. "
+    "Nothing was sent. Sign the host key with a trusted authority",
+    fr="Le certificat d'hôte de {host} port {port} est signé par {authority}, marquée @revoked dans {known_hosts}. "
+    "Rien n'a été envoyé. Signez la clé d'hôte avec une autorité de confiance",
+)
+CERTIFICATE_INVALID = Text(
+    code="ssh.host-certificate-invalid",
+    en="The host certificate of {host} port {port} {problem}. Nothing was sent. Compare its key {offered} on the "
+    "host's console, then issue a new certificate with `ssh-keygen -s CA -h -I NAME -n {host} KEY.pub`",
+    fr="Le certificat d'hôte de {host} port {port} {problem}. Rien n'a été envoyé. Comparez sa clé {offered} sur la "
+    "console de l'hôte, puis émettez un nouveau certificat avec `ssh-keygen -s CA -h -I NOM -n {host} KEY.pub`",
+)

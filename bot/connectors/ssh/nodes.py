@@ -1,0 +1,193 @@
+"""One cluster's nodes behind SSH: every question side by side, each node within its own limits."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import CancelledError, Future, ThreadPoolExecutor
+from functools import partial
+
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.batch import PendingRead, unanswered
+from bot.connectors.ssh.batch_protocol import split_batches
+from bot.connectors.ssh.connection import Connect, connect_tcp
+from bot.connectors.ssh.jump import Router
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.persistent import PersistentConnection
+from bot.connectors.ssh.probe import SshProbe, probe_node
+from bot.connectors.ssh.step_executor import NodeStepExecutor
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.names import NodeName
+from bot.core.plan import Host
+from bot.core.step_ticket import StepStatus, StepTicket
+
+__all__ = ["Login", "SshNodes", "SshProbe"]
+
+
+class NodeClient:
+    """One node: its kept connection, and as many threads as it may have sessions, so that none waits for another's."""
+
+    def __init__(self, node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
+        self.login = login
+        self.connect = connect
+        self.connection = PersistentConnection(login, connect, now_us)
+        self.once = NodeStepExecutor(node, login, self.connection)
+        self.threads = ThreadPoolExecutor(login.channels, thread_name_prefix=f"ssh-{node}")
+
+    def read(self, call: RemoteCommand) -> Future[CommandResult | NodeUnreachableError]:
+        try:
+            return self.threads.submit(self.connection.read, call)
+        except RuntimeError:  # shut down
+            refused: Future[CommandResult | NodeUnreachableError] = Future()
+            refused.set_result(unreachable_error(messages.CLOSED, self.login))
+            return refused
+
+    def start_reads(self, reads: Sequence[PendingRead]) -> None:
+        """Send *reads* in as few execs as possible. Each gets its answer as it ends."""
+        for part in split_batches([read.call for read in reads], sudo=self.login.sudo):
+            batch = reads[part]
+            if len(batch) == 1:
+                self._read_singly(batch)
+                continue
+            try:
+                self.threads.submit(self.connection.read_batch, batch).add_done_callback(partial(self._finish, batch))
+            except RuntimeError:  # shut down
+                self._refuse(batch)
+
+    def _finish(self, batch: Sequence[PendingRead], task: Future[None]) -> None:
+        if task.cancelled():  # called inside shutdown(), where submit() would deadlock
+            self._refuse(batch)
+        elif error := task.exception():
+            for read in unanswered(batch):
+                read.answer.set_exception(error)
+        else:
+            self._read_singly(unanswered(batch))
+
+    def _refuse(self, reads: Sequence[PendingRead]) -> None:
+        for read in reads:
+            read.answer.set_result(unreachable_error(messages.CLOSED, self.login))
+
+    def _read_singly(self, reads: Sequence[PendingRead]) -> None:
+        for read in reads:
+            self.read(read.call).add_done_callback(partial(self._forward, read))
+
+    def _forward(self, read: PendingRead, task: Future[CommandResult | NodeUnreachableError]) -> None:
+        if not task.cancelled() and (error := task.exception()):
+            read.answer.set_exception(error)
+        else:
+            read.answer.set_result(self.answer(task))
+
+    def answer(self, asked: Future[CommandResult | NodeUnreachableError]) -> CommandResult | NodeUnreachableError:
+        try:
+            return asked.result()
+        except CancelledError:
+            return unreachable_error(messages.CLOSED, self.login)
+
+
+class SshNodes:
+    """The nodes of *logins*, and hosts *beside* them, which are no nodes. *connect* opens a socket to (host, port) within a number of seconds."""
+
+    def __init__(
+        self,
+        logins: Mapping[NodeName, Login],
+        *,
+        now_us: Callable[[], int],
+        beside: Mapping[NodeName, Login] | None = None,
+        connect: Connect | None = None,
+    ) -> None:
+        self._names = tuple(logins)
+        self._router = Router(connect or connect_tcp, now_us)
+        self._now_us = now_us
+        every = {**logins, **(beside or {})}
+        self._lanes = {
+            node: NodeClient(node, login, self._router.route(login), now_us) for node, login in every.items()
+        }
+        self._closing = threading.Event()
+        self._sweeper: threading.Thread | None = None
+        self._lock = threading.Lock()
+
+    @property
+    def names(self) -> tuple[NodeName, ...]:
+        return self._names
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        """Run all *calls* side by side and return their answers in the same order; never raise for a node."""
+        return [answer.result() for answer in self.submit(calls)]
+
+    def submit(self, calls: Sequence[RemoteCommand]) -> list[Future[CommandResult | NodeUnreachableError]]:
+        """Start *calls*, with one exec per node, and return their future answers in the same order."""
+        self._start_sweeper()
+        reads = [PendingRead(call) for call in calls]
+        by_node: dict[NodeName, list[PendingRead]] = {}
+        for read in reads:
+            if read.call.node in self._lanes:
+                by_node.setdefault(read.call.node, []).append(read)
+            else:
+                read.answer.set_result(_not_configured(read.call.node))
+        for node, own in by_node.items():
+            self._lanes[node].start_reads(own)
+        return [read.answer for read in reads]
+
+    def host(self, node: NodeName) -> Host:
+        return self._client(node).once.host()
+
+    def boot_id(self, node: NodeName) -> str:
+        return self._client(node).once.boot_id()
+
+    def start(self, ticket: StepTicket) -> str:
+        return self._client(ticket.node).once.start(ticket)
+
+    def trace(self, ticket: StepTicket) -> StepStatus:
+        return self._client(ticket.node).once.trace(ticket)
+
+    def burn(self, ticket: StepTicket) -> bool:
+        return self._client(ticket.node).once.burn(ticket)
+
+    def tunnel(self, node: NodeName) -> Connect | None:
+        """Return the way to other ports of *node* if it is behind a jump host."""
+        lane = self._client(node)
+        return lane.connect if lane.login.jump else None
+
+    def probes(self) -> list[SshProbe]:
+        """What can be said of reaching each node, all looked at side by side, each on a connection of its own."""
+        asked = [
+            lane.threads.submit(probe_node, node, lane.login, lane.connect, self._now_us)
+            for node, lane in self._lanes.items()
+        ]
+        return [future.result() for future in asked]
+
+    def close(self) -> None:
+        """End every connection and every thread; what is being asked is answered with the reason."""
+        self._closing.set()
+        for lane in self._lanes.values():
+            lane.threads.shutdown(wait=False, cancel_futures=True)
+            lane.connection.close()
+        self._router.close()
+        for lane in self._lanes.values():
+            lane.threads.shutdown(wait=True)
+        if self._sweeper is not None:
+            self._sweeper.join()
+
+    def _client(self, node: NodeName) -> NodeClient:
+        if node not in self._lanes:
+            raise _not_configured(node)
+        return self._lanes[node]
+
+    def _start_sweeper(self) -> None:
+        with self._lock:
+            if self._sweeper is None and self._lanes and not self._closing.is_set():
+                self._sweeper = threading.Thread(target=self._sweep, name="ssh-idle", daemon=True)
+                self._sweeper.start()
+
+    def _sweep(self) -> None:
+        every_s = min(lane.login.idle_s for lane in self._lanes.values()) / 2
+        while not self._closing.wait(every_s):
+            for lane in self._lanes.values():
+                lane.connection.close_if_idle()
+            self._router.close_if_idle()
+
+
+def _not_configured(node: NodeName) -> NodeUnreachableError:
+    """What runs may be older than the configuration."""
+    return NodeUnreachableError(messages.NOT_CONFIGURED.format(node=node))

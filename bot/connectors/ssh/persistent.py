@@ -1,0 +1,267 @@
+"""One node's kept connection: opened once when first needed, replaced once when found dead, closed when idle."""
+
+from __future__ import annotations
+
+import socket
+import threading
+import time
+from collections.abc import Callable, Sequence
+from concurrent.futures import Future
+from dataclasses import dataclass
+from functools import partial
+from typing import cast
+
+import paramiko
+
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.batch import BatchSession, PendingRead, unanswered
+from bot.connectors.ssh.connection import Connect, LoginAbortedError, close_transport, open_connection
+from bot.connectors.ssh.host_keys import HostKey
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
+from bot.connectors.ssh.transport import Transport
+from bot.connectors.ssh.tunnel import open_tunnel
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+
+FAST_FAILURE_S = 0.5
+# Pauses after consecutive failed logins. By default each costs up to 5 s of penalty, which runs down in real time, and
+# sshd blocks an address that has over 15 s (PerSourcePenalties in sshd_config(5); srclimit_penalise in srclimit.c).
+LOGIN_PAUSES_S = (6, 12, 15)
+
+
+@dataclass(frozen=True)
+class ConnectionLease:
+    """A connection in use. *is_kept*: it was open before, so it may have died unnoticed."""
+
+    transport: paramiko.Transport
+    is_kept: bool
+
+
+@dataclass(frozen=True)
+class CachedFailure:
+    """Why no connection came about. If that took long to learn, it is believed for as long again."""
+
+    reason: BaseException
+    until: float
+
+
+class PersistentConnection:
+    """Safe to use from many threads. The lock is never held while something is sent or awaited."""
+
+    def __init__(self, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
+        self._login, self._connect, self._now_us = login, connect, now_us
+        self._lock = threading.Lock()
+        self._opening: Future[paramiko.Transport] | None = None
+        self._failure: CachedFailure | None = None
+        self._failed_logins = 0
+        self._users: dict[paramiko.Transport, int] = {}
+        self._used_at = time.monotonic()
+        self._is_closed = False
+        self._without_batches: paramiko.Transport | None = None
+
+    def read(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
+        """Run a command that changes nothing: a kept connection found dead is replaced, once."""
+        try:
+            borrowed = self._acquire()
+            try:
+                return self._run(borrowed, call)
+            except ConnectionLostError:
+                if not borrowed.is_kept or self._is_closed:
+                    raise
+            return self._run(self._acquire(), call)
+        except ConnectionLostError:
+            return unreachable_error(messages.CLOSED if self._is_closed else messages.LOST, self._login)
+        except SessionTimeoutError as hung:
+            return hung.reason
+        except NodeUnreachableError as reason:
+            return reason
+
+    def read_batch(self, reads: Sequence[PendingRead]) -> None:
+        """Answer *reads* from one exec, reconnecting like `read`. Those left unanswered must be sent one by one."""
+        try:
+            borrowed = self._acquire()
+            try:
+                self._run_batch(borrowed, reads)
+            except ConnectionLostError:
+                if not borrowed.is_kept or self._is_closed:
+                    raise
+                if rest := unanswered(reads):
+                    self._run_batch(self._acquire(), rest)
+        except ConnectionLostError:
+            failure = unreachable_error(messages.CLOSED if self._is_closed else messages.LOST, self._login)
+        except SessionTimeoutError as hung:
+            failure = hung.reason
+        except NodeUnreachableError as reason:
+            failure = reason
+        else:
+            return
+        for read in unanswered(reads):
+            read.answer.set_result(failure)
+
+    def send(self, call: RemoteCommand, stdin: bytes, fingerprint: str) -> CommandResult | NodeUnreachableError:
+        """Run a command that changes something, at most once, if the host is the one with *fingerprint*.
+
+        A connection found dead is not replaced here: nobody knows how far the command got.
+        """
+        try:
+            borrowed = self._acquire()
+            offered = _fingerprint(borrowed.transport)
+            if offered != fingerprint:
+                self._release(borrowed.transport, is_sound=True)
+                return unreachable_error(
+                    messages.HOST_KEY_NOT_APPROVED, self._login, expected=fingerprint, offered=offered
+                )
+            return self._run(borrowed, call, stdin)
+        except ConnectionLostError:
+            return unreachable_error(messages.CLOSED if self._is_closed else messages.LOST, self._login)
+        except SessionTimeoutError as hung:
+            return hung.reason
+        except NodeUnreachableError as reason:
+            return reason
+
+    def fingerprint(self) -> str:
+        """Of the host key on a connection that stands. Raise `Unreachable` if there is none to be had."""
+        borrowed = self._acquire()
+        try:
+            return _fingerprint(borrowed.transport)
+        finally:
+            self._release(borrowed.transport, is_sound=True)
+
+    def forward(self, host: str, port: int, timeout_s: float) -> socket.socket:
+        """Connect to *host* through this jump host. Raise `Unreachable` if the login fails, else as `open_tunnel`."""
+        borrowed = self._acquire()
+        # Otherwise a dead connection to the jump host would look like a target that does not answer.
+        if borrowed.is_kept and not cast("Transport", borrowed.transport).responds(self._login.connect_timeout_s):
+            self._release(borrowed.transport, is_sound=False)
+            borrowed = self._acquire()
+        release = partial(self._release, borrowed.transport, is_sound=True)
+        return open_tunnel(cast("Transport", borrowed.transport), host, port, timeout_s, release)
+
+    def close_if_idle(self) -> None:
+        """Close what nobody uses and nobody used for long."""
+        with self._lock:
+            is_idle = not self._users and time.monotonic() - self._used_at >= self._login.idle_s
+            kept = self._detach() if is_idle else None
+        if kept is not None:
+            close_transport(kept)
+
+    def close(self) -> None:
+        """Close everything, also what is in use; what is asked later is not answered."""
+        with self._lock:
+            self._is_closed = True
+            kept = self._detach()
+            all_ = {*self._users, *([kept] if kept else [])}
+        for transport in all_:
+            close_transport(transport)
+
+    def _run(self, borrowed: ConnectionLease, call: RemoteCommand, stdin: bytes = b"") -> CommandResult:
+        is_sound = False
+        try:
+            output = Session(self._login, call, self._now_us, stdin).run(
+                borrowed.transport, is_new=not borrowed.is_kept
+            )
+            is_sound = True
+        except NodeUnreachableError:
+            is_sound = True
+            raise
+        else:
+            return output
+        finally:
+            self._release(borrowed.transport, is_sound=is_sound)
+
+    def _run_batch(self, borrowed: ConnectionLease, reads: Sequence[PendingRead]) -> None:
+        is_sound = True
+        try:
+            if borrowed.transport is not self._without_batches:
+                BatchSession(self._login, reads, self._now_us).run_all(borrowed.transport, is_new=not borrowed.is_kept)
+                if unanswered(reads):
+                    self._without_batches = borrowed.transport
+        except (ConnectionLostError, SessionTimeoutError):
+            is_sound = False
+            raise
+        finally:
+            self._release(borrowed.transport, is_sound=is_sound)
+
+    def _acquire(self) -> ConnectionLease:
+        with self._lock:
+            if self._is_closed:
+                raise unreachable_error(messages.CLOSED, self._login)
+            if self._failure is not None and time.monotonic() < self._failure.until:
+                raise self._failure.reason
+            opening, is_mine = self._opening, False
+            if opening is None or _is_dead(opening):
+                opening, is_mine = Future(), True
+                self._opening = opening
+            is_kept = opening.done()
+        if is_mine:
+            self._open(opening)
+        transport = opening.result()
+        with self._lock:
+            self._users[transport] = self._users.get(transport, 0) + 1
+        return ConnectionLease(transport, is_kept)
+
+    def _open(self, opening: Future[paramiko.Transport]) -> None:
+        begun = time.monotonic()
+        try:
+            transport = open_connection(self._login, self._connect)
+        except BaseException as error:  # noqa: BLE001 - handed on to everyone who waits for this connection
+            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, begun)))
+            opening.set_exception(error)
+            return
+        with self._lock:
+            self._failed_logins = 0
+            is_too_late = self._is_closed
+        if is_too_late:
+            close_transport(transport)
+        opening.set_result(transport)
+
+    def _retry_at(self, error: BaseException, begun: float) -> float:
+        now = time.monotonic()
+        if not isinstance(error, LoginAbortedError):
+            return _failure_expiry(begun, now)
+        pause_s = LOGIN_PAUSES_S[min(self._failed_logins, len(LOGIN_PAUSES_S) - 1)]
+        self._failed_logins += 1
+        return max(now + pause_s, _failure_expiry(begun, now))
+
+    def _cache_failure(self, opening: Future[paramiko.Transport], failure: CachedFailure) -> None:
+        with self._lock:
+            self._failure = failure
+            if self._opening is opening:
+                self._opening = None
+
+    def _release(self, transport: paramiko.Transport, *, is_sound: bool) -> None:
+        with self._lock:
+            self._used_at = time.monotonic()
+            self._users[transport] -= 1
+            if not self._users[transport]:
+                del self._users[transport]
+            if not is_sound and self._is_current(transport):
+                self._opening = None
+            is_over = transport not in self._users and not self._is_current(transport)
+        if is_over:
+            close_transport(transport)
+
+    def _is_current(self, transport: paramiko.Transport) -> bool:
+        return self._opening is not None and self._opening.done() and self._opening.result() is transport
+
+    def _detach(self) -> paramiko.Transport | None:
+        if self._opening is None or not self._opening.done():
+            return None
+        opening, self._opening = self._opening, None
+        return opening.result()
+
+
+def _is_dead(opening: Future[paramiko.Transport]) -> bool:
+    return opening.done() and (opening.exception() is not None or not opening.result().is_active())
+
+
+def _fingerprint(transport: paramiko.Transport) -> str:
+    key = transport.get_remote_server_key()
+    return HostKey(key.get_name(), key.asbytes()).fingerprint
+
+
+def _failure_expiry(begun: float, now: float) -> float:
+    """Everyone who asks a hung node in the meantime would wait as long; a quick refusal is as quickly asked again."""
+    took_s = now - begun
+    return now + took_s if took_s >= FAST_FAILURE_S else now

@@ -1,0 +1,54 @@
+"""Whether changes can be run on a node: systemd-run, a directory that can be written, a clock that is nearly right."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.connectors.ssh.login import Login
+from bot.core.action import CommandResult
+from bot.core.i18n import Text
+from bot.core.step_ticket import NODE_STATE_DIR
+
+MAX_CLOCK_SKEW_S = 30  # half of the time after which a node starts nothing that was sent (docs/adr/0004)
+_SCRIPT = f"""command -v systemd-run >/dev/null || echo systemd-run
+kept={NODE_STATE_DIR}
+[ -e "$kept" ] || kept=${{kept%/*}}
+[ -w "$kept" ] || echo "$kept"
+date +%s
+"""
+PREREQUISITES_COMMAND = ("sh", "-c", _SCRIPT)
+
+
+def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
+    """What *output*, the answer to `ABLE`, says against it; nothing if changes can run."""
+    *missing, clock = output.stdout.splitlines() or [""]
+    if output.exit != 0 or not clock.isdecimal():
+        yield CHECK_FAILED.format(host=login.host, said=(output.stderr or output.stdout).strip()[:200])
+        return
+    for one in missing:
+        yield (NOT_WRITABLE if one.startswith("/") else NO_PROGRAM).format(host=login.host, what=one)
+    if abs(off_s := int(clock[:12]) - (output.sent_at_us + output.took_us // 2) // 1_000_000) > MAX_CLOCK_SKEW_S:
+        yield (CLOCK_AHEAD if off_s > 0 else CLOCK_BEHIND).format(host=login.host, seconds=abs(off_s))
+
+
+CHECK_FAILED = Text(
+    code="ssh.capability-unknown",
+    en="{host} does not say whether it can run changes: “{said}”",
+    fr="{host} ne dit pas s'il peut exécuter : « {said} »",
+)
+NO_PROGRAM = Text(code="ssh.program-missing", en="{host} has no {what}", fr="{host} n'a pas {what}")
+NOT_WRITABLE = Text(
+    code="ssh.directory-not-writable",
+    en="{what} on {host} cannot be written",
+    fr="{what} sur {host} n'est pas accessible en écriture",
+)
+CLOCK_AHEAD = Text(
+    code="ssh.clock-ahead",
+    en="The clock of {host} is {seconds} s ahead of this machine's: it may refuse a change as too late",
+    fr="L'horloge de {host} avance de {seconds} s sur celle d'ici : il peut refuser un changement comme trop tardif",
+)
+CLOCK_BEHIND = Text(
+    code="ssh.clock-behind",
+    en="The clock of {host} is {seconds} s behind this machine's: it may start a change that was given up",
+    fr="L'horloge de {host} retarde de {seconds} s sur celle d'ici : il peut lancer un changement déjà abandonné",
+)

@@ -1,0 +1,105 @@
+"""What can be said of reaching one node: answers, host key, login, and what its login shell costs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from statistics import median
+
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.connection import Connect, Handshake, close_transport, perform_handshake
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.prerequisites import PREREQUISITES_COMMAND, check_prerequisites
+from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTimeoutError
+from bot.core.action import NodeUnreachableError, RemoteCommand
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+
+LATENCY_SAMPLES = 3
+TIMEOUT_S = 10
+
+
+@dataclass(frozen=True)
+class SshProbe:
+    """As far as it went. *fingerprint*: of the host key shown. *uid*: whom the login runs commands as, before sudo.
+
+    *shell_us*: the median of a command that does nothing; what is above some milliseconds is the login shell's.
+    *problem*: why it went no further; None if everything needed is there. *obstacles*: why no change can run there.
+    """
+
+    node: NodeName
+    fingerprint: str | None = None
+    uid: int | None = None
+    shell_us: int | None = None
+    problem: Text | None = None
+    obstacles: tuple[Text, ...] = ()
+
+
+def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> SshProbe:
+    """Look at one node on a connection of its own, which is closed at the end; never raise for a node."""
+    try:
+        handshake = perform_handshake(login, connect)
+    except NodeUnreachableError as reason:
+        return SshProbe(node, problem=reason.text)
+    try:
+        return _probe_login(SshProbe(node, fingerprint=handshake.offered.fingerprint), handshake, now_us)
+    finally:
+        close_transport(handshake.transport)
+
+
+def _probe_login(found: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
+    try:
+        handshake.log_in()
+        found = replace(found, shell_us=_measure_shell_us(found.node, handshake, now_us))
+        return _probe_privileges(found, handshake, now_us)
+    except NodeUnreachableError as reason:
+        return replace(found, problem=reason.text)
+    except SessionTimeoutError as hung:
+        return replace(found, problem=hung.reason.text)
+    except ConnectionLostError:
+        return replace(found, problem=unreachable_error(messages.LOST, handshake.login).text)
+
+
+def _measure_shell_us(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> int:
+    nothing = RemoteCommand(node, ("true",), TIMEOUT_S)
+    return round(median(_run_without_sudo(nothing, handshake, now_us)[1] for _ in range(LATENCY_SAMPLES)))
+
+
+def _probe_privileges(found: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
+    login = handshake.login
+    said, _ = _run_without_sudo(RemoteCommand(found.node, ("id", "-u"), TIMEOUT_S), handshake, now_us)
+    if not said.strip().isdecimal():
+        return replace(found, problem=unreachable_error(NO_UID, login, said=said.strip()[:60]).text)
+    found = replace(found, uid=int(said))
+    if found.uid != 0 and not login.sudo:
+        return replace(found, problem=unreachable_error(NOT_ROOT, login).text)
+    return replace(found, obstacles=_probe_prerequisites(found.node, handshake, now_us))
+
+
+def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> tuple[Text, ...]:
+    try:
+        output = Session(handshake.login, RemoteCommand(node, PREREQUISITES_COMMAND, TIMEOUT_S), now_us).run(
+            handshake.transport
+        )
+    except NodeUnreachableError as reason:  # sudo permits reading only
+        return (reason.text,)
+    return tuple(check_prerequisites(handshake.login, output))
+
+
+def _run_without_sudo(call: RemoteCommand, handshake: Handshake, now_us: Callable[[], int]) -> tuple[str, int]:
+    # Without sudo: a list of permitted commands holds those that the actions need, not these.
+    output = Session(replace(handshake.login, sudo=False), call, now_us).run(handshake.transport)
+    return output.stdout, output.took_us
+
+
+NO_UID = Text(
+    code="ssh.uid-unreadable",
+    en="{host} answers “{said}” to `id -u` for {user}: give that user an ordinary shell without output of its own",
+    fr="{host} répond « {said} » à `id -u` pour {user} : donnez à cet utilisateur un shell ordinaire, muet au départ",
+)
+NOT_ROOT = Text(
+    code="ssh.not-root",
+    en="{user} on {host} is not root and sudo is off: set sudo = true, or log in as root",
+    fr="{user} sur {host} n'est pas root et sudo est désactivé : mettez sudo = true, ou connectez-vous en root",
+)

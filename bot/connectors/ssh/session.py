@@ -1,0 +1,222 @@
+"""One command in one session of an open connection: sent, read to its end, or given up in time."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+
+import paramiko
+
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.command_line import KILL_AFTER_S, build_command_line
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
+from bot.connectors.ssh.transport import open_channels
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.names import truncate
+from bot.core.redact import redact
+
+MAX_OUTPUT_BYTES = 1 << 20
+NETWORK_MARGIN_S = 1.0  # for the way there and back, on top of what the node itself enforces
+STDERR_POLL_S = 0.2
+SESSION_RETRY_S = 0.02
+QUEUE_RETRY_S = 1.0  # sshd logs every refused session
+QUEUE_LIMIT_S = 120
+CHUNK = 1 << 16
+TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
+
+
+class ConnectionLostError(Exception):
+    """The connection ended before the answer did."""
+
+
+class SessionTimeoutError(Exception):
+    """The node kept the connection and said nothing in time."""
+
+    def __init__(self, reason: NodeUnreachableError) -> None:
+        super().__init__(str(reason))
+        self.reason = reason
+
+
+@dataclass
+class OutputBuffer:
+    """What came on one stream, as far as it is kept."""
+
+    kept: bytearray = field(default_factory=bytearray)
+    truncated: bool = False
+
+    def add(self, chunk: bytes) -> None:
+        room = MAX_OUTPUT_BYTES - len(self.kept)
+        self.kept += chunk[:room]
+        self.truncated = self.truncated or len(chunk) > room
+
+    @property
+    def text(self) -> str:
+        """Any bytes; `encode(errors="surrogateescape")` gives them back."""
+        return self.kept.decode(errors="surrogateescape")
+
+
+@dataclass
+class Session:
+    """Runs *call*; *now_us* is the clock of this machine."""
+
+    login: Login
+    call: RemoteCommand
+    now_us: Callable[[], int]
+    stdin: bytes = b""
+    stdout: OutputBuffer = field(default_factory=OutputBuffer)
+    stderr: OutputBuffer = field(default_factory=OutputBuffer)
+
+    def run(self, transport: paramiko.Transport, *, is_new: bool = True) -> CommandResult:
+        """Raise `Lost` or `Hung` as the connection does, `Unreachable` if it is sound but the command gave no answer."""
+        # A node that let somebody in a moment ago is there, however busy; one that did so long ago may be gone.
+        channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
+        try:
+            sent_at_us, start = self.now_us(), time.monotonic()
+            deadline = start + self.call.timeout_s + KILL_AFTER_S + NETWORK_MARGIN_S
+            self._send(channel, deadline - start)
+            self._read(channel, deadline)
+            exit_ = self._wait_for_exit(channel, transport, deadline)
+            output = self._build_result(exit_, sent_at_us, time.monotonic() - start)
+            return replace(output, key=_login_key(transport))
+        except (paramiko.SSHException, EOFError, OSError) as error:  # to read may also send: that there is room again
+            raise ConnectionLostError from error
+        finally:
+            _close(channel)
+
+    def _open_channel(self, transport: paramiko.Transport, limit_s: float) -> paramiko.Channel:
+        deadline = time.monotonic() + self.login.connect_timeout_s
+        queue_deadline = time.monotonic() + QUEUE_LIMIT_S
+        while True:
+            begun = time.monotonic()
+            try:
+                return transport.open_session(timeout=limit_s)
+            except (EOFError, OSError) as error:
+                raise ConnectionLostError from error
+            except paramiko.SSHException as error:
+                # paramiko keeps the reason in one place for all threads, so which class arrives says nothing.
+                is_refused = transport.is_active() and time.monotonic() - begun < limit_s
+                if not is_refused:
+                    raise ConnectionLostError from error
+                if time.monotonic() < queue_deadline and (running := open_channels(transport)):
+                    # Our own commands fill MaxSessions, and each ends within its timeout.
+                    _wait_for_any(running)
+                    deadline = time.monotonic() + self.login.connect_timeout_s
+                elif time.monotonic() >= deadline:
+                    raise unreachable_error(messages.NO_SESSION, self.login) from error
+            # sshd counts a session that just ended against MaxSessions for a moment; nothing was run yet.
+            time.sleep(SESSION_RETRY_S)
+
+    def _line(self) -> str:
+        return build_command_line(self.call.argv, self.call.timeout_s, sudo=self.login.sudo, reads=bool(self.stdin))
+
+    def _send(self, channel: paramiko.Channel, limit_s: float) -> None:
+        line = self._line()
+        # paramiko waits without limit for the node to confirm; closing the channel ends that wait.
+        is_given_up = threading.Event()
+        giving_up = threading.Timer(limit_s, _give_up, (channel, is_given_up))
+        giving_up.daemon = True
+        giving_up.start()
+        try:
+            channel.exec_command(line.encode())
+            self._write(channel)
+        except (paramiko.SSHException, EOFError, OSError) as error:
+            if is_given_up.is_set():
+                raise SessionTimeoutError(self._timeout_error()) from error
+            raise ConnectionLostError from error
+        finally:
+            giving_up.cancel()
+            giving_up.join()
+
+    def _write(self, channel: paramiko.Channel) -> None:
+        """A command knows how much comes. To say that it was all, paramiko may choose the moment after a quick command has
+        closed the channel, and for that sshd ends the whole connection: "ieof packet referred to nonexistent channel".
+        """
+        try:
+            channel.sendall(self.stdin)
+        except OSError:
+            # A command that ended before it read everything has an answer, which is read next.
+            if not (channel.closed and channel.get_transport().is_active()):
+                raise
+
+    def _read(self, channel: paramiko.Channel, deadline: float) -> None:
+        ends = [
+            (channel.recv, channel.recv_ready, self.stdout),
+            (channel.recv_stderr, channel.recv_stderr_ready, self.stderr),
+        ]
+        while ends:
+            receive, _, stream = ends[0]
+            channel.settimeout(self._poll_timeout(deadline))
+            try:
+                chunk = receive(CHUNK)
+            except TimeoutError:
+                # A full window of the other stream would stop this one for ever: empty it now and then.
+                for other, is_ready, into in ends[1:]:
+                    while is_ready():
+                        into.add(other(CHUNK))
+                continue
+            stream.add(chunk)
+            if not chunk:
+                ends.pop(0)
+
+    def _poll_timeout(self, deadline: float) -> float:
+        left = deadline - time.monotonic()
+        if left <= 0:
+            raise SessionTimeoutError(self._timeout_error())
+        return min(left, STDERR_POLL_S)
+
+    def _wait_for_exit(self, channel: paramiko.Channel, transport: paramiko.Transport, deadline: float) -> int:
+        if not channel.status_event.wait(max(0.0, deadline - time.monotonic())):
+            raise SessionTimeoutError(self._timeout_error())
+        if not channel.eof_received:  # how it ended may be said before all that it printed has come
+            raise ConnectionLostError
+        if channel.exit_status >= 0:
+            return channel.exit_status
+        if not transport.is_active():
+            raise ConnectionLostError
+        raise unreachable_error(messages.SIGNALLED, self.login, command=self._command)
+
+    def _build_result(self, exit_: int, sent_at_us: int, took_s: float) -> CommandResult:
+        if exit_ in {TIMED_OUT, KILLED} and took_s >= self.call.timeout_s:
+            raise self._timeout_error()
+        said = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
+        stderr = redact(said)  # words, which are quoted to people; stdout is data, and stays as it is
+        if self.login.sudo and is_sudo_refusal(exit_, self.stdout.text, stderr):
+            raise unreachable_error(messages.SUDO_REFUSED, self.login, error=truncate(stderr.strip(), 200))
+        truncated = self.stdout.truncated or self.stderr.truncated
+        took_us = round(took_s * 1e6)
+        return CommandResult(self.call.node, exit_, self.stdout.text, stderr, truncated, sent_at_us, took_us)
+
+    def _timeout_error(self) -> NodeUnreachableError:
+        return unreachable_error(messages.COMMAND_TIMEOUT, self.login, command=self._command, limit=self.call.timeout_s)
+
+    @property
+    def _command(self) -> str:
+        return truncate(" ".join(self.call.argv))
+
+
+def _wait_for_any(running: list[paramiko.Channel]) -> None:
+    retry_at = time.monotonic() + QUEUE_RETRY_S
+    while time.monotonic() < retry_at and not any(channel.closed for channel in running):
+        time.sleep(SESSION_RETRY_S)
+
+
+def _login_key(transport: paramiko.Transport) -> str:
+    """The public key that this connection logged in with, as a line of authorized_keys begins."""
+    key = transport.auth_handler.private_key if transport.auth_handler else None
+    return f"{key.get_name()} {key.get_base64()}" if key else ""
+
+
+def _give_up(channel: paramiko.Channel, is_given_up: threading.Event) -> None:
+    is_given_up.set()
+    _close(channel)
+
+
+def _close(channel: paramiko.Channel) -> None:
+    """What a connection that has just died has to say to this is known already."""
+    with suppress(EOFError, OSError, paramiko.SSHException):
+        channel.close()

@@ -1,0 +1,81 @@
+"""Changes on one node: a ticket is sent once, over a connection to the very host that was approved, and never again."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from bot.connectors.ssh import step_unit
+from bot.connectors.ssh.login import Login
+from bot.connectors.ssh.messages import unreachable_error
+from bot.connectors.ssh.persistent import PersistentConnection
+from bot.core.action import CommandResult, NodeUnreachableError, ParseError, RemoteCommand
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from bot.core.plan import Host
+from bot.core.step_ticket import StepStatus, StepTicket
+
+QUERY_TIMEOUT_S = 10
+START_TIMEOUT_S = 20
+BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
+
+
+@dataclass(frozen=True)
+class NodeStepExecutor:
+    node: NodeName
+    login: Login
+    connection: PersistentConnection
+
+    def host(self) -> Host:
+        """Raise `Unreachable` if there is no connection to be had."""
+        at = f"[{self.login.host}]" if ":" in self.login.host else self.login.host
+        sudo = " sudo" if self.login.sudo else ""
+        return Host(f"{self.login.user}@{at}:{self.login.port}{sudo}", self.connection.fingerprint())
+
+    def boot_id(self) -> str:
+        """Raise `Unreachable`."""
+        output = self._read(BOOT_ID)
+        if output.exit != 0 or not output.stdout.strip():
+            raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=output.stderr.strip()[:200])
+        return output.stdout.strip()
+
+    def start(self, ticket: StepTicket) -> str:
+        """What the node objected to starting it, "" for nothing. Raise `Unreachable` if it cannot be known whether
+        it was started: it is not sent a second time.
+        """
+        argv, stdin = step_unit.start_command(ticket)
+        output = self.connection.send(RemoteCommand(ticket.node, argv, START_TIMEOUT_S), stdin, ticket.fingerprint)
+        if isinstance(output, NodeUnreachableError):
+            raise output
+        return output.stderr.strip() if output.exit else ""
+
+    def trace(self, ticket: StepTicket) -> StepStatus:
+        """Raise `Unreachable`, also for an answer that proves nothing."""
+        output = self._read(step_unit.status_command(ticket))
+        try:
+            return step_unit.parse_status(output)
+        except ParseError as error:
+            raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
+
+    def burn(self, ticket: StepTicket) -> bool:
+        """Raise `Unreachable` if it cannot be known whether this burnt it."""
+        output = self.connection.send(
+            RemoteCommand(ticket.node, step_unit.revoke_command(ticket), QUERY_TIMEOUT_S), b"", ticket.fingerprint
+        )
+        if isinstance(output, NodeUnreachableError):
+            raise output
+        try:
+            return step_unit.parse_revocation(output)
+        except ParseError as error:
+            raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
+
+    def _read(self, argv: tuple[str, ...]) -> CommandResult:
+        output = self.connection.read(RemoteCommand(self.node, argv, QUERY_TIMEOUT_S))
+        if isinstance(output, NodeUnreachableError):
+            raise output
+        return output
+
+
+INCONCLUSIVE_OUTPUT = Text(
+    en="{host} answered something that proves nothing: {error}",
+    fr="{host} a répondu quelque chose qui ne prouve rien : {error}",
+)

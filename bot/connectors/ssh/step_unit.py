@@ -1,0 +1,166 @@
+"""One step as a transient systemd unit that burns its own ticket before it acts: the words that are sent to a node.
+
+What each unit keeps in the node's directory: `ID.guard` the facts to check, `ID.run` the command, `ID.spent` the burnt
+ticket, `ID.out` and `ID.err` what was printed, `ID.result` how it ended. Nothing there is ever removed by the bot (docs/run-once.md).
+"""
+
+from __future__ import annotations
+
+import shlex
+
+from bot.core.action import CommandResult, ParseError
+from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_name
+
+SECRETS_DIR = "/run/pve-cluster-bot"
+LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # of each stream: while it runs, and when it has ended
+TOO_LATE = "it is too late by the clock of this node"
+_ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
+_ENOENT, _EEXIST = "No such file or directory", "File exists"
+
+# $1: the ticket; $2, $3, $4: how many bytes of the guard, of the command and of the secret come in. A connection that is
+# cut leaves one incomplete, and then nothing is started. What has its place is never replaced: a unit may be about to read it.
+# The result is linked into place, so that it appears complete and the first one stays.
+_START_SCRIPT = f"""set -eu
+umask 077
+mkdir -p {NODE_STATE_DIR} {SECRETS_DIR}
+take() {{
+  new="$1.$$"
+  head -c "$2" > "$new" && [ "$(wc -c < "$new")" -eq "$2" ] || {{ rm -f "$new"; exit 1; }}
+  said=0
+  ln -T "$new" "$1" 2>/dev/null || cmp "$new" "$1" >&2 || said=1
+  rm -f "$new"
+  return "$said"
+}}
+take "{NODE_STATE_DIR}/$1.guard" "$2"
+take "{NODE_STATE_DIR}/$1.run" "$3"
+[ "$4" -eq 0 ] || take "{SECRETS_DIR}/$1.in" "$4"
+cat > "{NODE_STATE_DIR}/$1.$$" <<'END'
+rm -f "{SECRETS_DIR}/$1.in"
+result="{NODE_STATE_DIR}/$1.result"
+echo $SERVICE_RESULT $EXIT_CODE $EXIT_STATUS > "$result.$$" && ln -T "$result.$$" "$result" 2>/dev/null
+rm -f "$result.$$"
+sync "$result" {NODE_STATE_DIR}
+END
+mv -f "{NODE_STATE_DIR}/$1.$$" {NODE_STATE_DIR}/ended
+shift 4
+exec "$@"
+"""
+# The unit first: if it has ended by then, its result was written before. A line of the output is never one of ours.
+# An empty result file, left by a power cut or being written by an older bot's unit, counts as no result.
+_STATUS_SCRIPT = f"""set -u
+cat /proc/sys/kernel/random/boot_id
+systemctl show --property=ActiveState --property=Job "pve-cluster-bot-$1.service" | tr '\\n' ' '
+echo
+stat -c %F "{NODE_STATE_DIR}/$1.spent" 2>&1
+most={LIVE_OUTPUT_BYTES}
+if result=$(cat "{NODE_STATE_DIR}/$1.result" 2>&1) && [ -n "$result" ]; then most={FINAL_OUTPUT_BYTES}; fi
+printf '%s\\n' "$result"
+printf '%s\\n' --out
+tail -c "$most" "{NODE_STATE_DIR}/$1.out" 2>/dev/null | sed 's/^/ /'
+printf '%s\\n' '' --err
+tail -c "$most" "{NODE_STATE_DIR}/$1.err" 2>/dev/null
+true
+"""
+_REVOKE_SCRIPT = f"""umask 077
+mkdir -p {NODE_STATE_DIR} && mkdir "{NODE_STATE_DIR}/$1.spent" && sync {NODE_STATE_DIR}
+said=$?
+rm -f "{SECRETS_DIR}/$1.in"
+exit $said
+"""
+
+
+def start_command(ticket: StepTicket) -> tuple[tuple[str, ...], bytes]:
+    """The command that starts *ticket*, and what it reads: the guard, the command, the secret."""
+    guard, command = ticket.guard.encode(), f"exec {shlex.join(ticket.argv)}\n".encode()
+    secret = ticket.secret.reveal().encode() if ticket.secret else b""
+    sizes = (str(len(each)) for each in (guard, command, secret))
+    return ("sh", "-c", _START_SCRIPT, "sh", ticket.id, *sizes, *_systemd_run_argv(ticket)), guard + command + secret
+
+
+def status_command(ticket: StepTicket) -> tuple[str, ...]:
+    return ("sh", "-c", _STATUS_SCRIPT, "sh", ticket.id)
+
+
+def revoke_command(ticket: StepTicket) -> tuple[str, ...]:
+    return ("sh", "-c", _REVOKE_SCRIPT, "sh", ticket.id)
+
+
+def parse_status(output: CommandResult) -> StepStatus:
+    """Raise `Unreadable` for what does not prove anything: only ENOENT means that the ticket is whole."""
+    head, _, rest = output.stdout.partition("\n--out\n")
+    lines = head.split("\n")
+    if output.exit != 0 or len(lines) != 4 or not rest:
+        raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
+    boot_id, unit, spent, result = lines
+    out, _, err = rest.partition("\n--err\n")
+    said, ended = "\n".join(line[1:] for line in out.split("\n")), _parse_result(result)
+    most = FINAL_OUTPUT_BYTES if ended else LIVE_OUTPUT_BYTES
+    is_there, is_active = _exists(spent, "directory"), _is_active(unit)
+    return StepStatus(
+        boot_id, is_there, is_active, ended, _drop_partial_line(said, most), _drop_partial_line(err, most)
+    )
+
+
+def _drop_partial_line(said: str, most: int) -> str:
+    """Where the beginning was cut off, all of its line goes: half a secret looks like none."""
+    is_cut = len(said.encode(errors="surrogateescape")) >= most
+    return said.partition("\n")[2] if is_cut and "\n" in said else said
+
+
+def parse_revocation(output: CommandResult) -> bool:
+    """Whether this burnt it. Raise `Unreadable` if that is not sure."""
+    if output.exit == 0:
+        return True
+    if _EEXIST in output.stderr:
+        return False
+    raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
+
+
+def _systemd_run_argv(ticket: StepTicket) -> tuple[str, ...]:
+    wanted = (word for one in _properties(ticket) for word in ("-p", one))
+    unit = ("systemd-run", "--quiet", "--no-block", f"--unit={unit_name(ticket.id)}", *wanted)
+    # A file, not the words themselves: systemd notes a unit in a file of its own, which a daemon-reload reads again, and
+    # there what it escaped ($ ; " and line ends) comes out otherwise (seen with 252). So nothing below needs escapes.
+    return (*unit, "--", "/bin/sh", f"{NODE_STATE_DIR}/{ticket.id}.run")
+
+
+def _properties(ticket: StepTicket) -> tuple[str, ...]:
+    base, secret = f"{NODE_STATE_DIR}/{ticket.id}", f"{SECRETS_DIR}/{ticket.id}.in"
+    # Not %%s: a property of systemd-run has no specifiers.
+    in_time = f"[ $(date +%s) -le {ticket.not_after_s} ] || {{ echo {TOO_LATE} >&2; exit 1; }}"
+    return (
+        "Type=oneshot",
+        "CollectMode=inactive-or-failed",
+        f"StandardInput=file:{secret}" if ticket.secret else "StandardInput=null",
+        f"StandardOutput=append:{base}.out",
+        f"StandardError=append:{base}.err",
+        "Environment=HOME=/root LC_ALL=C",
+        f"TimeoutStartSec={ticket.timeout_s}",
+        # Atomic: a second start can never run. As a condition, its failure is told apart from a guard's refusal.
+        f"ExecCondition=/usr/bin/mkdir {base}.spent",
+        f"ExecStartPre=/usr/bin/sync {NODE_STATE_DIR}",  # the burnt ticket outlives a power cut
+        f"ExecStartPre=/bin/sh -c '{in_time}'",
+        f"ExecStartPre=/bin/sh {base}.guard",
+        f"ExecStopPost=-/bin/sh {NODE_STATE_DIR}/ended {ticket.id}",  # it reads systemd.exec(5), $SERVICE_RESULT
+    )
+
+
+def _exists(said: str, kind: str) -> bool:
+    if said == kind:
+        return True
+    if said.endswith(_ENOENT):
+        return False
+    raise ParseError(f"cannot tell whether the ticket is burnt: {said[:200]!r}")
+
+
+def _is_active(said: str) -> bool:
+    fields = dict(word.partition("=")[::2] for word in said.split())
+    if "ActiveState" not in fields:
+        raise ParseError(f"cannot tell whether the unit runs: {said[:200]!r}")
+    return fields.get("ActiveState") in _ACTIVE or bool(fields.get("Job"))
+
+
+def _parse_result(said: str) -> str:
+    if said.endswith(_ENOENT):
+        return ""
+    return said.strip()

@@ -1,0 +1,103 @@
+"""Who somebody is: accounts, the person behind them, and what lets them use the bot. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field, replace
+from enum import StrEnum
+
+from bot.core.i18n import Language, Text, UserError
+
+
+class MembershipStatus(StrEnum):
+    """What an account is in the workspace; only a full member may use the bot."""
+
+    MEMBER = "member"
+    GUEST = "guest"
+    INVITED = "invited"
+    BOT = "bot"
+    DEACTIVATED = "deactivated"
+    EXTERNAL = "external"
+    OPERATOR = "operator"  # a person at the server's shell (`do`), mapped by [people]
+    UNMAPPED = "unmapped"  # a login at the server's shell that [people] does not know: may only read
+
+
+@dataclass(frozen=True)
+class Account:
+    """One Slack account, or one OS login (*team* is then `os`). A name is never an identifier."""
+
+    team: str
+    user: str
+    enterprise: str = ""
+
+    def __str__(self) -> str:
+        return f"{self.team}/{self.user}"
+
+
+@dataclass(frozen=True)
+class User:
+    """An account as it was found just now. *person* is the same for all accounts of one human.
+
+    *unknown_groups*: those of which nobody said now who is in them, and why. *zone*: their time zone, as
+    `Europe/Paris`, "" where nobody says.
+    """
+
+    account: Account
+    person: str
+    name: str
+    standing: MembershipStatus
+    language: Language
+    groups: frozenset[str] = frozenset()
+    unknown_groups: Mapping[str, str] = field(default_factory=dict)
+    zone: str = ""
+
+    @property
+    def is_member(self) -> bool:
+        return self.standing is MembershipStatus.MEMBER
+
+
+def assume_unknown_groups(who: User) -> User:
+    """As they are if they are in every group of which nobody says who is in it."""
+    return replace(who, groups=who.groups | who.unknown_groups.keys())
+
+
+def check_membership(holds: Callable[..., bool], *people: User) -> bool:
+    """Whether it *holds* of them. Raise `Refused` if that hangs on a group of which nobody says now who is in it."""
+    if holds(*people):
+        return True
+    if holds(*map(assume_unknown_groups, people)):
+        unknown = {group: why for who in people for group, why in who.unknown_groups.items()}
+        groups, reason = ", ".join(sorted(unknown)), unknown[min(unknown)]
+        raise UserError(permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason))
+    return False
+
+
+def permanent_group_error(groups: str, reason: str) -> Text | None:
+    """Explain a user group error that retrying will not fix. Return None for any other error."""
+    fix = GROUP_REMEDIES.get(reason)
+    return MEMBERSHIP_UNREADABLE.format(groups=groups, reason=reason, fix=fix) if fix else None
+
+
+MEMBERSHIP_UNREADABLE = Text(
+    en="Cannot check membership of {groups} in Slack ({reason}). {fix}",
+    fr="Impossible de vérifier l'appartenance à {groups} dans Slack ({reason}). {fix}",
+)
+NEEDS_PAID_PLAN = Text(
+    en="User groups need a paid Slack plan. List the people in [groups] of the configuration instead",
+    fr="Les groupes d'utilisateurs exigent un abonnement Slack payant. Listez plutôt les personnes dans [groups] de la configuration",
+)
+GROUP_REMEDIES: Mapping[str, Text] = {
+    "plan_upgrade_required": NEEDS_PAID_PLAN,
+    "no_such_subteam": Text(
+        en="Correct the user group's ID (S…) in [groups] of the configuration",
+        fr="Corrigez l'identifiant du groupe (S…) dans [groups] de la configuration",
+    ),
+    "missing_scope": Text(
+        en="Add the usergroups:read scope to the Slack app and reinstall it",
+        fr="Ajoutez la permission usergroups:read à l'app Slack et réinstallez-la",
+    ),
+}
+GROUP_UNKNOWN = Text(
+    en="This is for members of {groups}, and Slack does not say who they are ({reason}): try again in a minute",
+    fr="Ceci revient aux membres de {groups}, et Slack ne dit pas qui ils sont ({reason}) : réessayez dans une minute",
+)

@@ -1,0 +1,321 @@
+"""MERGED
+
+The words for times, in English and in French, without accents: a closed list. Pure.
+
+When somebody means: `yesterday`, `2h`, `la semaine dernière`, a date, in English and in French. Pure.
+"""
+
+from __future__ import annotations
+
+import re
+import unicodedata
+from calendar import monthrange
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
+from difflib import get_close_matches
+from typing import Literal
+
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+PeriodUnit = Literal["week", "month", "year"]
+NOW = frozenset({"now", "maintenant"})
+DAYS: Mapping[str, int] = {
+    **dict.fromkeys(("today", "aujourd'hui", "aujourdhui"), 0),
+    **dict.fromkeys(("yesterday", "hier"), -1),
+    **dict.fromkeys(("day before yesterday", "the day before yesterday", "avant-hier", "avant hier"), -2),
+    **dict.fromkeys(("tomorrow", "demain"), 1),
+}
+PERIODS: Mapping[str, tuple[PeriodUnit, int]] = {
+    **dict.fromkeys(("this week", "cette semaine"), ("week", 0)),
+    **dict.fromkeys(
+        ("last week", "la semaine derniere", "semaine derniere", "la semaine passee", "semaine passee"), ("week", 1)
+    ),
+    **dict.fromkeys(("this month", "ce mois", "ce mois-ci"), ("month", 0)),
+    **dict.fromkeys(("last month", "le mois dernier", "mois dernier", "le mois passe", "mois passe"), ("month", 1)),
+    **dict.fromkeys(("this year", "cette annee"), ("year", 0)),
+    **dict.fromkeys(
+        ("last year", "l'annee derniere", "annee derniere", "l'an dernier", "l'an passe", "l'annee passee"), ("year", 1)
+    ),
+}
+WEEKDAYS: Mapping[str, int] = {
+    name: number
+    for names in (
+        ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"),
+        ("mon", "tue", "wed", "thu", "fri", "sat", "sun"),
+        ("lundi", "mardi", "mercredi", "jeudi", "vendredi", "samedi", "dimanche"),
+    )
+    for number, name in enumerate(names)
+}
+_MONTHS = (
+    "january february march april may june july august september october november december",
+    "jan feb mar apr may jun jul aug sep oct nov dec",
+    "janvier fevrier mars avril mai juin juillet aout septembre octobre novembre decembre",
+    "janv fevr mars avr mai juin juil aout sept oct nov dec",
+)
+MONTHS: Mapping[str, int] = {name: n for names in _MONTHS for n, name in enumerate(names.split(), start=1)}
+UNITS: Mapping[str, str] = {
+    **dict.fromkeys(("s", "sec", "second", "seconds", "seconde", "secondes"), "seconds"),
+    **dict.fromkeys(("m", "min", "mn", "minute", "minutes"), "minutes"),
+    **dict.fromkeys(("h", "hr", "hour", "hours", "heure", "heures"), "hours"),
+    **dict.fromkeys(("d", "day", "days", "j", "jour", "jours"), "days"),
+    **dict.fromkeys(("w", "week", "weeks", "sem", "semaine", "semaines"), "weeks"),
+    **dict.fromkeys(("month", "months", "mois"), "months"),
+    **dict.fromkeys(("y", "year", "years", "an", "ans", "annee", "annees"), "years"),
+}
+_ONE = frozenset({"a", "an", "un", "une"})
+AGO = re.compile(
+    r"(?:il y a |the last |last |past |depuis |les |la |le )?(?P<count>\d{1,9}|an?|une?)"
+    rf" ?(?:derni\w+ )?(?P<unit>{'|'.join(sorted(UNITS, key=len, reverse=True))})(?: ago)?"
+)
+
+
+@dataclass(frozen=True)
+class RelativeTime:
+    """So many of a unit before now; months and years as the calendar has them. *typed*: as somebody said it."""
+
+    count: int
+    unit: str
+    typed: str = ""
+
+    @classmethod
+    def of(cls, found: re.Match[str]) -> RelativeTime:
+        """Of what `AGO` found."""
+        count = 1 if found["count"] in _ONE else int(found["count"])
+        return cls(count, UNITS[found["unit"]], found[0])
+
+    def before(self, now: datetime) -> datetime:
+        """Raise `OverflowError` or `ValueError` for what is before the first year."""
+        if self.unit not in {"months", "years"}:
+            return now - timedelta(**{self.unit: self.count})
+        months = now.year * 12 + now.month - 1 - self.count * (12 if self.unit == "years" else 1)
+        year, month = months // 12, months % 12 + 1
+        return now.replace(year=year, month=month, day=min(now.day, monthrange(year, month)[1]))
+
+
+def calendar_words() -> list[str]:
+    """All that are understood as they are, for who typed nearly one of them."""
+    return [*NOW, *DAYS, *PERIODS, *(name for name in WEEKDAYS if len(name) > 3)]
+
+
+TIMESTAMP_PATTERN = re.compile(r"\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\b", re.ASCII)
+_TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
+MAX_TIME_US = 2**63 - 1  # of what a database can count
+_TIME = r"(?P<hour>\d{1,2})(?::|h)(?P<minute>\d{2})(?::(?P<second>\d{2})(?:[.,]\d{1,6})?)?"
+_ZONE = r"(?P<zone>z|[+-]\d{2}:?\d{2})?"
+_AT_END = re.compile(rf"(?:^|(?P<glue>t|(?<=\d)t|\s+(?:at |a )?)){_TIME}{_ZONE}$")
+_ISO = re.compile(r"(?P<year>\d{4})-(?P<month>\d{1,2})-(?P<day>\d{1,2})")
+_EUROPEAN = re.compile(r"(?P<day>\d{1,2})[/.](?P<month>\d{1,2})(?:[/.](?P<year>\d{4}))?")
+_NAMED = re.compile(
+    r"(?:le |the )?(?P<day>\d{1,2})(?:st|nd|rd|th|er)? (?:of )?(?P<name>[a-z]+)\.?(?: (?P<year>\d{4}))?"
+)
+_NAMED_FIRST = re.compile(r"(?P<name>[a-z]+)\.? (?P<day>\d{1,2})(?:st|nd|rd|th)?(?:,? (?P<year>\d{4}))?")
+
+_ASCII_EQUIVALENTS = str.maketrans({"\N{RIGHT SINGLE QUOTATION MARK}": "'", "\u0153": "oe", "\u00e6": "ae"})
+
+
+@dataclass(frozen=True)
+class TimeRange:
+    """From *start_us*, included, to *end_us*, not included; an instant begins where it ends. Unix microseconds."""
+
+    start_us: int
+    end_us: int
+
+
+@dataclass(frozen=True)
+class Calendar:
+    """*now*: the wall clock there, without a zone. *zone* None: that of this machine."""
+
+    now: datetime
+    zone: tzinfo | None = None
+
+    @classmethod
+    def at(cls, now_us: int, zone: tzinfo | None = None) -> Calendar:
+        return cls(local_time(now_us, zone), zone)
+
+    def to_us(self, wall: datetime) -> int:
+        """The calendar's first and last days are before and after all that is recorded."""
+        try:
+            return max(0, int((wall if wall.tzinfo else wall.replace(tzinfo=self.zone)).timestamp() * 1_000_000))
+        except (ValueError, OverflowError):
+            return 0 if wall.year == 1 else MAX_TIME_US
+
+
+def local_time(at_us: int, zone: tzinfo | None) -> datetime:
+    """The wall clock of *zone* at that moment."""
+    return datetime.fromtimestamp(at_us / 1_000_000, UTC).astimezone(zone).replace(tzinfo=None)
+
+
+def format_timestamp(at_us: int) -> str:
+    """As people read it: by the cluster's clocks, and in Slack each in their own zone."""
+    return datetime.fromtimestamp(at_us // 1_000_000, UTC).strftime(_TIMESTAMP_FORMAT)
+
+
+def parse_timestamp(words: str) -> int | None:
+    """What `moment` made *words* of; None for a time that no clock shows."""
+    try:
+        return int(datetime.strptime(words, _TIMESTAMP_FORMAT).replace(tzinfo=UTC).timestamp()) * 1_000_000
+    except ValueError:
+        return None
+
+
+def format_iso_utc(at_us: int) -> str:
+    """To the second, as `span` reads it in every zone."""
+    try:
+        return datetime.fromtimestamp(at_us // 1_000_000, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
+    except (ValueError, OverflowError, OSError):
+        return "9999-12-31"
+
+
+def fold(words: str) -> str:
+    """Without accents, capitals and blanks that make no difference: “La semaine dernière” is `la semaine derniere`."""
+    plain = unicodedata.normalize("NFKD", words.translate(_ASCII_EQUIVALENTS))
+    return " ".join("".join(c for c in plain if not unicodedata.combining(c)).lower().split())
+
+
+def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
+    """What *words* mean there. Raise `Refused`, with the nearest that is understood, for what is no time."""
+    meant = fold(words)
+    for understood in (_parse_instant, _parse_period, _parse_day):
+        found = understood(meant, calendar)
+        if found is not None:
+            return found
+    raise UserError(_unknown_time_message(words, meant))
+
+
+def _parse_instant(meant: str, calendar: Calendar) -> TimeRange | None:
+    if meant in NOW:
+        return _instant_range(calendar, calendar.now)
+    ago = AGO.fullmatch(meant)
+    if ago:
+        return _instant_range(calendar, _resolve_relative(calendar, RelativeTime.of(ago)))
+    timed = _AT_END.search(meant)
+    if timed is None:
+        return None
+    day = meant[: timed.start()].strip()
+    on = _parse_date(day, calendar.now) if day else calendar.now.date()
+    if on is None:
+        raise UserError(_unknown_time_message(day, day))
+    return _instant_range(calendar, datetime.combine(on, _parse_time(timed), _parse_zone(timed["zone"])))
+
+
+def _parse_period(meant: str, calendar: Calendar) -> TimeRange | None:
+    if meant not in PERIODS:
+        return None
+    length, back = PERIODS[meant]
+    start = _period_start(calendar.now.date(), length, back)
+    return _day_range(calendar, start, _period_start(start, length, -1))
+
+
+def _parse_day(meant: str, calendar: Calendar) -> TimeRange | None:
+    day = _parse_date(meant, calendar.now)
+    return None if day is None else _day_range(calendar, day, _add_days(day, 1))
+
+
+def _parse_date(meant: str, now: datetime) -> date | None:
+    """Raise `Refused` for a day that no calendar has."""
+    if meant in DAYS:
+        return now.date() + timedelta(days=DAYS[meant])
+    name = meant.removeprefix("last ").removesuffix(" dernier")
+    if name in WEEKDAYS:
+        back = (now.weekday() - WEEKDAYS[name]) % 7
+        return now.date() - timedelta(days=back or (7 if name != meant else 0))
+    for form in (_ISO, _EUROPEAN, _NAMED, _NAMED_FIRST):
+        found = form.fullmatch(meant)
+        if found and ("name" not in found.groupdict() or found["name"] in MONTHS):
+            return _calendar_day(found, now, meant)
+    return None
+
+
+def _calendar_day(found: re.Match[str], now: datetime, meant: str) -> date:
+    """Without a year: the last time that there was that day."""
+    month = MONTHS[found["name"]] if "name" in found.groupdict() else int(found["month"])
+    try:
+        if found["year"]:
+            return date(int(found["year"]), month, int(found["day"]))
+        this = date(now.year, month, int(found["day"]))
+        return this if this <= now.date() else this.replace(year=now.year - 1)
+    except ValueError:
+        raise UserError(NO_SUCH_DAY.format(word=truncate(meant))) from None
+
+
+def _parse_time(found: re.Match[str]) -> time:
+    try:
+        return time(int(found["hour"]), int(found["minute"]), int(found["second"] or 0))
+    except ValueError:
+        raise UserError(NO_SUCH_TIME.format(word=found[0].strip())) from None
+
+
+def _parse_zone(word: str | None) -> tzinfo | None:
+    if not word:
+        return None
+    if word == "z":
+        return UTC
+    try:
+        return datetime.strptime(word, "%z").tzinfo
+    except ValueError:
+        raise UserError(NO_SUCH_TIME.format(word=word)) from None
+
+
+def _resolve_relative(calendar: Calendar, ago: RelativeTime) -> datetime:
+    """Raise `Refused` for more than a calendar has."""
+    # Hours that went by, also where the clock was changed meanwhile; days are the calendar's.
+    is_short = ago.unit in {"hours", "minutes", "seconds"}
+    try:
+        return ago.before(calendar.now.replace(tzinfo=calendar.zone).astimezone(UTC) if is_short else calendar.now)
+    except (OverflowError, ValueError):
+        raise UserError(TOO_LONG_AGO.format(word=truncate(ago.typed))) from None
+
+
+def _period_start(day: date, length: PeriodUnit, back: int) -> date:
+    """The first day of the period in which *day* is, or of the one so many before it."""
+    match length:
+        case "week":
+            return day - timedelta(days=day.weekday() + 7 * back)
+        case "month":
+            months = day.year * 12 + day.month - 1 - back
+            return date(months // 12, months % 12 + 1, 1)
+        case "year":
+            return date(day.year - back, 1, 1)
+
+
+def _add_days(day: date, days: int) -> date:
+    return day + timedelta(days=days) if day < date.max else day
+
+
+def _instant_range(calendar: Calendar, wall: datetime) -> TimeRange:
+    us = calendar.to_us(wall)
+    return TimeRange(us, us)
+
+
+def _day_range(calendar: Calendar, first: date, after: date) -> TimeRange:
+    if after == first:  # the calendar ends
+        return TimeRange(MAX_TIME_US, MAX_TIME_US)
+    return TimeRange(*(calendar.to_us(datetime.combine(day, time())) for day in (first, after)))
+
+
+def _unknown_time_message(words: str, meant: str) -> Text:
+    near = get_close_matches(meant, calendar_words(), n=1, cutoff=0.6)
+    hint = DID_YOU_MEAN.format(near=near[0]) if near else EXAMPLES
+    return NO_TIME.format(word=truncate(words), hint=hint)
+
+
+NO_TIME = Text(en="“{word}” is no time that I know. {hint}", fr="« {word} » n'est pas un moment que je connais. {hint}")
+DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
+EXAMPLES = Text(
+    en="As in: yesterday, 2h, last week, monday 9:00, 2026-11-25, 2026-11-25 14:30",
+    fr="Par exemple : hier, 2h, la semaine dernière, lundi 9h00, 25/11/2026, 2026-11-25 14:30",
+)
+NO_SUCH_DAY = Text(
+    en="“{word}” is no day of the calendar: write year-month-day, as in 2026-11-25, or day/month/year",
+    fr="« {word} » n'est pas un jour du calendrier : écrivez année-mois-jour, comme 2026-11-25, ou jour/mois/année",
+)
+NO_SUCH_TIME = Text(
+    en="“{word}” is no time of the day: write hours:minutes, as in 14:30",
+    fr="« {word} » n'est pas une heure : écrivez heures:minutes, comme 14:30 ou 14h30",
+)
+TOO_LONG_AGO = Text(
+    en="“{word}” is before all calendars: write a date, as in 2026-11-25",
+    fr="« {word} » est avant tout calendrier : écrivez une date, comme 2026-11-25",
+)

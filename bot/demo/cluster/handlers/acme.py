@@ -1,0 +1,131 @@
+"""Proxmox VE's ACME client on simulated nodes. The authority that it asks is simulated too, and signs at once."""
+
+from __future__ import annotations
+
+from bot.cluster.certs.acme import CONFIG, AcmeAccounts, AcmePlugins
+from bot.demo.cluster.handlers.etc_pve import ROOT
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
+
+FOLDER = "priv/acme"
+PLUGINS = f"{FOLDER}/plugins.cfg"
+
+
+def pvenode(words: tuple[str, ...], secret: str) -> Program:
+    name = next((name for name in PVENODE if " ".join(words).startswith(name)), "")
+    if not name:
+        return single_stage(
+            lambda now, _node, _clock: (ProcessOutput("", f"ERROR: unknown command 'pvenode {words[:1]}'\n", 255), now)
+        )
+    return PVENODE[name](Invocation(words[2:] if name.startswith("config") else words[3:], secret))
+
+
+def _register(asked: Invocation) -> Program:
+    name, mail, directory = asked.words
+
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(now, node, clock)
+        if f"{FOLDER}/{name}" in dict(now.pve_of(node).files):
+            raise ProgramExitError(
+                ProcessOutput("", REFUSED.format(f"name: ACME account config file '{name}' already exists."), 255)
+            )
+        return ProcessOutput(REGISTERED.format(directory=directory)), _write_file(
+            now, node, f"{FOLDER}/{name}", f"{mail}\n"
+        )
+
+    return single_stage(effect, 3 * PACE)
+
+
+def _plugin_add(asked: Invocation) -> Program:
+    """What it reads is not kept."""
+    _, name, _, api, *_ = asked.words
+
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(now, node, clock)
+        old = dict(now.pve_of(node).files).get(PLUGINS, "")
+        if f"dns: {name}\n" in old:
+            raise ProgramExitError(ProcessOutput("", f"ACME plugin ID '{name}' already exists\n", 255))
+        if not asked.secret:
+            raise ProgramExitError(ProcessOutput("", "missing value for required option 'data'\n", 255))
+        return ProcessOutput(), _write_file(
+            now, node, PLUGINS, f"{old}dns: {name}\n\tapi {api}\n\tdata c2ltdWxhdGVk\n\n"
+        )
+
+    return single_stage(effect, PACE)
+
+
+def _config_set(asked: Invocation) -> Program:
+    """`pvenode config set`: its options are keys of the node's settings."""
+    given = dict(zip(asked.words[::2], asked.words[1::2], strict=True))
+
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(now, node, clock)
+        gone = given.get("--delete", "").split(",")
+        keys = {key: value for key, value in _settings(now, node).items() if key not in gone}
+        keys |= {option.removeprefix("--"): value for option, value in given.items() if option != "--delete"}
+        text = "".join(f"{key}: {value}\n" for key, value in sorted(keys.items()))
+        return ProcessOutput(), _write_file(now, node, f"nodes/{node}/config", text)
+
+    return single_stage(effect, PACE)
+
+
+def _order(_asked: Invocation) -> Program:
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(now, node, clock)
+        domains = [value for key, value in _settings(now, node).items() if key.startswith("acmedomain")]
+        if not domains:
+            raise ProgramExitError(ProcessOutput("", "ACME domain list in node configuration is missing!\n", 255))
+        pve = now.pve_of(node)
+        return ProcessOutput(ORDERED), pmxcfs.write(now, node, certs=pve.certs.with_order(node))
+
+    return single_stage(effect, 5 * PACE)
+
+
+def _require_writable(now: ClusterState, node: str, clock: float) -> None:
+    if not now.can_write(node, clock):
+        raise ProgramExitError(ProcessOutput("", "cluster not ready - no quorum?\n", 255))
+
+
+def _settings(now: ClusterState, node: str) -> dict[str, str]:
+    text = dict(now.pve_of(node).files).get(f"nodes/{node}/config", "")
+    return dict(line.split(": ", 1) for line in text.splitlines())
+
+
+def _write_file(now: ClusterState, node: str, path: str, text: str) -> ClusterState:
+    files = {**dict(now.pve_of(node).files), path: text}
+    return pmxcfs.write(now, node, files=tuple(sorted(files.items())))
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    files = dict(host.now.pve_of(host.node).files)
+    known = [path for path in files if path.startswith(f"{FOLDER}/")]
+    if argv == AcmeAccounts.ARGV:
+        return ProcessOutput("".join(f"{ROOT}/{path}\n" for path in known))
+    if argv == AcmePlugins.ARGV:
+        lines = [line for line in files.get(PLUGINS, "").splitlines() if "\tdata " not in line]
+        missing = ProcessOutput("", f"grep: {ROOT}/{PLUGINS}: No such file or directory\n", 2)
+        return ProcessOutput("".join(f"{line}\n" for line in lines)) if PLUGINS in files else missing
+    return None
+
+
+def _files(host: HostContext) -> Files:
+    text = dict(host.now.pve_of(host.node).files).get(f"nodes/{host.node}/config")
+    return {CONFIG: lambda: text} if text is not None else {}
+
+
+REFUSED = "400 Parameter verification failed.\n{}\n"
+REGISTERED = (
+    "\nAttempting to fetch Terms of Service from '{directory}'..\nTerms of Service: https://acme.example.com/terms\n"
+    "Do you agree to the above terms? [y|N]: \nAttempting to register account with '{directory}'..\n"
+    "Generating ACME account key..\nRegistering ACME account..\nRegistration successful\nTask OK\n"
+)
+ORDERED = (
+    "Loading ACME account details\nPlacing ACME order\n\nAll domains validated!\n\nCreating CSR\nChecking order status\n"
+    "Order is ready, finalizing order\nvalid!\n\nDownloading certificate\nSetting pveproxy certificate and key\n"
+    "Restarting pveproxy\nTask OK\n"
+)
+SCRIPTS: Scripts = {"register-acme": _register}
+PVENODE: Scripts = {"acme plugin add": _plugin_add, "acme cert order": _order, "config set --acme": _config_set}
+HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (("cat", CONFIG),))

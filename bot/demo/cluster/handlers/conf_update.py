@@ -1,0 +1,101 @@
+"""Another corosync.conf on simulated nodes: tried by corosync, and put in the place of the cluster's by the bot's script."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from hashlib import sha256
+
+from bot.cluster.changes.conf_swap import BACKUPS, IN_FORCE
+from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf
+from bot.cluster.conf.parser import parse
+from bot.core.action import ParseError
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.conf import SimulatedConf
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output import files
+from bot.demo.cluster.program import PACE, Effect, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, Stage
+
+RELOAD_S = 2 * PACE
+
+
+def _answer(_host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case ("sh", "-c", _, "candidate", text):
+            try:
+                CorosyncConf.from_tree(parse(text))
+            except ParseError as error:
+                return ProcessOutput("", f"error   [MAIN  ] parse error in config: {error}\n", 8)
+            return ProcessOutput("", "notice  [MAIN  ] Corosync Cluster Engine exiting normally\n")
+    return None
+
+
+def _swap(asked: Invocation) -> Program:
+    new, back, approved, version, _members, _ha, _twice, *links = asked.words
+    stages = (
+        Stage(_install(new, approved, int(version)), RELOAD_S),
+        Stage(_verify_or_roll_back(int(version), back, links), 0.0),
+    )
+    return Program(stages)
+
+
+def _install(new: str, approved: str, version: int) -> Effect:
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = now.member_conf(node)
+        if not now.can_write(node, clock):
+            raise ProgramExitError(ProcessOutput("", READ_ONLY, 1))
+        if sha256(files.corosync_conf(conf).encode()).hexdigest() != approved:
+            raise ProgramExitError(ProcessOutput("", NOT_APPROVED, 1))
+        return ProcessOutput(COPIES), pmxcfs.write(now, node, conf=with_text(conf, new, version))
+
+    return effect
+
+
+def _verify_or_roll_back(version: int, back: str, links: list[str]) -> Effect:
+    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = now.member_conf(node)
+        peers = [name for name in conf.names if name != node]
+        if now.is_quorate(node) and all(now.connected(node, peer, int(link)) for peer in peers for link in links):
+            return ProcessOutput(f"pve-cluster-bot: version {version} {IN_FORCE}\n"), now
+        old = pmxcfs.write(now, node, conf=with_text(conf, back, version + 1))
+        raise ProgramExitError(ProcessOutput("", ROLLED_BACK.format(version=version, next=version + 1), 1), old)
+
+    return effect
+
+
+def _reload(asked: Invocation) -> Program:
+    """Simulated nodes load what they have: there is nothing that could be late."""
+    version, members, _ha = asked.words
+
+    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not now.has_corosync(node) or len(now.members(node)) != int(members):
+            raise ProgramExitError(ProcessOutput("", NOT_LOADED, 1))
+        return ProcessOutput(f"Reloading corosync.conf...\nDone\npve-cluster-bot: version {version} {IN_FORCE}\n"), now
+
+    return Program((Stage(effect, RELOAD_S),))
+
+
+def with_text(conf: SimulatedConf, text: str, version: int) -> SimulatedConf:
+    """As somebody wrote it. What pvecm makes of it later keeps links, priorities and the token, and no other setting."""
+    token, written = parse(text).last("totem", "token"), CorosyncConf.from_tree(parse(text))
+    listed = {str(name): tuple(sorted(node.addresses.items())) for name, node in written.nodes.items()}
+    return replace(
+        conf,
+        text=text,
+        version=version,
+        token_ms=token.int_value if token else None,
+        members=tuple(replace(one, addresses=listed.get(one.name, one.addresses)) for one in conf.members),
+        priorities=tuple((link, one) for link, one in written.priorities.items() if one != DEFAULT_PRIORITY),
+    )
+
+
+HANDLER = ReadHandler(_answer)
+SCRIPTS: Scripts = {"swap": _swap, "reload": _reload}
+COPIES = f"pve-cluster-bot: copies: /etc/pve/corosync.conf.bak and {BACKUPS}…\n"
+READ_ONLY = "pve-cluster-bot: STOPPED with exit code 1 while taking the lock; nothing was changed\n"
+NOT_APPROVED = "pve-cluster-bot: /etc/pve/corosync.conf is not the approved one any more\n"
+NOT_LOADED = "pve-cluster-bot: STOPPED with exit code 1 while looking whether it holds; the file was loaded\n"
+ROLLED_BACK = (
+    "pve-cluster-bot: version {version} does not hold after 35 s: the old content goes back, as version {next}\n"
+    f"pve-cluster-bot: the old content {IN_FORCE} again, as version {{next}}\n"
+)

@@ -1,0 +1,68 @@
+"""The files in /etc/pve of a simulated node, its certificates, and what corosync reads of them."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from bot.demo.cluster.host import Files, HostContext, ReadHandler
+from bot.demo.cluster.model.pve import IssuedCert
+from bot.demo.cluster.output import files
+
+ROOT = "/etc/pve"
+EXTERNAL_CA = "elsewhere"  # who signs what is no cluster's
+
+
+def _files(host: HostContext) -> Files:
+    now, node = host.now, host.node
+    pve, conf = now.pve_of(node), now.conf_of(node)
+    return {
+        f"{ROOT}/.members": lambda: files.members(now, node, host.clock),
+        f"{ROOT}/.vmlist": lambda: files.vmlist(now, node),
+        f"{ROOT}/.rrd": lambda: (
+            files.node_metrics(now, node, host.clock, host.blemishes.clock_off_s) + files.rrd(now, node, host.clock)
+        ),
+        **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
+        **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},
+        **_certificates(host, pve.nodes),
+        **({path: lambda: files.corosync_conf(conf) for path in CONFS} if conf is not None else {}),
+    }
+
+
+def served_certificate(host: HostContext, node: str) -> str:
+    """The certificate that pveproxy of *node* shows."""
+    pve = host.now.pve_of(node)
+    return _custom(host, node) if _has_custom(host, node) else _signed(host, node, pve.certs.served_of(node, pve.root))
+
+
+def _signed(host: HostContext, node: str, made: IssuedCert) -> str:
+    return host.authorities.of(made.root).of_node(node, made.number)
+
+
+def _custom(host: HostContext, node: str) -> str:
+    return host.authorities.of(EXTERNAL_CA).custom(node, dict(host.now.pve_of(node).certs.ordered).get(node, 0))
+
+
+def _has_custom(host: HostContext, node: str) -> bool:
+    return node in {*host.blemishes.custom, *dict(host.now.pve_of(node).certs.ordered)}
+
+
+def _certificates(host: HostContext, nodes: tuple[str, ...]) -> Files:
+    """Of every node that has a directory there and was there once; `local` is this one's."""
+    made = [node for node in nodes if host.now.pve_of(node).root == host.now.pve_of(host.node).root]
+    places = {f"{ROOT}/nodes/{node}": node for node in made} | {f"{ROOT}/local": host.node}
+    pve = host.now.pve_of(host.node)
+    own = {
+        f"{place}/pve-ssl.pem": partial(_signed, host, node, pve.certs.own_of(node, pve.root))
+        for place, node in places.items()
+    }
+    custom = {
+        f"{place}/pveproxy-ssl.pem": partial(_custom, host, node)
+        for place, node in places.items()
+        if _has_custom(host, node)
+    }
+    return own | custom
+
+
+CONFS = (f"{ROOT}/corosync.conf", "/etc/corosync/corosync.conf")
+
+HANDLER = ReadHandler(files=_files)

@@ -1,0 +1,169 @@
+"""Guests of simulated nodes: what the API says of them, and how they move from one node to another."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from dataclasses import dataclass
+from functools import partial
+
+from bot.actions.evacuate import scripts
+from bot.cluster.ha.status import Ha
+from bot.cluster.pve import migration_settings
+from bot.cluster.pve.resources import LXC, QEMU, Resources
+from bot.demo.cluster.handlers import ha as handlers_ha
+from bot.demo.cluster.handlers.disk import FOLDERS, NODES
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import (
+    PACE,
+    Invocation,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    Stage,
+    print_effect,
+    single_stage,
+)
+
+_GIB = 1024**3
+NODE_MEMORY, USED, CPUS = 64 * _GIB, 6 * _GIB, 16
+MEMORY = {QEMU: 4 * _GIB, LXC: 1 * _GIB}
+NFS = {"status": "available", "shared": 1, "maxdisk": 2048 * _GIB, "disk": 512 * _GIB}
+TOOLS = {"qm": (QEMU, "VM"), "pct": (LXC, "CT")}
+MOVE_S = 20 * PACE
+
+
+@dataclass(frozen=True)
+class _Guest:
+    id: int
+    node: str
+    kind: str
+    runs: bool
+
+    @property
+    def file(self) -> str:
+        return f"{NODES}/{self.node}/{FOLDERS[self.kind]}/{self.id}.conf"
+
+
+def _guests(now: ClusterState, node: str) -> list[_Guest]:
+    return [_Guest(*one) for one in guests(now, node)]
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case Resources.ARGV:
+            return ProcessOutput(json.dumps([*_rows(host)]) + "\n")
+        case ("sh", "-c", _, "move-conditions", node, *bounds):
+            own = sorted((g for g in _guests(host.now, host.node) if g.node == node), key=lambda g: g.id)
+            own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
+            return ProcessOutput("".join(_conditions(host, guest) for guest in own) + f"all {len(own)}\n")
+        case ("sh", "-c", _, migration_settings.NAME, _):
+            return ProcessOutput("")  # no bandwidth limits, unused volumes or replication
+    return None
+
+
+def _rows(host: HostContext) -> Iterator[dict[str, object]]:
+    online = host.now.last_seen(host.node)
+    known = _guests(host.now, host.node)
+    manager = handlers_ha.HANDLER.files(host).get(Ha.ARGV[-1])
+    ha = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
+    for guest in known:
+        service = ha["service_status"].get(f"{handlers_ha.KINDS[guest.kind]}:{guest.id}")
+        yield _row(guest, is_known=guest.node in online) | ({"hastate": service["state"]} if service else {})
+    for node in host.now.pve_of(host.node).nodes:
+        row: dict[str, object] = {"id": f"node/{node}", "type": "node", "node": node, "level": "", "cgroup-mode": 2}
+        row |= {"maxmem": NODE_MEMORY, "maxcpu": CPUS, "maxdisk": 96 * _GIB}
+        if node in ha["node_status"]:
+            row["hastate"] = ha["node_status"][node]
+        used = USED + sum(MEMORY[guest.kind] // 2 for guest in known if guest.node == node and guest.runs)
+        here = {"status": "online", "mem": used, "cpu": 0.02, "disk": 12 * _GIB, "uptime": 8640}
+        yield row | (here if node in online else {"status": "offline"})
+        storage: dict[str, object] = {"id": f"storage/{node}/nfs", "type": "storage", "storage": "nfs", "node": node}
+        storage |= {"plugintype": "nfs", "content": "images,rootdir", "shared": 1, "status": "unknown"}
+        yield storage | (NFS if node in online else {})
+
+
+def _row(guest: _Guest, *, is_known: bool) -> dict[str, object]:
+    row = {"id": f"{guest.kind}/{guest.id}", "type": guest.kind, "vmid": guest.id, "node": guest.node}
+    if not is_known:
+        return row | {"status": "unknown"}
+    return row | {
+        "name": f"{guest.kind}{guest.id}",
+        "status": "running" if guest.runs else "stopped",
+        "template": 0,
+        "maxmem": MEMORY[guest.kind],
+        "maxcpu": 2,
+        "maxdisk": 32 * _GIB,
+        "uptime": 8640 * guest.runs,
+        **dict.fromkeys(("mem", "memhost"), MEMORY[guest.kind] // 2 * guest.runs),
+        **dict.fromkeys(("cpu", "disk", "diskread", "diskwrite", "netin", "netout"), 0),
+    }
+
+
+def _conditions(host: HostContext, guest: _Guest) -> str:
+    conf = host.now.conf_of(host.node)
+    others = [node for node in conf.names if node != guest.node] if conf else []  # offline members are listed too
+    of_vm = {
+        "allowed_nodes": others,
+        "not_allowed_nodes": {node: {} for node in others},
+        "local_disks": [],
+        "local_resources": [],
+        "mapped-resource-info": {},
+        "mapped-resources": [],
+        "has-dbus-vmstate": 1,
+    }
+    of_container = {"allowed-nodes": others, "not-allowed-nodes": {}}
+    answer = {"running": int(guest.runs), **(of_vm if guest.kind == QEMU else of_container)}
+    return f"guest {guest.kind} {guest.id} 0\n+{json.dumps(answer)}\n"
+
+
+def migrate(tool: str, words: tuple[str, ...]) -> Program:
+    """`qm migrate` and `pct migrate`: it prints where it is, and exits with what became of it."""
+    verb, id_, target, *_options = words
+    if verb != "migrate":
+        return single_stage(print_effect("", f"ERROR: unknown command '{tool} {verb}'\n"))
+    begins = Stage(lambda now, node, _clock: (ProcessOutput(_begin(now, node, tool, id_, target)), now))
+    return Program((begins, Stage(lambda now, node, clock: _move(now, node, clock, int(id_), target), MOVE_S)))
+
+
+def _begin(now: ClusterState, node: str, tool: str, id_: str, target: str) -> str:
+    kind, word = TOOLS[tool]
+    if not any((guest.id, guest.node, guest.kind) == (int(id_), node, kind) for guest in _guests(now, node)):
+        folder = f"nodes/{node}/{FOLDERS[kind]}"
+        raise ProgramExitError(ProcessOutput("", f"Configuration file '{folder}/{id_}.conf' does not exist\n", 2))
+    return f"starting migration of {word} {id_} to node '{target}' ({now.layout.management(target)})\n"
+
+
+def _move(now: ClusterState, node: str, clock: float, id_: int, target: str) -> tuple[ProcessOutput, ClusterState]:
+    if not now.can_write(node, clock) or target not in now.members(node):
+        said = "ERROR: migration aborted (duration 00:00:20): Can't connect to destination address using public key\n"
+        raise ProgramExitError(ProcessOutput(said, "migration aborted\n", 255))
+    homes = dict(now.pve_of(node).homes) | {id_: target}
+    moved = pmxcfs.write(now, node, homes=tuple(sorted(homes.items())))
+    return ProcessOutput("migration finished successfully (duration 00:00:20)\n"), moved
+
+
+def _migrate_by_ha(asked: Invocation) -> Program:
+    sid, target, _wait_s, *along = asked.words
+    told = f"pve-cluster-bot: HA is told to move {sid} to {target}\npve-cluster-bot: {sid}: migrate\n"
+    arrive = (Stage(partial(_move_by_ha, one, target), MOVE_S) for one in (sid, *along))
+    return Program((Stage(print_effect(told)), *arrive))
+
+
+def _move_by_ha(
+    sid: str, target: str, now: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    _, moved = _move(now, node, clock, int(sid.partition(":")[2]), target)
+    return ProcessOutput(f"pve-cluster-bot: {sid} is on {target}\n"), moved
+
+
+def _files(host: HostContext) -> Files:
+    return {guest.file: lambda: "memory: 4096\n" for guest in _guests(host.now, host.node)}
+
+
+SCRIPTS: Scripts = {scripts.NAME: _migrate_by_ha}
+HANDLER = ReadHandler(_answer, _files)

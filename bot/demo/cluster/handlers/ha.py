@@ -1,0 +1,233 @@
+"""HA of simulated nodes: what its manager and its part on each node say, and its maintenance mode."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+from functools import partial
+from hashlib import sha256
+from time import ctime
+
+from bot.actions.maintenance.scripts import DONE_MARKER, IN, NAME, TIMEOUT_MARKER
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.log import HaLog
+from bot.cluster.ha.status import MAINTENANCE, Ha, Lrms
+from bot.cluster.parsing.section_config import parse_sections
+from bot.demo.cluster.handlers.etc_pve import ROOT
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.pve import HaManagerState
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output.files import guests, journal_entry
+from bot.demo.cluster.program import (
+    PACE,
+    Effect,
+    Invocation,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    Stage,
+    single_stage,
+)
+
+RESOURCES = HaResources.ARGV[-1].removeprefix(f"{ROOT}/")
+KINDS = {"qemu": "vm", "lxc": "ct"}
+STATUS: Argv = ("ha-manager", "status")
+MOVE_S = 20 * PACE
+OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation does not record when
+
+
+def _configured(now: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
+    text = dict(now.pve_of(node).files).get(RESOURCES, "")
+    return {f"{one.type}:{one.id}": one.keys for one in parse_sections(text)}
+
+
+def services(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
+    """Where each service is by its guest, and in which state; what is ignored is none."""
+    wanted = {sid: keys.get("state", "started") for sid, keys in _configured(now, node).items()}
+    places = {f"{KINDS[kind]}:{id_}": place for id_, place, kind, _ in guests(now, node)}
+    return {sid: (places[sid], state) for sid, state in wanted.items() if sid in places and state != "ignored"}
+
+
+def _is_used(now: ClusterState, node: str) -> bool:
+    return bool(_configured(now, node)) or now.pve_of(node).ha != HaManagerState()
+
+
+def _states(now: ClusterState, node: str) -> dict[str, str]:
+    ring, asked = now.last_seen(node), now.pve_of(node).ha.asked
+    names = now.member_conf(node).names
+    return {name: MAINTENANCE if name in asked else "online" if name in ring else "unknown" for name in names}
+
+
+def _manager(host: HostContext) -> str:
+    now, node = host.now, host.node
+    kept, homes = now.pve_of(node).ha, dict(now.pve_of(node).ha.homes)
+    own = {
+        sid: {
+            "node": place,
+            "state": state,
+            "uid": sha256(f"{sid} {place} {state}".encode()).hexdigest()[:22],
+            **({"running": 1} if state == "started" and kept.disarm != "ignore" else {}),
+            **({"maintenance_node": homes[sid]} if sid in homes else {}),
+        }
+        for sid, (place, state) in services(now, node).items()
+    }
+    said = {
+        "master_node": now.last_seen(node)[0],
+        **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
+        "node_status": _states(now, node),
+        "service_status": own,
+        "timestamp": int(host.clock),
+    }
+    return json.dumps(said | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
+
+
+def _lrm(host: HostContext, node: str) -> str:
+    is_in = node in host.now.pve_of(host.node).ha.asked
+    active = any(place == node for place, _ in services(host.now, host.node).values())
+    disarmed = bool(host.now.pve_of(host.node).ha.disarm)
+    state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
+    mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
+    age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
+    said = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock) - age_s}
+    return json.dumps(said)
+
+
+def _files(host: HostContext) -> Files:
+    used = host.now.conf_of(host.node) is not None and _is_used(host.now, host.node)
+    return {Ha.ARGV[-1]: partial(_manager, host)} if used else {}
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    if argv == Lrms.ARGV:
+        return _lrms(host)
+    if argv == HaLog.ARGV:
+        return _log(host)
+    if argv == STATUS:
+        return ProcessOutput("".join(f"{line}\n" for line in _status(host)))
+    return None
+
+
+def _lrms(host: HostContext) -> ProcessOutput:
+    if host.now.conf_of(host.node) is None or not _is_used(host.now, host.node):
+        return ProcessOutput(exit=1)
+    names = host.now.member_conf(host.node).names
+    return ProcessOutput("".join(f"{ROOT}/nodes/{name}/lrm_status:{_lrm(host, name)}\n" for name in names))
+
+
+def _log(host: HostContext) -> ProcessOutput:
+    turns = host.now.pve_of(host.node).ha.turns if host.now.conf_of(host.node) else ()
+    lines = "".join(
+        journal_entry(round(at_s * 1_000_000), f"node '{node}': state changed from '{old}' => '{new}'")
+        for at_s, node, old, new in turns
+    )
+    return ProcessOutput(lines, exit=int(not lines))
+
+
+def _status(host: HostContext) -> Iterator[str]:
+    """As API2/HA/Status.pm has it."""
+    now, node, moment = host.now, host.node, ctime(host.clock)
+    yield "quorum OK" if now.is_quorate(node) else f"quorum No quorum on node '{node}'!"
+    if now.conf_of(node) is None or not _is_used(now, node):
+        return
+    yield f"master {now.last_seen(node)[0]} (active, {moment})"
+    disarm = now.pve_of(node).ha.disarm
+    yield (
+        f"fencing disarmed, resource mode: {disarm} (CRM watchdog released)"
+        if disarm
+        else "fencing armed (CRM watchdog active)"
+    )
+    for name, state in _states(now, node).items():
+        is_idle = json.loads(_lrm(host, name))["state"] == "wait_for_agent_lock"
+        modes = {
+            MAINTENANCE: "maintenance mode",
+            "online": "disarm mode" if disarm else "idle" if is_idle else "active",
+        }
+        watchdog = "active" if state in modes and not is_idle else "released" if disarm else "standby"
+        yield f"lrm {name} ({modes.get(state, 'old timestamp - dead?')}, watchdog {watchdog}, {moment})"
+    for sid, (place, state) in sorted(services(now, node).items()):
+        yield f"service {sid} ({place}, {state})"
+
+
+def node_maintenance(words: tuple[str, ...]) -> Program:
+    """`ha-manager crm-command node-maintenance enable|disable NODE`. Here HA does at once what takes it some turns there."""
+    match words:
+        case ("crm-command", "node-maintenance", "enable" | "disable" as verb, name):
+            return single_stage(partial(_set_maintenance, verb == "enable", name))
+    return single_stage(lambda now, _node, _clock: (ProcessOutput("", "400 not enough arguments\n", 255), now))
+
+
+def _set_maintenance(
+    is_in: bool, name: str, now: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    if not now.can_write(node, clock):
+        return ProcessOutput("", "cluster not ready - no quorum?\n", 255), now
+    if name not in now.member_conf(node).names:
+        return ProcessOutput("", f"no such cluster node '{name}'\n", 255), now
+    kept = now.pve_of(node).ha
+    asked = tuple(sorted({*kept.asked, name} if is_in else {*kept.asked} - {name}))
+    states = ("online", MAINTENANCE) if is_in else (MAINTENANCE, "online")
+    turns = kept.turns if asked == kept.asked else (*kept.turns, (clock, name, *states))
+    told = pmxcfs.write(now, node, ha=replace(kept, asked=asked, turns=turns))
+    return ProcessOutput(), _apply_moves(
+        told, node, _plan_moves_away(told, node, name) if is_in else _plan_moves_back(told, node, name)
+    )
+
+
+def _plan_moves_away(now: ClusterState, node: str, name: str) -> Mapping[str, str]:
+    """Each service that runs there goes to where the fewest are."""
+    placed = services(now, node)
+    free = [other for other, state in _states(now, node).items() if state == "online"]
+    load = {other: sum(place == other for place, _ in placed.values()) for other in free}
+    found: dict[str, str] = {}
+    for sid in sorted(sid for sid, (place, state) in placed.items() if place == name and state == "started"):
+        if free:
+            found[sid] = min(free, key=lambda other: (load[other], other))
+            load[found[sid]] += 1
+    return found
+
+
+def _plan_moves_back(now: ClusterState, node: str, name: str) -> Mapping[str, str]:
+    is_there = name in now.last_seen(node)
+    configured = _configured(now, node).items()
+    back = {
+        sid for sid, keys in configured if keys.get("state", "started") == "started" and keys.get("failback") != "0"
+    }
+    return {sid: name for sid, home in now.pve_of(node).ha.homes if home == name and is_there and sid in back}
+
+
+def _apply_moves(now: ClusterState, node: str, moves: Mapping[str, str]) -> ClusterState:
+    pve, placed = now.pve_of(node), services(now, node)
+    homes = {sid: home for sid, home in pve.ha.homes if moves.get(sid) != home}
+    homes |= {sid: placed[sid][0] for sid, target in moves.items() if (sid, target) not in pve.ha.homes}
+    guests_at = dict(pve.homes) | {int(sid.partition(":")[2]): target for sid, target in moves.items()}
+    ha = replace(pve.ha, homes=tuple(sorted(homes.items())))
+    return pmxcfs.write(now, node, ha=ha, homes=tuple(sorted(guests_at.items())))
+
+
+def _wait(asked: Invocation) -> Program:
+    name, way, wait_s, *sids = asked.words
+    moving = [Stage(_print(f"still to move: {', '.join(sids[number:])}"), MOVE_S) for number in range(len(sids))]
+    return Program((*moving, Stage(partial(_finish_wait, name, way, wait_s), MOVE_S)))
+
+
+def _print(text: str) -> Effect:
+    return lambda now, _node, _clock: (ProcessOutput(f"pve-cluster-bot: {text}\n"), now)
+
+
+def _finish_wait(
+    name: str, way: str, wait_s: str, now: ClusterState, node: str, _clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    is_in = name in now.pve_of(node).ha.asked
+    if is_in != (way == IN):
+        late = (
+            f"pve-cluster-bot: after {wait_s} {TIMEOUT_MARKER}{name} is {'still' if is_in else 'not'} in maintenance\n"
+        )
+        raise ProgramExitError(ProcessOutput("", late, 1))
+    return ProcessOutput(f"pve-cluster-bot: {DONE_MARKER}\n"), now
+
+
+SCRIPTS: Scripts = {NAME: _wait}
+HANDLER = ReadHandler(_answer, _files, guarded=lambda _host: (STATUS,))

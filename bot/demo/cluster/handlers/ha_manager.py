@@ -1,0 +1,105 @@
+"""HA of simulated nodes, as people tell it what to look after, and to let go of its watchdogs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+
+from bot.cluster.parsing.section_config import parse_sections
+from bot.cluster.pve.guest_config import NODES_DIR
+from bot.demo.cluster.handlers import ha
+from bot.demo.cluster.handlers.disk import FOLDERS
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import ProcessOutput, Program, single_stage
+
+Resources = dict[str, dict[str, str]]
+NO_QUORUM = ProcessOutput("", "cluster not ready - no quorum?\n", 255)
+
+
+def ha_manager(words: tuple[str, ...]) -> Program:
+    """`ha-manager add|remove|set` and `crm-command`. Here HA does at once what takes it some turns there."""
+    match words:
+        case ("add", sid, *options):
+            return single_stage(partial(_edit_resources, partial(_add, sid, options)))
+        case ("remove", sid):
+            return single_stage(partial(_edit_resources, partial(_remove, sid)))
+        case ("set", sid, *options):
+            return single_stage(partial(_edit_resources, partial(_set, sid, options)))
+        case ("crm-command", "disarm-ha", mode):
+            return single_stage(partial(_set_disarm_mode, mode))
+        case ("crm-command", "arm-ha"):
+            return single_stage(partial(_set_disarm_mode, ""))
+    return ha.node_maintenance(words)
+
+
+def _edit_resources(
+    change: Callable[[Resources, ClusterState, str], str | None], now: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    """*change*: what is wrong with it, or None when it has changed what HA is told."""
+    if not now.can_write(node, clock):
+        return NO_QUORUM, now
+    files = dict(now.pve_of(node).files)
+    known = {f"{one.type}:{one.id}": dict(one.keys) for one in parse_sections(files.get(ha.RESOURCES, ""))}
+    if problem := change(known, now, node):
+        return ProcessOutput("", f"{problem}\n", 255), now
+    files[ha.RESOURCES] = "".join(_section(sid, keys) for sid, keys in sorted(known.items()))
+    return ProcessOutput(), pmxcfs.write(now, node, files=tuple(sorted(files.items())))
+
+
+def _section(sid: str, keys: Mapping[str, str]) -> str:
+    return sid.replace(":", ": ") + "".join(f"\n\t{key} {value}" for key, value in sorted(keys.items())) + "\n\n"
+
+
+def _add(sid: str, options: Sequence[str], known: Resources, now: ClusterState, node: str) -> str | None:
+    if sid in known:
+        return f"resource ID '{sid}' already defined"
+    if sid not in {f"{ha.KINDS[kind]}:{id_}" for id_, _, kind, _ in guests(now, node)}:
+        return f"guest '{sid}' does not exist"
+    known[sid] = {"state": "started", **_options(options)}
+    return None
+
+
+def _remove(sid: str, known: Resources, _now: ClusterState, _node: str) -> str | None:
+    if sid not in known:
+        return f"cannot delete service '{sid}', not HA managed!"
+    del known[sid]
+    return None
+
+
+def _set(sid: str, options: Sequence[str], known: Resources, _now: ClusterState, _node: str) -> str | None:
+    if sid not in known:
+        return f"no such resource '{sid}'"
+    known[sid] |= _options(options)
+    return None
+
+
+def _options(words: Sequence[str]) -> dict[str, str]:
+    return {key.removeprefix("--"): value for key, value in zip(words[::2], words[1::2], strict=True)}
+
+
+def _set_disarm_mode(mode: str, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    if not now.can_write(node, clock):
+        return NO_QUORUM, now
+    return ProcessOutput(), pmxcfs.write(now, node, ha=replace(now.pve_of(node).ha, disarm=mode))
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case ("sh", "-c", _, "guest-file", id_):
+            return ProcessOutput("".join(_file(host, int(id_))))
+    return None
+
+
+def _file(host: HostContext, wanted: int) -> list[str]:
+    return [
+        f"file {NODES_DIR}/{node}/{FOLDERS[kind]}/{id_}.conf\n{'scsi0' if kind == 'qemu' else 'rootfs'}: nfs:{id_}/disk-0.raw,size=32G\n"
+        for id_, node, kind, _ in guests(host.now, host.node)
+        if id_ == wanted
+    ]
+
+
+HANDLER = ReadHandler(_answer)

@@ -1,0 +1,222 @@
+"""`pvecm add` on a simulated host, as recorded and as pve-cluster says it, and the scripts of `join`.
+
+It exits 0 also when it fails. What goes wrong on the member comes on standard output, the last word on standard error.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, replace
+
+from bot.demo.cluster.handlers import pvecm_args, ssh_trust
+from bot.demo.cluster.handlers.pvecm_args import PvecmArgs
+from bot.demo.cluster.model import networks, pmxcfs
+from bot.demo.cluster.model.conf import ConfMember, SimulatedConf
+from bot.demo.cluster.model.pve import PveFilesystem, root_key_comment
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import (
+    PACE,
+    Effect,
+    Invocation,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    Stage,
+    is_writable,
+    print_effect,
+)
+
+LOGIN_S, ADDNODE_S, START_S, QUORUM_S = 0.9 * PACE, 2.6 * PACE, 1.3 * PACE, 3 * PACE
+
+SCRIPTS: Scripts = {
+    **ssh_trust.SCRIPTS,
+    "stand": lambda asked: Program(
+        (Stage(print_effect(READY_MESSAGE.format(votes=asked.words[0])), ready=is_writable),)
+    ),
+}
+
+
+@dataclass(frozen=True)
+class JoinArgs:
+    """*words* after `pvecm add`; *secret*: the password it reads when it does not use ssh."""
+
+    words: PvecmArgs
+    secret: str
+
+    @property
+    def uses_ssh(self) -> bool:
+        return self.words.options.get("use_ssh") == "1"
+
+
+JoinPhase = Callable[[JoinArgs, ClusterState, str, float], tuple[ProcessOutput, ClusterState]]
+
+
+def pvecm_add(asked: Invocation) -> Program:
+    """*asked*: the words after `pvecm add`."""
+    stages = ((_validate, 0.0), (_log_in, LOGIN_S), (_add_node, ADDNODE_S), (_start_services, START_S))
+    return Program(
+        (
+            *(Stage(_effect(asked, part), takes_s) for part, takes_s in stages),
+            Stage(_effect(asked, _merge_keys), QUORUM_S, lambda now, node, clock: now.can_write(node, clock)),
+        )
+    )
+
+
+def _effect(asked: Invocation, part: JoinPhase) -> Effect:
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        joining = JoinArgs(pvecm_args.parse(asked.words, ADD_USAGE), asked.secret)
+        return part(joining, now, node, clock)
+
+    return effect
+
+
+def _validate(joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    if not joining.uses_ssh and not joining.secret:
+        raise ProgramExitError(ProcessOutput("", "EOF while reading password\n"))
+    if wrong := "".join(f"* {line}\n" for line in _precheck_errors(joining.words, now, node)):
+        text = f"detected the following error(s):\n{wrong}"
+        raise ProgramExitError(ProcessOutput(text, "Check if node may join a cluster failed!\n"))
+    return ProcessOutput(), now
+
+
+def _precheck_errors(words: PvecmArgs, now: ClusterState, node: str) -> Iterator[str]:
+    if now.conf_of(node) is not None:
+        yield "authentication key '/etc/corosync/authkey' already exists"
+        yield "cluster config '/etc/pve/corosync.conf' already exists"
+    if any(owner == node for _, owner, _, _ in guests(now, node)):
+        yield "this host already contains virtual guests"
+    if now.has_corosync(node):
+        yield "corosync is already running, is this node already in a cluster?!"
+    own = {one.address for one in networks.interfaces(now, node)}
+    for link, (address, _) in sorted(words.links.items()):
+        if address not in own:
+            yield f"link{link}: cannot use IP '{address}', not found on local node!\n"
+
+
+def _log_in(joining: JoinArgs, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    if joining.uses_ssh:
+        return _log_in_ssh(joining.words.name, now, node)
+    return _log_in_api(joining, now, node, clock)
+
+
+def _log_in_ssh(member: str, now: ClusterState, node: str) -> tuple[ProcessOutput, ClusterState]:
+    host = networks.host_of(now, member)
+    if host is None or not _is_reachable(now, node, member) or member not in dict(now.known).get(node, ()):
+        raise ProgramExitError(ProcessOutput("", "unable to copy ssh ID: exit code 1\n"))
+    if not ssh_trust.is_authorized(now, node, host):
+        raise ProgramExitError(
+            ProcessOutput("", f"unable to copy ssh ID: root@{member}: Permission denied (publickey,password).\n")
+        )
+    return ProcessOutput(), now
+
+
+def _log_in_api(joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    member = joining.words.name
+    begun = f"Establishing API connection with host '{member}'\n"
+    if networks.host_of(now, member) is None or not _is_reachable(now, node, member):
+        raise ProgramExitError(ProcessOutput(begun, f"500 Can't connect to {member}:8006 (Connection timed out)\n"))
+    if joining.secret != ROOT_PASSWORD:
+        raise ProgramExitError(ProcessOutput(begun, "401 authentication failure\n"))
+    return ProcessOutput(f"{begun}Login succeeded.\ncheck cluster join API version\n"), now
+
+
+def _is_reachable(now: ClusterState, node: str, member: str) -> bool:
+    host = networks.host_of(now, member) or ""
+    return networks.latency_ms(now, node, member) is not None and now.power_of(host) is Power.ON
+
+
+def _add_node(joining: JoinArgs, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    """`addnode` on the member: from here on the cluster waits for the vote of *node*."""
+    words, host = joining.words, networks.host_of(now, joining.words.name) or ""
+    own = now.layout.management(node)
+    given = words if words.links else replace(words, links={0: (own, None)})
+    said = "" if words.links else f"{FALLBACK.format(address=own)}\n"
+    said += "" if joining.uses_ssh else "Request addition of this node\n"
+    conf = now.conf_of(host)
+    wrong = _addnode_error(joining, now, given, host, node, clock)
+    if wrong or conf is None or not _is_reachable(now, node, words.name):
+        raise ProgramExitError(_format_addnode_error(joining, said, wrong, node, own))
+    if node in conf.names:
+        said += f"forcing overwrite of configured node '{node}'\n"
+    return ProcessOutput(said), _with_node(now, host, node, conf, given)
+
+
+def _with_node(now: ClusterState, host: str, node: str, conf: SimulatedConf, given: PvecmArgs) -> ClusterState:
+    id_ = conf.member(node).id if node in conf.names else conf.free_id
+    old = now.pve_of(host)
+    nodes = old.nodes if node in old.nodes else (*old.nodes, node)
+    return pmxcfs.write(now, host, conf=conf.with_member(given.member(node, id_)), nodes=nodes)
+
+
+def _addnode_error(joining: JoinArgs, now: ClusterState, given: PvecmArgs, host: str, node: str, clock: float) -> str:
+    """What `addnode` on *host* has against it; "" for nothing."""
+    conf = now.conf_of(host)
+    if conf is None or not now.can_write(host, clock):
+        return "cluster not ready - no quorum?\n"
+    if node in conf.names and not joining.uses_ssh:  # over ssh it is always forced
+        return f"can't add existing node '{node}'\n"
+    others = [member for member in conf.members if member.name != node]
+    return next(_link_errors(joining.words, given, others), "")
+
+
+def _link_errors(typed: PvecmArgs, given: PvecmArgs, others: list[ConfMember]) -> Iterator[str]:
+    links = others[0].links if others else tuple(given.links)
+    if not typed.links and len(links) > 1:
+        yield "no links given but multiple links found on other nodes, fallback only supported on single-link clusters\n"
+    if len(given.links) < len(links):
+        yield f"cluster has {len(links)} links, but only {len(given.links)} given{PERL_LOCATION}"
+    for link in sorted(given.links.keys() - set(links)):
+        yield f"corosync: link {link} specified for new node doesn't exist in cluster config\n"
+    taken = {address: (link, member.name) for member in others for link, address in member.addresses}
+    for address, _ in given.links.values():
+        if address in taken:
+            link, owner = taken[address]
+            yield f"corosync: address '{address}' already used on link ring{link}_addr by node '{owner}'\n"
+
+
+def _format_addnode_error(joining: JoinArgs, said: str, wrong: str, node: str, own: str) -> ProcessOutput:
+    """*own*: the address of the host's name, which stands in for links that were not given."""
+    words = joining.words
+    if not joining.uses_ssh:
+        return ProcessOutput(said, f"An error occurred on the cluster node: {wrong}Cluster join aborted!\n")
+    given = "".join(f" --link{link} {address}" for link, (address, _) in sorted(words.links.items()))
+    command = f"ssh {words.name} -o BatchMode=yes pvecm addnode {node} --force 1{given or f' --new_node_ip {own}'}"
+    return ProcessOutput(f"{said}{wrong}", f"unable to add node: command failed ({command})\n")
+
+
+def _start_services(
+    joining: JoinArgs, now: ClusterState, node: str, clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    """Its own /etc/pve is put away, and corosync starts with the cluster's list."""
+    host = networks.host_of(now, joining.words.name) or ""
+    if not _is_reachable(now, node, joining.words.name):
+        raise ProgramExitError(
+            ProcessOutput("", f"unable to copy corosync config: no answer from {joining.words.name}\n")
+        )
+    how = "copy corosync auth key\n" if joining.uses_ssh else "Join request OK, finishing setup locally\n"
+    said = f"{how}stopping pve-cluster service\n{BACKUP.format(second=int(clock))}waiting for quorum..."
+    return ProcessOutput(said), pmxcfs.adopt_conf(now, node, now.member_conf(host))
+
+
+def _merge_keys(_joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    """The cluster's list of keys has taken the place of its own, and gets its key."""
+    pve: PveFilesystem = now.pve_of(node)
+    keys = pve.keys if root_key_comment(node) in pve.keys else (*pve.keys, root_key_comment(node))
+    hosts = (*(host for host in pve.hosts if host != node), node)
+    return ProcessOutput(f"OK\n{JOINED.format(node=node)}"), pmxcfs.write(now, node, keys=keys, hosts=hosts)
+
+
+ROOT_PASSWORD = "simulated"
+"""Of root on every simulated host."""
+READY_MESSAGE = "pve-cluster-bot: {votes} votes, /etc/pve takes writes\n"
+ADD_USAGE = "pvecm add <hostname> [OPTIONS]"
+PERL_LOCATION = " at /usr/share/perl5/PVE/API2/ClusterConfig.pm line 375, <DATA> line 960.\n"
+FALLBACK = "No cluster network links passed explicitly, fallback to local node IP '{address}'"
+BACKUP = "backup old database to '/var/lib/pve-cluster/backup/config-{second}.sql.gz'\n"
+JOINED = (
+    "(re)generate node files\ngenerate new node certificate\nmerge authorized SSH keys\n"
+    "generated new node certificate, restart pveproxy and pvedaemon services\n"
+    "successfully added node '{node}' to cluster.\n"
+)

@@ -1,0 +1,90 @@
+"""What a simulated node says of itself as a machine: name, clock, packages, services, /proc."""
+
+from __future__ import annotations
+
+from bot.cluster.host.services import DAEMONS, PMXCFS
+from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
+from bot.demo.cluster.model.defects import DAY_S
+from bot.demo.cluster.output import files
+from bot.demo.cluster.program import ProcessOutput
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    said = _answer_systemd(host, argv)
+    match argv:
+        case ("true",):
+            said = ProcessOutput()
+        case ("hostname",):
+            said = ProcessOutput(host.node + "\n")
+        case ("id", "-u"):
+            said = ProcessOutput("0\n")
+        case ("date", "+%s.%N"):
+            said = ProcessOutput(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
+        case ("dpkg-query", "--status", "pve-manager"):
+            said = ProcessOutput(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
+        case ("df", "-P", "/"):
+            said = ProcessOutput(ROOT_DISK)
+        case ("df", "--output=itotal,iavail", "/"):
+            said = ProcessOutput(" Inodes   IFree\n6291456 6203114\n")
+        case ("corosync", "-v"):
+            said = ProcessOutput(COROSYNC_VERSION)
+    return said
+
+
+def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case ("systemctl", "is-active", *quiet, unit):
+            return _is_active(host, unit, is_quiet="--quiet" in quiet)
+        case ("systemctl", "show", _, *units) if all(unit.endswith(".service") for unit in units):
+            return ProcessOutput("\n".join(_systemctl_show(host, unit.removesuffix(".service")) for unit in units))
+        case ("journalctl", "--unit=pve-cluster", *_):
+            return ProcessOutput(files.journal_entries(host.clock, ("[status] notice: node has quorum",)))
+        case ("journalctl", "--unit=corosync", *_):
+            return ProcessOutput(files.journal(host.now, host.node, host.clock))
+    return None
+
+
+def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput:
+    now, node = host.now, host.node
+    runs = {"corosync": now.has_corosync(node), "corosync-qdevice": now.has_daemon(node), "pve-cluster": True}
+    dead = "failed" if unit == "corosync" and node in now.killed else "inactive"
+    word = "active" if runs.get(unit) else dead
+    return ProcessOutput("" if is_quiet else f"{word}\n", exit=0 if runs.get(unit) else 3)  # systemctl(1), EXIT STATUS
+
+
+def _systemctl_show(host: HostContext, unit: str) -> str:
+    """`systemctl show`, the properties that the bot asks for."""
+    runs = unit in {PMXCFS, *DAEMONS} or host.now.has_corosync(host.node)
+    was_killed, is_masked = host.node in host.now.killed, host.node in host.now.masked and unit == "corosync"
+    active = "active" if runs else "failed" if was_killed else "inactive"
+    result, status = ("exit-code", 1) if active == "failed" else ("success", 0)
+    load = "masked" if is_masked else "loaded"
+    return f"Result={result}\nExecMainStatus={status}\nId={unit}.service\nLoadState={load}\nActiveState={active}\n"
+
+
+def _files(host: HostContext) -> Files:
+    now, node = host.now, host.node
+    uptime_s = host.blemishes.uptime_s.get(node, DAY_S) + host.clock % DAY_S
+    return {
+        "/etc/hostname": lambda: node + "\n",
+        "/proc/sys/kernel/hostname": lambda: f"{node}.{now.layout.domain}\n",
+        "/proc/uptime": lambda: f"{uptime_s:.2f} 8123.45\n",
+        "/proc/sys/kernel/osrelease": lambda: KERNEL + "\n",
+        "/proc/sys/kernel/random/boot_id": lambda: host.boot_id + "\n",
+    }
+
+
+def _guard_commands(_host: HostContext) -> tuple[Argv, ...]:
+    asked = (("systemctl", "is-active", *quiet, unit) for unit in UNITS for quiet in ((), ("--quiet",)))
+    return (("hostname",), ("id", "-u"), *asked)
+
+
+UNITS = ("corosync", "corosync-qdevice", "pve-cluster")
+PVE, KERNEL = "9.1.4", "6.14.11-4-pve"
+COROSYNC_VERSION = "Corosync Cluster Engine, version '3.1.9'\nCopyright (c) 2006-2021 Red Hat, Inc.\n"
+ROOT_DISK = (
+    "Filesystem           1024-blocks     Used Available Capacity Mounted on\n"
+    "/dev/mapper/pve-root    98497780 18689648  74758584      20% /\n"
+)
+
+HANDLER = ReadHandler(_answer, _files, _guard_commands)

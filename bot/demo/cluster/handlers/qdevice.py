@@ -1,0 +1,185 @@
+"""`pvecm qdevice` on simulated nodes, as recorded, what is asked before and after it, and the undoing of a broken one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+
+from bot.actions.qdevice import common
+from bot.cluster.host import apt
+from bot.cluster.host.ssh_trust import LOGIN
+from bot.cluster.quorum.qdevice import NSS_DB, QdeviceStore
+from bot.cluster.quorum.qdevice_votes import RESTORE_NAME, SUSPEND_NAME
+from bot.demo.cluster.handlers import qnetd
+from bot.demo.cluster.host import Argv, HostContext, ReadHandler
+from bot.demo.cluster.model import networks, pmxcfs, votes
+from bot.demo.cluster.model.conf import SimulatedConf
+from bot.demo.cluster.model.state import ClusterState, Service
+from bot.demo.cluster.program import (
+    PACE,
+    Effect,
+    Invocation,
+    ProcessOutput,
+    Program,
+    ProgramExitError,
+    Scripts,
+    Stage,
+    single_stage,
+)
+
+SETUP_S, REMOVE_S = 11 * PACE, 4 * PACE
+ERROR_EXIT_CODE = 255
+
+
+def pvecm_qdevice(asked: Invocation) -> Program:
+    """*asked*: the words after `pvecm qdevice`."""
+    match asked.words:
+        case ("setup", address, *options):
+            force = "--force" in options
+            return Program((Stage(_validate(_setup_error(address, force=force))), Stage(_set_up(address), SETUP_S)))
+        case ("remove",):
+            return Program((Stage(_validate(_remove_error)), Stage(_remove, REMOVE_S)))
+    return single_stage(lambda now, _node, _clock: (ProcessOutput("", USAGE, ERROR_EXIT_CODE), now))
+
+
+def _validate(problem: Callable[[ClusterState, str, SimulatedConf], str]) -> Effect:
+    """What pvecm looks at before it changes anything."""
+
+    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = now.conf_of(node)
+        if conf is None:
+            raise ProgramExitError(ProcessOutput("", NO_CONF, 2))
+        off = next((name for name in conf.names if name not in now.last_seen(node)), None)
+        said = OFFLINE.format(node=off) if off else problem(now, node, conf)
+        if not said and not now.can_write(node, clock):
+            said = NOT_READY
+        if said:
+            raise ProgramExitError(ProcessOutput("", said, ERROR_EXIT_CODE))
+        return ProcessOutput(), now
+
+    return effect
+
+
+def _setup_error(address: str, *, force: bool) -> Callable[[ClusterState, str, SimulatedConf], str]:
+    def problem(now: ClusterState, node: str, conf: SimulatedConf) -> str:
+        if conf.has_qdevice:
+            return REMOVE_FIRST if force else ALREADY
+        if len(conf.members) % 2 and not force:
+            return ODD
+        if node in now.traces and not force:
+            return INITIALISED
+        return "" if networks.tcp(now, node, address, 22) == "open" else UNREACHED.format(address=address)
+
+    return problem
+
+
+def _set_up(address: str) -> Effect:
+    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = now.member_conf(node).with_qdevice(address)
+        signed = {**dict.fromkeys(now.outside.signed), conf.name: None}
+        runs = replace(
+            now,
+            outside=replace(now.outside, signed=tuple(signed)),
+            traces=now.traces - {*conf.names},
+            stopped=now.stopped - {(name, Service.QDEVICE) for name in conf.names},
+        )
+        started = "".join(STARTED.format(node=name) for name in conf.names)
+        said = ProcessOutput(f"{''.join(f'{chr(10)}INFO: {each}{chr(10)}' for each in STAGES)}{started}{RELOADED}")
+        return said, pmxcfs.write(runs, node, conf=conf)
+
+    return effect
+
+
+def _remove_error(_now: ClusterState, _node: str, conf: SimulatedConf) -> str:
+    return "" if conf.has_qdevice else NONE
+
+
+def _remove(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    conf = now.member_conf(node).without_qdevice()
+    return ProcessOutput(f"{RELOADED}\nRemoved Qdevice.\n"), pmxcfs.write(now, node, conf=conf)
+
+
+def _undo(_asked: Invocation) -> Program:
+    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        return ProcessOutput(f"pve-cluster-bot: removed {common.QDEVICE_DIR}\n"), replace(
+            now, traces=now.traces - {node}
+        )
+
+    return single_stage(effect)
+
+
+def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
+    match argv:
+        case ("ls", "-d", *paths) if argv in {QdeviceStore.ARGV, STORE}:
+            return _list_store(host, paths)
+        case ("bash", "-c", _, "trust", *names):
+            return ProcessOutput("".join(_probe_login(host, address) for address in names[::2]))
+        case (*login, at, "true") if tuple(login) == LOGIN:
+            return _log_in(host, at.removeprefix("root@"))
+    return qnetd.answer_apt_dry_run(host, argv)
+
+
+def _list_store(host: HostContext, paths: list[str]) -> ProcessOutput:
+    """/etc/pve keeps nothing of a setup here, for none breaks off half-way."""
+    found = [path for path in paths if path == NSS_DB and _has_store(host.now, host.node)]
+    missing = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in paths if path not in found)
+    return ProcessOutput("".join(f"{path}\n" for path in found), missing, 2 if missing else 0)
+
+
+def _has_store(now: ClusterState, node: str) -> bool:
+    conf = now.conf_of(node)
+    return node in now.traces or (conf is not None and conf.has_qdevice)
+
+
+def _probe_login(host: HostContext, address: str) -> str:
+    said = _log_in(host, address)
+    return f"{address} {said.exit}|{said.stderr.strip()}\n"
+
+
+def _log_in(host: HostContext, address: str) -> ProcessOutput:
+    """With root's own key: on all nodes of its ring, and on the QDevice's host, where a person has put it."""
+    if networks.tcp(host.now, host.node, address, 22) != "open":
+        return ProcessOutput("", f"ssh: connect to host {address} port 22: Connection timed out\n", 255)
+    return ProcessOutput()
+
+
+def _guard_commands(host: HostContext) -> Iterator[Argv]:
+    yield STORE
+    yield ("apt-get", "-q", "-s", "-y", *apt.INSTALL, qnetd.QDEVICE)
+    yield (*LOGIN, f"root@{host.now.layout.qnetd}", "true")
+
+
+STORE = ("ls", "-d", NSS_DB)
+STAGES = (
+    "initializing qnetd server",
+    "copying CA cert and initializing on all nodes",
+    "generating cert request",
+    "copying exported cert request to qnetd server",
+    "sign and export cluster cert",
+    "copy exported CRT",
+    "import certificate",
+    "copy and import pk12 cert to all nodes",
+    "add QDevice to cluster configuration",
+)
+STARTED = "\nINFO: start and enable corosync qdevice daemon on node '{node}'...\n"
+RELOADED = "Reloading corosync.conf...\nDone\n"
+OFFLINE = "All nodes must be online! Node {node} is offline, aborting.\n"
+ALREADY, NONE = "QDevice already configured!\n", "No QDevice configured!\n"
+REMOVE_FIRST = "Qdevice already configured, must be removed before setting up new one!\n"
+ODD = "Clusters with an odd node count are not officially supported!\n"
+INITIALISED = "QDevice certificate store already initialised, set force to delete!\n"
+UNREACHED = "command 'ssh-copy-id -i /root/.ssh/id_rsa root@{address}' failed: exit code 1\n"
+NOT_READY = "cluster not ready - no quorum?\n"
+NO_CONF = "Error: Corosync config '/etc/pve/corosync.conf' does not exist - is this node part of a cluster?\n"
+USAGE = "ERROR: no command specified\nUSAGE: pvecm qdevice <COMMAND> [ARGS] [OPTIONS]\n"
+
+SCRIPTS: Scripts = {
+    SUSPEND_NAME: lambda _asked: single_stage(
+        lambda now, node, _clock: (ProcessOutput(), votes.suspend_qdevice(now, node))
+    ),
+    RESTORE_NAME: lambda _asked: single_stage(
+        lambda now, node, _clock: (ProcessOutput(), votes.restore_qdevice(now, node))
+    ),
+    common.CLEANUP_NAME: _undo,
+}
+HANDLER = ReadHandler(_answer, guarded=_guard_commands)

@@ -1,0 +1,26 @@
+"""The script of `reset` on a simulated node, as it ends when nothing goes wrong."""
+
+from __future__ import annotations
+
+from datetime import UTC, datetime
+
+from bot.demo.cluster.model import pmxcfs
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
+
+SEPARATE_S = 2.0
+
+
+def _separate(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    made = datetime.fromtimestamp(clock, UTC).strftime("%Y%m%dT%H%M%SZ")
+    keys = len(now.pve_of(node).keys)
+    return ProcessOutput(SEPARATED.format(node=node, made=made, keys=keys)), pmxcfs.make_standalone(now, node)
+
+
+SEPARATED = (
+    "pve-cluster-bot: backup in /var/lib/pve-cluster-bot/backup-{made}\n"
+    "pve-cluster-bot: {node} stands alone; {keys} keys may log in again, and one did; "
+    "backup in /var/lib/pve-cluster-bot/backup-{made}\n"
+)
+
+SCRIPTS: Scripts = {"separate": lambda _asked: single_stage(_separate, SEPARATE_S)}

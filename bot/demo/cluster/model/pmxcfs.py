@@ -1,0 +1,62 @@
+"""/etc/pve as pmxcfs keeps it the same on all nodes of a ring. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+from operator import itemgetter
+from typing import Any
+
+from bot.demo.cluster.model.conf import SimulatedConf
+from bot.demo.cluster.model.pve import PveFilesystem
+from bot.demo.cluster.model.state import ClusterState, Service
+
+
+def write(now: ClusterState, node: str, **changed: Any) -> ClusterState:
+    """Change what `Pve` says of *node* and of all in one ring with it: who calls this has seen that it can be written.
+
+    A member that a new list no longer has keeps what it had. With a new list, corosync expects the votes of its nodes, or
+    what is the `least`.
+    """
+    old = now.pve_of(node)
+    new = replace(old, revision=old.revision + 1, **changed)
+    stay = [n for n in now.members(node) if new.conf is None or n in new.conf.names]
+    if new.conf is not None and new.conf != old.conf:
+        votes = new.conf.expected if new.conf.is_lms else sum(member.votes for member in new.conf.members)
+        listed = dict.fromkeys(stay, votes)
+        now = replace(now, suspended=tuple(entry for entry in now.suspended if entry[0] not in stay))
+        now = replace(now, forced=tuple(sorted({**dict(now.forced), **listed}.items())))
+    return _put(now, dict.fromkeys(stay, new))
+
+
+def make_standalone(now: ClusterState, node: str) -> ClusterState:
+    """Without the cluster's files: it keeps its keys, its own directory, and the cluster's root certificate."""
+    old = now.pve_of(node)
+    alone = replace(old, conf=None, nodes=(node,), revision=old.revision + 1)
+    return _put(_clear_forced_votes(now, [node]), {node: alone})
+
+
+def adopt_conf(now: ClusterState, node: str, conf: SimulatedConf) -> ClusterState:
+    """*node* starts as the member that *conf* says, with nothing else yet: that comes from the others."""
+    pve = replace(now.pve_of(node), conf=conf, revision=0)
+    runs = replace(now, stopped=now.stopped - {(node, Service.COROSYNC)}) if node not in now.masked else now
+    return _put(runs, {node: pve})
+
+
+def synchronize(now: ClusterState) -> ClusterState:
+    """Who comes back to a ring that has quorum takes over what was written meanwhile."""
+    late: dict[str, PveFilesystem] = {}
+    for ring in {now.members(node) for node in now.layout.nodes if now.is_quorate(node)}:
+        newest = max((now.pve_of(node) for node in ring), key=lambda pve: pve.revision)
+        late |= {node: newest for node in ring if now.pve_of(node) != newest}
+    return _put(now, late, changes=0) if late else now
+
+
+def _put(now: ClusterState, pve: dict[str, PveFilesystem], changes: int = 1) -> ClusterState:
+    return replace(
+        now, pve=tuple(sorted({**dict(now.pve), **pve}.items(), key=itemgetter(0))), changes=now.changes + changes
+    )
+
+
+def _clear_forced_votes(now: ClusterState, nodes: Collection[str]) -> ClusterState:
+    return replace(now, forced=tuple((node, n) for node, n in now.forced if node not in nodes))

@@ -1,0 +1,169 @@
+"""The files of one node that anybody asks for."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping, Sequence
+
+from bot.cluster.links.failover_test import MARKER
+from bot.demo.cluster.model.conf import SimulatedConf
+from bot.demo.cluster.model.state import DOWN_MS, ClusterState
+from bot.demo.cluster.output.cmap import COEFFICIENT_MS
+
+
+def corosync_conf(conf: SimulatedConf) -> str:
+    """As `pvecm create`, `add` and `qdevice setup` leave it, if nobody wrote another."""
+    if conf.text:
+        return conf.text
+    nodes = ""
+    for member in sorted(conf.members, key=lambda member: member.name):
+        rings = "".join(f"    ring{link}_addr: {address}\n" for link, address in member.addresses)
+        head = f"    name: {member.name}\n    nodeid: {member.id}\n    quorum_votes: {member.votes}\n"
+        nodes += f"  node {{\n{head}{rings}  }}\n"
+    algorithm, votes = ("lms", "") if conf.is_lms else ("ffsplit", "    votes: 1\n")
+    device = (
+        f"  device {{\n    model: net\n    net {{\n      algorithm: {algorithm}\n"
+        f"      host: {conf.qnetd}\n      tls: on\n    }}\n{votes}  }}\n"
+    )
+    token = f"  token: {conf.token_ms}\n" if conf.token_ms else ""
+    return (
+        "logging {\n  debug: off\n  to_syslog: yes\n}\n\n"
+        f"nodelist {{\n{nodes}}}\n\n"
+        f"quorum {{\n{device if conf.has_qdevice else ''}  provider: corosync_votequorum\n}}\n\n"
+        f"totem {{\n  cluster_name: {conf.name}\n  config_version: {conf.version}\n{_interfaces(conf)}"
+        "  ip_version: ipv4-6\n  link_mode: passive\n  secauth: on\n"
+        f"{token}  token_coefficient: {COEFFICIENT_MS}\n  version: 2\n}}\n\n"
+    )
+
+
+def _interfaces(conf: SimulatedConf) -> str:
+    priorities = {link: f"    knet_link_priority: {priority}\n" for link, priority in conf.priorities}
+    return "".join(f"  interface {{\n{priorities.get(link, '')}    linknumber: {link}\n  }}\n" for link in conf.links)
+
+
+def members(now: ClusterState, node: str, clock: float) -> str:
+    """/etc/pve/.members: of who stands alone, or is not yet up, only the name. Of who never came, no address (seen)."""
+    conf = now.conf_of(node)
+    if conf is None or now.is_busy(node, clock):
+        return f'{{\n"nodename": "{node}",\n"version": {0 if conf else 10 + now.changes}\n}}\n'
+    ring = now.last_seen(node)
+    rows = ",\n".join(
+        f'  "{member.name}": {{ "id": {member.id}, "online": {int(member.name in ring)}{_ip(now, conf, member.name)}}}'
+        for member in conf.members
+    )
+    return (
+        f'{{\n"nodename": "{node}",\n"version": {10 + now.changes},\n'
+        f'"cluster": {{ "name": "{conf.name}", "version": {conf.version}, "nodes": {len(conf.members)}, '
+        f'"quorate": {int(now.is_quorate(node))} }},\n"nodelist": {{\n{rows}\n  }}\n}}\n'
+    )
+
+
+def _ip(now: ClusterState, conf: SimulatedConf, name: str) -> str:
+    own = now.conf_of(name)
+    return f', "ip": "{now.layout.management(name)}"' if own is not None and own.key == conf.key else ""
+
+
+def package(name: str, version: str) -> str:
+    """What dpkg notes of an installed one."""
+    return (
+        f"Package: {name}\nStatus: install ok installed\nPriority: optional\nSection: admin\n"
+        f"Architecture: all\nVersion: {version}\n"
+    )
+
+
+def vmlist(now: ClusterState, node: str) -> str:
+    """/etc/pve/.vmlist: two virtual machines and a container a node, but for those that are empty."""
+    rows = ",\n".join(
+        f'"{id_}": {{ "node": "{owner}", "type": "{kind}", "version": 3 }}' for id_, owner, kind, _ in guests(now, node)
+    )
+    return f'{{\n"version": 3,\n"ids": {{\n{rows}}}\n\n}}\n'
+
+
+def rrd(now: ClusterState, node: str, clock: float) -> str:
+    """/etc/pve/.rrd, as far as it is about guests: those of nodes that are gone are no longer in it."""
+    ring = now.last_seen(node)
+    return "".join(
+        f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2"
+        f"{(':0' if runs else ':U') * 16}\n"
+        for id_, owner, kind, runs in guests(now, node)
+        if owner in ring
+    )
+
+
+def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
+    """The node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
+    return "".join(
+        f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
+        f"pve-storage-9.0/{name}/local:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
+        for name in sorted({node, *now.last_seen(node)})
+    )
+
+
+def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, bool]]:
+    """Number, node, kind, and whether it runs: of all that have a directory in /etc/pve/nodes there."""
+    pve = now.pve_of(seen_from)
+    homes = dict(pve.homes)
+    for number, begun in enumerate(now.layout.nodes, start=1):
+        if begun in now.layout.empty:
+            continue
+        for offset in range(now.layout.guests_per_node):
+            kind, runs = (("qemu", True), ("qemu", False), ("lxc", True))[offset % 3]
+            id_ = 100 * number + offset
+            if (node := homes.get(id_, begun)) in pve.nodes:
+                yield id_, node, kind, runs
+
+
+def journal(now: ClusterState, node: str, clock: float) -> str:
+    """`journalctl --unit=corosync --output=json`: how what is missing was lost, three hours ago, and what tests of a link left."""
+    lines = [*_loss_messages(now, node), *_membership(now, node)] if now.has_corosync(node) else STOPPED
+    return journal_entries(clock, lines) + "".join(
+        journal_entry(at_us, line) for at_us, line in _link_test_entries(now, node)
+    )
+
+
+def journal_entries(clock: float, lines: Sequence[str]) -> str:
+    """As journalctl prints *lines* of three hours ago in JSON."""
+    began_us = int((clock - 3 * 3600) * 1_000_000)
+    return "".join(journal_entry(began_us + 137_000 * number, line) for number, line in enumerate(lines))
+
+
+def journal_entry(at_us: int, line: str) -> str:
+    """One line of `journalctl --output=json`."""
+    return json.dumps({"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": f"  {line}"}) + "\n"
+
+
+def _loss_messages(now: ClusterState, node: str) -> Iterator[str]:
+    conf, ring = now.member_conf(node), now.members(node)
+    for peer in (other for other in conf.members if other.name != node):
+        for link in conf.member(node).links:
+            if not now.connected(node, peer.name, link):
+                yield f"[KNET  ] link: host: {peer.id} link: {link} is down"
+        if peer.name not in ring:
+            yield f"[KNET  ] host: host: {peer.id} has no active links"
+    if len(ring) < len(conf.members):
+        yield "[TOTEM ] Token has not been received in 2437 ms "
+        yield "[TOTEM ] A processor failed, forming new configuration."
+
+
+def _link_test_entries(now: ClusterState, node: str) -> Iterator[tuple[int, str]]:
+    """What tests of a link left in the log of each node whose link it was."""
+    for trial in now.trials if now.has_corosync(node) else ():
+        conf = now.member_conf(node)
+        peers = [one.id for one in conf.members if (one.name == trial.node) != (node == trial.node)]
+        if node == trial.node:
+            yield trial.cut_us, MARKER.format(link=trial.link, seconds=trial.seconds, peers=" ".join(map(str, peers)))
+        for peer in peers:
+            yield trial.cut_us + DOWN_MS * 1000, f"[KNET  ] link: host: {peer} link: {trial.link} is down"
+            if trial.up_us:
+                yield trial.up_us, f"[KNET  ] rx: host: {peer} link: {trial.link} is up"
+
+
+def _membership(now: ClusterState, node: str) -> Iterator[str]:
+    yield f"[TOTEM ] A new membership ({now.member_conf(node).member(node).id}.2a) was formed."
+    yield f"[QUORUM] {PRIMARY if now.is_quorate(node) else NOT_PRIMARY}"
+    yield "[MAIN  ] Completed service synchronization, ready to provide service."
+
+
+PRIMARY = "This node is within the primary component and will provide service."
+NOT_PRIMARY = "This node is within the non-primary component and will NOT provide any services."
+STOPPED = ("[CFG   ] Node was shut down by sysadmin", "[MAIN  ] Corosync Cluster Engine exiting normally")

@@ -1,0 +1,90 @@
+"""What one node says beside corosync's own tools, by topic: whoever adds one writes a file and its line in TOPICS."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.demo.cluster.handlers import (
+    acme,
+    certs,
+    cleanup,
+    conf_update,
+    corosync_service,
+    disk,
+    etc_pve,
+    guests,
+    ha,
+    ha_manager,
+    keys,
+    link_test,
+    machine,
+    network,
+    preflight,
+    qdevice,
+    sockets,
+    ssh_trust,
+)
+from bot.demo.cluster.host import Argv, Files, HostContext
+from bot.demo.cluster.program import ProcessOutput
+
+HANDLERS = (
+    machine.HANDLER,
+    etc_pve.HANDLER,
+    disk.HANDLER,
+    keys.HANDLER,
+    network.HANDLER,
+    preflight.HANDLER,
+    ssh_trust.HANDLER,
+    cleanup.HANDLER,
+    conf_update.HANDLER,
+    certs.HANDLER,
+    qdevice.HANDLER,
+    corosync_service.HANDLER,
+    sockets.HANDLER,
+    link_test.HANDLER,
+    acme.HANDLER,
+    guests.HANDLER,
+    ha.HANDLER,
+    ha_manager.HANDLER,
+)
+
+
+def answer(host: HostContext, argv: Argv) -> ProcessOutput:
+    match argv:
+        case ("cat", *paths):
+            return _cat(_files(host), paths)
+        case ("head", "-v", "-c", _, *paths):
+            return _head(_files(host), paths)
+    said = (topic.answer(host, argv) for topic in HANDLERS)
+    return next((one for one in said if one is not None), None) or _unknown(argv)
+
+
+def guard_commands(host: HostContext) -> Iterator[Argv]:
+    """What a guard may ask of the node."""
+    yield from (("cat", path) for path in {**_files(host), **dict.fromkeys(OFTEN_MISSING)})
+    for topic in HANDLERS:
+        yield from topic.guarded(host)
+
+
+def _files(host: HostContext) -> Files:
+    return {path: text for topic in HANDLERS for path, text in topic.files(host).items()}
+
+
+def _unknown(argv: Argv) -> ProcessOutput:
+    return ProcessOutput("", f"sh: 1: {argv[0] if argv else ''}: not found\n", 127)
+
+
+def _cat(known: Files, paths: list[str]) -> ProcessOutput:
+    missing = "".join(f"cat: {path}: No such file or directory\n" for path in paths if path not in known)
+    return ProcessOutput("".join(known[path]() for path in paths if path in known), missing, int(bool(missing)))
+
+
+def _head(known: Files, paths: list[str]) -> ProcessOutput:
+    shown = [f"==> {path} <==\n{known[path]()}" for path in paths if path in known]
+    missing = [
+        f"head: cannot open '{path}' for reading: No such file or directory\n" for path in paths if path not in known
+    ]
+    return ProcessOutput("\n".join(shown), "".join(missing), int(bool(missing)))
+
+
+OFTEN_MISSING = etc_pve.CONFS  # a guard is told so

@@ -1,0 +1,194 @@
+"""/sim/*: the page and scripts act as people here, with the page's token, from this machine only."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator, Awaitable, Callable
+from dataclasses import dataclass
+from hmac import compare_digest
+from typing import Any, TypeAlias
+
+from starlette.requests import Request
+from starlette.responses import JSONResponse, Response, StreamingResponse
+from starlette.routing import BaseRoute, Route
+
+from bot.demo.slack.block_actions import NoSuchElementError
+from bot.demo.slack.faults import Faults
+from bot.demo.slack.methods.files import file_json
+from bot.demo.slack.people import Object
+from bot.demo.slack.traffic_log import TrafficLog
+from bot.demo.slack.user_actions import ImpossibleActionError, UserActions, message_json, view_json
+from bot.demo.slack.workspace import Workspace
+
+LOOPBACK = {"127.0.0.1", "localhost", "[::1]"}
+IMAGE_SIGNATURES = {b"\x89PNG\r\n": "image/png", b"\xff\xd8\xff": "image/jpeg", b"GIF8": "image/gif"}
+Endpoint: TypeAlias = Callable[[Request], Awaitable[Response]]
+
+
+@dataclass(frozen=True)
+class NodeControls:
+    """The simulated nodes, from outside. *state* is shown as `cluster`; the others raise `ValueError` for nonsense."""
+
+    state: Callable[[], Object] = dict
+    power: Callable[[str, str], None] | None = None
+    link: Callable[[str, int, bool], None] | None = None
+
+
+@dataclass
+class ControlApi:
+    acts: UserActions
+    faults: Faults
+    nodes: NodeControls
+    token: str
+    wire: TrafficLog
+    commands: tuple[Object, ...] = ()
+
+    @property
+    def workspace(self) -> Workspace:
+        return self.acts.workspace
+
+    def routes(self) -> list[BaseRoute]:
+        posts: dict[str, Callable[[Object], Awaitable[Object]]] = {
+            "slash": self._slash,
+            "click": self._click,
+            "submit": lambda asked: self.acts.submit(asked["user"], asked["view_id"], asked.get("values") or {}),
+            "close": lambda asked: self.acts.close(asked["user"], asked["view_id"]),
+            "open_home": lambda asked: self.acts.open_home(asked["user"], **_wait(asked)),
+            "fault": self._fault,
+            "node": self._node,
+            "link": self._link,
+        }
+        made: list[BaseRoute] = [
+            Route(f"/sim/{name}", self._guarded(_json_endpoint(act)), methods=["POST"]) for name, act in posts.items()
+        ]
+        return [
+            *made,
+            Route("/sim/state", self._guarded(self._state), methods=["GET"]),
+            Route("/sim/wire", self._guarded(self._wire), methods=["GET"]),
+            Route("/sim/commands", self._guarded(self._commands), methods=["GET"]),
+            Route("/sim/events", self._guarded(self._events), methods=["GET"]),
+            Route("/sim/file/{id}", self._guarded(self._file), methods=["GET"]),
+        ]
+
+    def state(self) -> Object:
+        kept = self.workspace
+        return {
+            "users": [one.to_json(locale=True) | {"about": one.about} for one in kept.people.values()],
+            "channels": [
+                one.to_json() | {"name": one.name, "members": sorted(one.members)} for one in kept.channels.values()
+            ],
+            "usergroups": [
+                {"id": one.id, "handle": one.handle, "users": list(one.users)} for one in kept.groups.values()
+            ],
+            "messages": [message_json(one) for one in kept.messages],
+            "views": [view_json(one) for one in kept.views.values()],
+            "files": [
+                file_json(one) | {"channel": one.channel} for one in kept.files.values() if one.content is not None
+            ],
+            "faults": self.faults.to_json(),
+            "cluster": self.nodes.state(),
+        }
+
+    def _guarded(self, endpoint: Endpoint) -> Endpoint:
+        async def guarded(request: Request) -> Response:
+            refusal = self._refusal(request)
+            return JSONResponse({"error": refusal}, 403) if refusal else await endpoint(request)
+
+        return guarded
+
+    def _refusal(self, request: Request) -> str:
+        """Why this request is not from the page or a script of this machine; a web site elsewhere must not reach it."""
+        host = request.headers.get("host", "")
+        if host.rpartition(":")[0] not in LOOPBACK:
+            return "wrong Host"
+        if request.headers.get("origin", f"http://{host}") != f"http://{host}":
+            return "wrong Origin"
+        return "" if compare_digest(_token(request).encode(), self.token.encode()) else "wrong token"
+
+    async def _state(self, _request: Request) -> Response:
+        return JSONResponse(self.state())
+
+    async def _wire(self, request: Request) -> Response:
+        """What went over it after the entry number *since*."""
+        since = request.query_params.get("since", "")
+        return JSONResponse({"wire": self.wire.since(int(since) if since.isdecimal() else 0)})
+
+    async def _commands(self, _request: Request) -> Response:
+        return JSONResponse({"commands": self.commands})
+
+    async def _file(self, request: Request) -> Response:
+        """What was uploaded: a picture as one, all else as text."""
+        found = self.workspace.files.get(request.path_params["id"])
+        if found is None or found.content is None:
+            return JSONResponse({"error": "no such file"}, 404)
+        kind = {"X-Content-Type-Options": "nosniff", "Cache-Control": "no-store"}
+        return Response(found.content, media_type=_media_type(found.content), headers=kind)
+
+    async def _events(self, _request: Request) -> Response:
+        return StreamingResponse(self._changes(), media_type="text/event-stream", headers={"Cache-Control": "no-store"})
+
+    async def _changes(self) -> AsyncIterator[str]:
+        changes = self.workspace.changes
+        count = changes.count
+        yield "retry: 1000\n\n"
+        while not changes.closed:
+            count = await changes.since(count)
+            yield f"data: {count}\n\n"
+
+    async def _slash(self, asked: Object) -> Object:
+        return await self.acts.slash(asked["user"], asked["channel"], asked.get("text", ""), **_wait(asked))
+
+    async def _click(self, asked: Object) -> Object:
+        return await self.acts.click(asked["user"], asked, asked["action_id"], asked.get("value"), **_wait(asked))
+
+    async def _fault(self, asked: Object) -> Object:
+        self.faults.switch(asked["name"], on=bool(asked["on"]), times=int(asked.get("times", -1)))
+        self.workspace.changes.notify()
+        return {"faults": self.faults.to_json()}
+
+    async def _node(self, asked: Object) -> Object:
+        if self.nodes.power is None:
+            raise ImpossibleActionError("there are no simulated nodes here")
+        await asyncio.to_thread(self.nodes.power, asked["node"], asked["power"])
+        return self._cluster()
+
+    async def _link(self, asked: Object) -> Object:
+        if self.nodes.link is None:
+            raise ImpossibleActionError("there are no simulated nodes here")
+        await asyncio.to_thread(self.nodes.link, asked["node"], int(asked["link"]), bool(asked["up"]))
+        return self._cluster()
+
+    def _cluster(self) -> Object:
+        self.workspace.changes.notify()
+        return {"cluster": self.nodes.state()}
+
+
+def _media_type(content: bytes) -> str:
+    """By how it begins, for a name proves nothing; what is not one of these cannot be run as a page."""
+    return next(
+        (kind for start, kind in IMAGE_SIGNATURES.items() if content.startswith(start)), "text/plain; charset=utf-8"
+    )
+
+
+def _wait(asked: Object) -> dict[str, Any]:
+    return {"wait_s": float(asked["wait_s"])} if "wait_s" in asked else {}
+
+
+def _json_endpoint(act: Callable[[Object], Awaitable[Object]]) -> Endpoint:
+    async def posted(request: Request) -> Response:
+        try:
+            asked = json.loads(await request.body())
+            return JSONResponse(await act(asked))
+        except (ImpossibleActionError, NoSuchElementError) as impossible:
+            return JSONResponse({"error": str(impossible)}, 404)
+        except (KeyError, TypeError, ValueError) as wrong:
+            return JSONResponse({"error": f"not understood: {wrong}"}, 400)
+
+    return posted
+
+
+def _token(request: Request) -> str:
+    """The token that came: as a script would send it to Slack, in a header of its own, or in the address."""
+    bearer = request.headers.get("authorization", "").removeprefix("Bearer ")
+    return request.headers.get("x-sim-token") or bearer or request.query_params.get("token") or ""

@@ -1,0 +1,201 @@
+"""What people do: type a command, press something, submit or close a modal, open the Home tab."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import Any
+
+from bot.approvals.messages import INTERIM
+from bot.demo.slack import block_actions, modals, payloads, view_submission
+from bot.demo.slack.delivery import ACK_S, Ack, Delivery
+from bot.demo.slack.dispatcher import DeliveryDispatcher
+from bot.demo.slack.methods.call import App, MethodError
+from bot.demo.slack.people import SLACKBOT, Channel, Object, Person
+from bot.demo.slack.response_urls import ResponseUrls, check_message, post_reply
+from bot.demo.slack.workspace import Message, View, Workspace
+
+WAIT_S = 10.0
+SETTLE_S = 0.1  # an answer may come in several messages
+
+
+class ImpossibleActionError(Exception):
+    """Nobody could do that in Slack: there is no such person, channel, message, button."""
+
+
+@dataclass
+class UserActions:
+    workspace: Workspace
+    post: DeliveryDispatcher
+    urls: ResponseUrls
+    app: App
+
+    async def slash(self, user: str, channel: str, text: str, wait_s: float = WAIT_S) -> Object:
+        """Type the command with *text*; wait for the ack and, *wait_s* at most, for what answers it."""
+        person, where = self._person(user), self._channel(channel)
+        url = self.urls.new(person.id, where.id)
+        trigger = self.workspace.new_trigger(person.id)
+        before = self._screen(person, where)
+        payload = payloads.slash(person, where, (self.app.command, text), url, trigger)
+        ack = await self.post.send(Delivery("slash_commands", payload))
+        ack = self._take_command_ack(person, where, ack)
+        if not ack.error:
+            await self._wait_for_reply(person, where, before, wait_s)
+        return {"ack": ack_json(ack)} | self._screen_changes(person, where, before)
+
+    async def click(self, user: str, where: Object, action_id: str, value: Any, wait_s: float = WAIT_S) -> Object:
+        """Press or choose *action_id* in the message {channel, ts} or the view {view_id}."""
+        person = self._person(user)
+        if where.get("view_id"):
+            return await self._click_in_view(person, self._view(person, where["view_id"]), (action_id, value), wait_s)
+        channel = self._channel(where.get("channel"))
+        message = self.workspace.find(channel.id, str(where.get("ts")))
+        if message is None or message.ephemeral_to not in (None, person.id):
+            raise ImpossibleActionError("no such message on this person's screen")
+        action = block_actions.build_action(message.blocks, action_id, value, self.workspace.new_ts())
+        payload = payloads.click_in_message(person, channel, message, action)
+        payload["trigger_id"] = self.workspace.new_trigger(person.id)
+        payload["response_url"] = self.urls.new(person.id, channel.id, message)
+        return await self._interact(person, channel, payload, wait_s)
+
+    async def submit(self, user: str, view_id: str, values: Object) -> Object:
+        """Fill *values* in and submit; an input that Slack itself refuses never reaches the bot."""
+        person = self._person(user)
+        view = self._view(person, view_id)
+        errors = view_submission.fill(view, values)
+        if errors:
+            return {"ack": {"ok": True, "ms": 0, "errors": errors}, "errors": errors}
+        payload = payloads.submission(person, view)
+        payload["trigger_id"] = self.workspace.new_trigger(person.id, view.id)
+        ack = await self.post.send(Delivery("interactive", payload))
+        errors, failed = {}, ack.error
+        if not failed:
+            try:
+                errors = view_submission.respond(self.workspace, view, ack.body or {})
+            except MethodError as wrong:
+                failed = wrong.error
+        answer = ack_json(Ack(ack.body, failed, ack.took_s)) | ({"errors": errors} if errors else {})
+        return {"ack": answer, "errors": errors, "views": self._views(person)}
+
+    async def close(self, user: str, view_id: str) -> Object:
+        """Close a modal; the bot hears of it only if it asked to (`notify_on_close`)."""
+        person = self._person(user)
+        view = self._view(person, view_id)
+        modals.close(self.workspace, view)
+        ack = Ack()
+        if view.body.get("notify_on_close"):
+            ack = await self.post.send(Delivery("interactive", payloads.closed(person, view, cleared=False)))
+        return {"ack": ack_json(ack), "views": self._views(person)}
+
+    async def open_home(self, user: str, wait_s: float = ACK_S) -> Object:
+        """Open the App Home; what is published within *wait_s* is what they see."""
+        person = self._person(user)
+        old = modals.home(self.workspace, person.id)
+        hash_ = old.hash if old else None
+        self.post.send_event(Delivery("events_api", payloads.home_opened(person, self.workspace)))
+        await self.workspace.changes.until(lambda: _hash(modals.home(self.workspace, person.id)) != hash_, wait_s)
+        view = modals.home(self.workspace, person.id)
+        return {"ack": {"ok": True}, "view": modals.to_json(view) if view else None}
+
+    async def _click_in_view(self, person: Person, view: View, press: tuple[str, Any], wait_s: float) -> Object:
+        action = block_actions.build_action(view.body["blocks"], *press, self.workspace.new_ts())
+        block_actions.store_state(view, action)
+        payload = payloads.click_in_view(person, view, action)
+        payload["trigger_id"] = self.workspace.new_trigger(person.id, view.id)
+        return await self._interact(person, self.workspace.direct(person.id), payload, wait_s)
+
+    async def _interact(self, person: Person, channel: Channel, payload: Object, wait_s: float) -> Object:
+        before = self._screen(person, channel)
+        ack = await self.post.send(Delivery("interactive", payload))
+        if not ack.error:
+            await self._wait_for_reply(person, channel, before, wait_s)
+        return {"ack": ack_json(ack)} | self._screen_changes(person, channel, before)
+
+    def _take_command_ack(self, person: Person, channel: Channel, ack: Ack) -> Ack:
+        """Show what the ack says: a message, or why there is none."""
+        if ack.body and not ack.error:
+            try:
+                check_message(ack.body)
+                post_reply(self.workspace, person.id, channel.id, ack.body)
+            except MethodError:
+                ack = Ack(error="invalid_command_response", took_s=ack.took_s)
+        if ack.error:
+            text = f'{self.app.command} failed with the error "{ack.error}"'
+            said = Message(channel.id, self.workspace.new_ts(), SLACKBOT, text, ephemeral_to=person.id)
+            self.workspace.post(said)
+        return ack
+
+    async def _wait_for_reply(self, person: Person, channel: Channel, before: Object, wait_s: float) -> None:
+        """Wait for the first answer that is not an interim message, then until a moment passes without another."""
+        now, patience_s = before, wait_s
+        while await self._wait_for_change(person, channel, now, patience_s):
+            now, patience_s = self._screen(person, channel), SETTLE_S
+
+    async def _wait_for_change(self, person: Person, channel: Channel, from_: Object, wait_s: float) -> bool:
+        def differs() -> bool:
+            changed = {key for key, _ in self._screen(person, channel).items() ^ from_.items()}
+            return bool(changed - {one.ts for one in self.workspace.messages if is_interim(one.blocks)})
+
+        return await self.workspace.changes.until(differs, wait_s)
+
+    def _screen(self, person: Person, channel: Channel) -> Object:
+        """What is on the person's screen, threads closed, by what makes each thing new."""
+        seen = [
+            one
+            for one in self.workspace.messages
+            if one.channel == channel.id and one.ephemeral_to in (None, person.id) and not one.thread_ts
+        ]
+        messages = {one.ts: one.edited for one in seen}
+        return messages | {one.id: one.hash for one in self.workspace.views.values() if one.user == person.id}
+
+    def _screen_changes(self, person: Person, channel: Channel, before: Object) -> Object:
+        now = self._screen(person, channel)
+        fresh = {key for key, version in now.items() if before.get(key, "") != version}
+        messages = [
+            message_json(one) for one in self.workspace.messages if one.channel == channel.id and one.ts in fresh
+        ]
+        final = [one for one in messages if not is_interim(one["blocks"])]
+        return {"messages": final or messages, "removed": sorted(set(before) - set(now)), "views": self._views(person)}
+
+    def _views(self, person: Person) -> list[Object]:
+        return [view_json(one) for one in self.workspace.views.values() if one.user == person.id]
+
+    def _person(self, user: str) -> Person:
+        if user not in self.workspace.people:
+            raise ImpossibleActionError(f"no such person: {user!r}")
+        # A deactivated one too: what they sent may arrive after they were deactivated.
+        return self.workspace.people[user]
+
+    def _channel(self, channel: Any) -> Channel:
+        if channel not in self.workspace.channels:
+            raise ImpossibleActionError(f"no such channel: {channel!r}")
+        return self.workspace.channels[channel]
+
+    def _view(self, person: Person, view_id: str) -> View:
+        view = self.workspace.views.get(view_id)
+        if view is None or view.user != person.id:
+            raise ImpossibleActionError("no such view on this person's screen")
+        return view
+
+
+def is_interim(blocks: list[Object]) -> bool:
+    """Whether the bot sent this message while its command was still running."""
+    return bool(blocks) and str(blocks[-1].get("block_id")).startswith(INTERIM)
+
+
+def _hash(view: View | None) -> str | None:
+    return view.hash if view else None
+
+
+def ack_json(ack: Ack) -> Object:
+    answer: Object = {"ok": ack.error is None, "ms": round(ack.took_s * 1000)}
+    answer |= {"error": ack.error} if ack.error else {}
+    return answer | ({"body": ack.body} if ack.body else {})
+
+
+def message_json(message: Message) -> Object:
+    shown = message.to_json() | {"channel": message.channel, "blocks": message.blocks}
+    return shown | ({"ephemeral_to": message.ephemeral_to} if message.ephemeral_to else {})
+
+
+def view_json(view: View) -> Object:
+    return modals.to_json(view) | {"user": view.user, "type": view.type}

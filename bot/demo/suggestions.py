@@ -1,0 +1,24 @@
+"""What can be typed after /pve-cluster, for the page to offer while somebody types."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from bot.app.factories import base
+from bot.commands.help import with_help
+from bot.commands.usage import usage
+from bot.core.i18n import Text
+from bot.demo.slack.people import Object
+
+
+def command_suggestions() -> Iterator[Object]:
+    """Each action by its name, then each thing that it can do."""
+    for action in with_help(base.all_actions()).values():
+        if len(action.verbs) > 1:
+            yield _suggestion(action.name, action.summary)
+        for verb in action.verbs:
+            yield _suggestion(usage(action, verb), action.summary if len(action.verbs) == 1 else verb.summary)
+
+
+def _suggestion(typed: str, about: Text) -> Object:
+    return {"usage": typed, "about": {"en": about.render("en"), "fr": about.render("fr")}}

@@ -1,0 +1,192 @@
+"""A signed statement of what the whole ledger was at one moment (Ed25519 over the root of its tree). Pure."""
+
+from __future__ import annotations
+
+import binascii
+import json
+from base64 import b64decode
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, fields
+from hashlib import sha256
+
+from cryptography.exceptions import InvalidSignature
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey, Ed25519PublicKey
+from cryptography.hazmat.primitives.hashes import SHA256
+from cryptography.hazmat.primitives.kdf.hkdf import HKDF
+
+from bot.core.action import Json
+from bot.core.events import canonical
+from bot.core.i18n import Text, UserError
+from bot.core.names import Secret
+
+SIGNATURE_TAG = b"pve-audit-checkpoint/1\0"
+KEY_BYTES = 32
+
+
+@dataclass(frozen=True)
+class Checkpoint:
+    """The first *size* rows of the ledger of *deployment*. *root*, *head_hash*: hex. *number* counts checkpoints, also
+    those in which nothing was new, so that none can be left out unseen.
+    """
+
+    deployment: str
+    number: int
+    size: int
+    root: str
+    head_hash: str
+    at_us: int
+    key_id: str
+
+    @property
+    def signed_bytes(self) -> bytes:
+        """The bytes under the signature."""
+        return SIGNATURE_TAG + canonical({"v": 1, **asdict(self)}).encode()
+
+
+@dataclass(frozen=True)
+class SignedCheckpoint:
+    """*signature*: hex."""
+
+    checkpoint: Checkpoint
+    signature: str
+
+    @property
+    def document(self) -> dict[str, Json]:
+        """As it stands in anchors, exports and receipts."""
+        return {"v": 1, **asdict(self.checkpoint), "signature": self.signature}
+
+    @property
+    def line(self) -> str:
+        return canonical(self.document)
+
+
+@dataclass(frozen=True)
+class Receipt:
+    """That one row is in a signed checkpoint; with *prev_hash* and the text of the event anybody can verify it."""
+
+    seq: int
+    prev_hash: str
+    body_sha256: str
+    path: tuple[str, ...]
+    signed: SignedCheckpoint
+
+    @property
+    def bytes(self) -> int:
+        """How many bytes the proof itself has."""
+        return 32 * len(self.path)
+
+    @property
+    def document(self) -> dict[str, Json]:
+        own: dict[str, Json] = {"type": "receipt", "v": 1, "seq": self.seq, "prev_hash": self.prev_hash}
+        proof: dict[str, Json] = {"body_sha256": self.body_sha256, "path": [*self.path]}
+        return own | proof | {"checkpoint": self.signed.document}
+
+
+def parse_checkpoint(line: str) -> SignedCheckpoint:
+    """What `Signed.line` made. Raise `ValueError` if it is anything else."""
+    told = json.loads(line)
+    if not isinstance(told, dict) or told.pop("v", None) != 1:
+        raise ValueError("no checkpoint of version 1")
+    signature = told.pop("signature", None)
+    kinds = {"number": int, "size": int, "at_us": int}
+    if told.keys() != {one.name for one in fields(Checkpoint)} or not isinstance(signature, str):
+        raise ValueError("not the fields of a checkpoint")
+    if not all(type(value) is kinds.get(name, str) for name, value in told.items()):
+        raise ValueError("not the values of a checkpoint")
+    return SignedCheckpoint(Checkpoint(**told), signature)
+
+
+def key_id(public: bytes) -> str:
+    return sha256(public).hexdigest()[:16]
+
+
+@dataclass(frozen=True)
+class Signer:
+    """Holds the private key; no repr shows it. *former*: the public keys that signed before it."""
+
+    key: Ed25519PrivateKey
+    former: tuple[bytes, ...] = ()
+
+    @classmethod
+    def of(cls, secret: Secret, former: Iterable[bytes] = ()) -> Signer:
+        """Raise `Refused` unless *secret* is 32 bytes in base64 or hex, as `openssl rand -base64 32` makes them."""
+        return cls(Ed25519PrivateKey.from_private_bytes(_decode_key(secret.reveal(), NOT_A_KEY)), tuple(former))
+
+    @property
+    def public(self) -> bytes:
+        return self.key.public_key().public_bytes_raw()
+
+    @property
+    def key_id(self) -> str:
+        return key_id(self.public)
+
+    @property
+    def keyring(self) -> Keyring:
+        """Of the checkpoints that it goes on from."""
+        return Keyring.of([*self.former, self.public])
+
+    def derive_key(self, label: bytes) -> bytes:
+        """Another key, for *label* alone: nobody finds this one by it."""
+        return HKDF(SHA256(), KEY_BYTES, None, label).derive(self.key.private_bytes_raw())
+
+    def sign(self, checkpoint: Checkpoint) -> SignedCheckpoint:
+        return SignedCheckpoint(checkpoint, self.signature(checkpoint.signed_bytes))
+
+    def signature(self, words: bytes) -> str:
+        """In hex. *words* begin with a tag of their own kind, so that none is taken for another."""
+        return self.key.sign(words).hex()
+
+
+@dataclass(frozen=True)
+class Keyring:
+    """Public keys by their id: those whose signature counts."""
+
+    keys: Mapping[str, bytes]
+
+    @classmethod
+    def of(cls, publics: Iterable[bytes]) -> Keyring:
+        return cls({key_id(public): public for public in publics})
+
+    def checkpoint_error(self, signed: SignedCheckpoint) -> str | None:
+        """What is wrong with the signature, or None."""
+        try:
+            words = signed.checkpoint.signed_bytes
+        except (TypeError, ValueError):  # SQLite keeps anything in any column
+            return "signature is wrong"
+        return self.signature_error(signed.checkpoint.key_id, signed.signature, words)
+
+    def signature_error(self, key_id: str, signature: str, words: bytes) -> str | None:
+        """The same of whatever else was signed."""
+        public = self.keys.get(key_id)
+        if public is None:
+            return "signed by an unknown key"
+        try:
+            Ed25519PublicKey.from_public_bytes(public).verify(bytes.fromhex(signature), words)
+        except (InvalidSignature, ValueError, TypeError):
+            return "signature is wrong"
+        return None
+
+
+def parse_public_key(words: str) -> bytes:
+    """Of 32 bytes in base64 or hex. Raise `Refused` for anything else."""
+    return _decode_key(words, NOT_PUBLIC)
+
+
+def _decode_key(words: str, refusal: Text) -> bytes:
+    try:
+        found = bytes.fromhex(words) if len(words) == 2 * KEY_BYTES else b64decode(words, validate=True)
+    except (ValueError, binascii.Error):
+        raise UserError(refusal) from None
+    if len(found) != KEY_BYTES:
+        raise UserError(refusal)
+    return found
+
+
+NOT_A_KEY = Text(
+    en="audit.key holds no key for signing: make one with “openssl rand -base64 32”, on one line",
+    fr="audit.key ne contient pas de clé de signature : créez-en une avec « openssl rand -base64 32 », sur une ligne",
+)
+NOT_PUBLIC = Text(
+    en="that is no public key: 32 bytes in hex or base64, as “audit checkpoint” shows them",
+    fr="ce n'est pas une clé publique : 32 octets en hexadécimal ou base64, tels que « audit checkpoint » les montre",
+)

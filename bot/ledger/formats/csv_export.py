@@ -1,0 +1,54 @@
+"""Events as CSV (RFC 4180) that a spreadsheet shows and never runs."""
+
+from __future__ import annotations
+
+import csv
+from collections.abc import Iterable, Iterator
+from datetime import UTC, datetime, timedelta
+from io import StringIO
+
+from bot.core.events import canonical
+from bot.ledger.formats.record import Record
+
+COLUMNS = ("seq", "at", "kind", "actor", "cluster", "action", "request", "outcome", "detail", "hash")
+# What makes a cell a formula, also behind blanks, in the spreadsheets that people use.
+FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r", "\n", "＝", "＋", "－", "＠")
+EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+
+
+def csv_lines(records: Iterable[Record]) -> Iterator[str]:
+    """The heading, then a line for each event, each with its end (CR LF)."""
+    yield _line(COLUMNS)
+    for record in records:
+        yield _line(_cells(record))
+
+
+def _cells(record: Record) -> tuple[str, ...]:
+    words = (record.get_str(name) for name in ("kind", "actor", "cluster", "action", "request_id", "outcome"))
+    return (
+        str(record.seq),
+        _format_time(record.at_us),
+        *map(_escape_formula, words),
+        _escape_formula(canonical(record.detail)),
+        record.hash,
+    )
+
+
+def _escape_formula(cell: str) -> str:
+    """With an apostrophe before what would be a formula: https://owasp.org/www-community/attacks/CSV_Injection."""
+    # Where ; separates cells, as in a French Excel, what follows one would begin a cell; JSON reads this as the same.
+    cell = cell.replace(";", r"\u003b")
+    return f"'{cell}" if cell.lstrip(" ").startswith(FORMULA_PREFIXES) else cell
+
+
+def _line(cells: Iterable[str]) -> str:
+    line = StringIO()
+    csv.writer(line).writerow(cells)
+    return line.getvalue()
+
+
+def _format_time(at_us: int) -> str:
+    try:
+        return (EPOCH + timedelta(microseconds=at_us)).isoformat(timespec="microseconds")
+    except OverflowError:  # somebody wrote no time there
+        return str(at_us)

@@ -1,0 +1,84 @@
+"""An event as OCSF 1.8, class 6003 (API Activity): https://schema.ocsf.io/1.8.0/classes/api_activity.
+
+What the class has no attribute for (the chain, the particulars) is in `unmapped`, under the names of the ledger.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from enum import IntEnum
+
+from bot.core.action import Json
+from bot.core.events import EventType, canonical
+from bot.ledger.formats.product import NAME, VERSION
+from bot.ledger.formats.record import Record
+from bot.ledger.formats.severity import event_severity, event_status
+
+SCHEMA = "1.8.0"
+CATEGORY = 6
+CLASS = 6003
+
+
+class Activity(IntEnum):
+    CREATE = 1
+    READ = 2
+    UPDATE = 3
+    OTHER = 99
+
+
+_ACTIVITIES: Mapping[str, Activity] = {EventType.REQUEST_CREATED: Activity.CREATE, EventType.AUDIT_READ: Activity.READ}
+_UPDATES = ("request.", "vote.", "run.", "breakglass.")
+
+
+def format_ocsf(record: Record) -> str:
+    """One line. Times are milliseconds since 1970, as OCSF has them; the exact ones are in `unmapped`."""
+    return canonical({**_classification(record), **_actor(record), **_resources(record), **_context(record)})
+
+
+def _classification(record: Record) -> dict[str, Json]:
+    activity = _activity(record.get_str("kind"))
+    return {
+        "category_uid": CATEGORY,
+        "class_uid": CLASS,
+        "activity_id": int(activity),
+        "activity_name": activity.name.title() if activity is not Activity.OTHER else record.get_str("kind"),
+        "type_uid": CLASS * 100 + activity,
+        "severity_id": int(event_severity(record)),
+        "status_id": int(event_status(record)),
+        "status_detail": record.get_str("outcome") or "none",
+        "time": record.at_us // 1000,
+        "message": " ".join(filter(None, (record.get_str("actor"), record.get_str("kind"), record.get_str("action")))),
+    }
+
+
+def _activity(kind: str) -> Activity:
+    return _ACTIVITIES.get(kind, Activity.UPDATE if kind.startswith(_UPDATES) else Activity.OTHER)
+
+
+def _actor(record: Record) -> dict[str, Json]:
+    actor = record.get_str("actor")
+    place = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
+    return {"actor": {"user": {"uid": actor, "name": actor}}, "src_endpoint": {"svc_name": place}}
+
+
+def _resources(record: Record) -> dict[str, Json]:
+    cluster = record.get_str("cluster")
+    return {"resources": [{"name": cluster, "type": "cluster"}]} if cluster else {}
+
+
+def _context(record: Record) -> dict[str, Json]:
+    request = record.get_str("request_id")
+    api: dict[str, Json] = {"operation": record.get_str("action") or record.get_str("kind"), "service": {"name": NAME}}
+    asked: dict[str, Json] = {"request": {"uid": request}} if request else {}
+    chain: dict[str, Json] = {"seq": record.seq, "prev_hash": record.prev_hash, "hash": record.hash}
+    return {"api": api | asked, "metadata": _metadata(record), "unmapped": {**chain, "body": record.text}}
+
+
+def _metadata(record: Record) -> dict[str, Json]:
+    product: dict[str, Json] = {"name": NAME, "vendor_name": NAME, "version": VERSION}
+    event: dict[str, Json] = {
+        "uid": record.get_str("event_id"),
+        "sequence": record.seq,
+        "event_code": record.get_str("kind"),
+    }
+    return {"version": SCHEMA, "product": product, "log_name": "audit", **event}

@@ -1,0 +1,46 @@
+"""A syslog message (RFC 5424) around an event in any form, and its frame on a stream (RFC 5425)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from datetime import timedelta
+
+from bot.ledger.formats.csv_export import EPOCH
+from bot.ledger.formats.product import NAME, VERSION
+from bot.ledger.formats.record import Record
+from bot.ledger.formats.severity import EventSeverity, event_severity
+
+LOG_AUDIT = 13  # the facility
+_SEVERITIES: Mapping[EventSeverity, int] = {
+    EventSeverity.INFORMATIONAL: 6,
+    EventSeverity.LOW: 5,
+    EventSeverity.MEDIUM: 4,
+    EventSeverity.HIGH: 2,
+}
+BOM = "\ufeff"  # must stand before UTF-8; before ASCII it only disturbs readers of JSON
+MAX_SEQUENCE = 2**31 - 1  # sequenceId counts no further, and then from 1 again
+
+
+def format_syslog(record: Record, host: str, said: str) -> bytes:
+    """*said*: the event in one of the forms. *host*: this machine's name."""
+    priority = LOG_AUDIT * 8 + _SEVERITIES[event_severity(record)]
+    sequence = (record.seq - 1) % MAX_SEQUENCE + 1
+    data = f'[meta sequenceId="{sequence}"][origin software="{NAME}" swVersion="{VERSION}"]'
+    message = record.get_str("kind") or "unreadable"
+    return f"<{priority}>1 {_format_time(record.at_us)} {_sanitize_host(host)} {NAME} - {message} {data} {said if said.isascii() else BOM + said}".encode()
+
+
+def frame_message(message: bytes) -> bytes:
+    """With its length before it, in bytes."""
+    return b"%d %b" % (len(message), message)
+
+
+def _format_time(at_us: int) -> str:
+    try:
+        return (EPOCH + timedelta(microseconds=at_us)).strftime("%Y-%m-%dT%H:%M:%S.%fZ")
+    except (OverflowError, ValueError):
+        return "-"
+
+
+def _sanitize_host(name: str) -> str:
+    return "".join(letter for letter in name if "!" <= letter <= "~")[:255] or "-"

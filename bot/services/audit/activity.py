@@ -1,0 +1,100 @@
+"""Who did what, when: what was counted, put together as people look at it. Pure."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
+from dataclasses import dataclass
+from datetime import datetime
+
+from bot.approvals.repository import BOT
+from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.timeparse import local_time
+from bot.ledger.query import ActivityKey
+from bot.services.audit.listing import DisplayContext
+from bot.services.audit.time_buckets import TimeBuckets, format_range
+
+MAX_PEOPLE, MAX_ACTIONS = 5, 7  # each has a colour of its own, or a bar
+CountMatrix = list[list[int]]
+
+
+@dataclass(frozen=True)
+class ChartGroup:
+    """What is counted as one: *members* are people by name, or what was done."""
+
+    name: Text
+    members: frozenset[str]
+    is_rest: bool = False
+
+
+@dataclass(frozen=True)
+class Chart:
+    """*people*, *what*: the most frequent first. *by_slot*, *by_what*: in each row, how much each of the people did."""
+
+    title: Text
+    span: Text
+    people: tuple[ChartGroup, ...]
+    what: tuple[ChartGroup, ...]
+    slots: TimeBuckets
+    by_slot: CountMatrix
+    by_what: CountMatrix
+
+
+def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_us: int, last_us: int) -> Chart:
+    """*deeds*: at least one, all between *first_us* and *last_us*; of people, or of the bot alone."""
+    first = local_time(first_us, reader.zone)
+    # A clock that is put back may show less at the end than before.
+    last = max(local_time(at_us, reader.zone) for at_us in (first_us, last_us, *(deed.from_us for deed in deeds)))
+    people = _groups(_totals((reader.name(deed.actor), count) for deed, count in deeds.items()), MAX_PEOPLE)
+    slots = TimeBuckets.between(first, last)
+    what = _groups(_totals((deed.what, count) for deed, count in deeds.items()), MAX_ACTIONS)
+    person_of, what_of = _group_indexes(people), _group_indexes(what)
+    slot_of = {start: number for number, start in enumerate(slots.starts)}
+
+    def table(rows: int, row_of: Callable[[ActivityKey], int]) -> CountMatrix:
+        counts = [[0] * len(people) for _ in range(rows)]
+        for deed, count in deeds.items():
+            counts[row_of(deed)][person_of[reader.name(deed.actor)]] += count
+        return counts
+
+    by_slot = table(len(slots.starts), lambda deed: slot_of[slots.part.start_of(_local_time(deed, first, reader))])
+    by_what = table(len(what), lambda deed: what_of[deed.what])
+    return Chart(_title(deeds, people), format_range(first, last), people, what, slots, by_slot, by_what)
+
+
+def _local_time(deed: ActivityKey, first: datetime, reader: DisplayContext) -> datetime:
+    """A quarter of an hour may have begun before what is looked at."""
+    return max(first, local_time(deed.from_us, reader.zone))
+
+
+def _title(deeds: Mapping[ActivityKey, int], people: tuple[ChartGroup, ...]) -> Text:
+    events = pluralize(sum(deeds.values()), en=("event", "events"), fr=("événement", "événements"))
+    if any(deed.actor == BOT for deed in deeds):
+        return events
+    persons = sum(len(group.members) for group in people)
+    by = pluralize(persons, en=("person", "people"), fr=("personne", "personnes"))
+    return TITLE.format(events=events, people=by)
+
+
+def _totals(counts: Iterable[tuple[str, int]]) -> Counter[str]:
+    totals: Counter[str] = Counter()
+    for name, count in counts:
+        totals[name] += count
+    return totals
+
+
+def _groups(totals: Counter[str], most: int) -> tuple[ChartGroup, ...]:
+    """Each by itself; where there are more than *most*, the last ones together."""
+    names = sorted(totals, key=lambda name: (-totals[name], name))
+    single = names if len(names) <= most else names[: most - 1]
+    rest = frozenset(names[len(single) :])
+    others = (ChartGroup(OTHERS.format(count=len(rest)), rest, is_rest=True),) if rest else ()
+    return (*(ChartGroup(verbatim(name), frozenset({name})) for name in single), *others)
+
+
+def _group_indexes(groups: tuple[ChartGroup, ...]) -> dict[str, int]:
+    return {member: number for number, group in enumerate(groups) for member in group.members}
+
+
+TITLE = Text(en="{events}, {people}", fr="{events}, {people}")
+OTHERS = Text(en="{count} others", fr="{count} autres")

@@ -1,0 +1,169 @@
+"""What is typed after `audit`, as checked types."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import dataclass, field
+from difflib import get_close_matches
+from enum import StrEnum, nonmember
+from typing import Self
+
+from bot.commands.audit_filters import FILTER_ALIASES, FILTER_NAMES
+from bot.core.i18n import Text, UserError
+from bot.core.names import truncate
+
+_ID = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
+MAX_FILTER_LENGTH = 200  # of what is looked for
+
+
+class Filter(str):
+    """`name:value`, of the names in `NAMES`. Raise `Refused`, with the nearest, if *word* is none."""
+
+    SHOWN = "FILTER"
+
+    def __new__(cls, word: str) -> Self:
+        key, colon, value = word.partition(":")
+        name = FILTER_ALIASES.get(key.strip().lower(), "")
+        if not colon or not name:
+            raise UserError(_unknown_filter(word, key))
+        if not value.strip():
+            raise UserError(NO_VALUE.format(name=name))
+        if len(value) > MAX_FILTER_LENGTH:
+            raise UserError(TOO_LONG.format(name=name, most=MAX_FILTER_LENGTH))
+        return super().__new__(cls, f"{name}:{value.strip()}")
+
+    @property
+    def name(self) -> str:
+        return self.partition(":")[0]
+
+    @property
+    def value(self) -> str:
+        return self.partition(":")[2]
+
+
+class Seq(int):
+    """The number of an event. Raise `Refused` if *word* cannot be one."""
+
+    def __new__(cls, word: str) -> Self:
+        if not (word.isascii() and word.isdecimal() and 1 <= int(word[:20]) < 2**63):
+            raise UserError(NOT_A_SEQ.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
+class EventOrRequestId(str):
+    """The number of an event, or the number of a request. Raise `Refused` if *word* is neither."""
+
+    SHOWN = "SEQ|REQUEST"
+
+    def __new__(cls, word: str) -> Self:
+        if not word.isdecimal() and not _ID.fullmatch(word.lower()):
+            raise UserError((SEVERAL if ":" in word else NEITHER).format(word=truncate(word)))
+        return super().__new__(cls, Seq(word) if word.isdecimal() else word.lower())
+
+
+class Format(StrEnum):
+    """Of a file of events; only `jsonl` can be verified by anybody."""
+
+    SHOWN = nonmember("jsonl|csv|ocsf|cef")
+    JSONL = "jsonl"
+    CSV = "csv"
+    OCSF = "ocsf"
+    CEF = "cef"
+
+
+class RequestIdArg(str):
+    """The number of a request, as its card shows it. Raise `Refused` if *word* cannot be one."""
+
+    def __new__(cls, word: str) -> Self:
+        if not _ID.fullmatch(word.lower()):
+            raise UserError(NOT_A_REQUEST.format(word=truncate(word)))
+        return super().__new__(cls, word.lower())
+
+
+@dataclass(frozen=True)
+class ListArgs:
+    """*mine*: only one's own. *public*: for all in the channel. *before*, *after*: the page beyond that event."""
+
+    filters: tuple[Filter, ...] = ()
+    mine: bool = field(default=False, kw_only=True)
+    public: bool = field(default=False, kw_only=True)
+    before: Seq | None = field(default=None, kw_only=True)
+    after: Seq | None = field(default=None, kw_only=True)
+
+
+@dataclass(frozen=True)
+class ChartArgs:
+    """As `Which`, all at once."""
+
+    filters: tuple[Filter, ...] = ()
+    mine: bool = field(default=False, kw_only=True)
+    public: bool = field(default=False, kw_only=True)
+
+    @property
+    def list_args(self) -> ListArgs:
+        return ListArgs(self.filters, mine=self.mine, public=self.public)
+
+
+@dataclass(frozen=True)
+class ExportArgs(ChartArgs):
+    """As a file. *public*: into the channel."""
+
+    format: Format = field(default=Format.JSONL, kw_only=True)
+
+
+@dataclass(frozen=True)
+class ShowArgs:
+    which: EventOrRequestId
+    public: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class VerifyArgs:
+    public: bool = field(default=False, kw_only=True)
+
+
+@dataclass(frozen=True)
+class HistoryArgs:
+    id: RequestIdArg
+    public: bool = field(default=False, kw_only=True)
+
+
+def _unknown_filter(word: str, key: str) -> Text:
+    if word.isdecimal():
+        return SHOW_IT.format(word=truncate(word))
+    near = get_close_matches(key.strip().lower(), [*FILTER_ALIASES, *SUBCOMMANDS], n=1, cutoff=0.6)
+    shown = f"{near[0]}:" if near and near[0] in FILTER_ALIASES else f"audit {near[0]}" if near else ""
+    hint = (
+        DID_YOU_MEAN.format(near=shown)
+        if shown
+        else CHOICES.format(known=" ".join(f"{name}:" for name in FILTER_NAMES))
+    )
+    return NO_FILTER.format(word=truncate(word), hint=hint)
+
+
+SUBCOMMANDS = ("list", "show", "request", "verify", "chart", "export")
+NO_FILTER = Text(en="“{word}” is no filter. {hint}", fr="« {word} » n'est pas un filtre. {hint}")
+DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
+CHOICES = Text(
+    en="I know: {known} As in: audit who:alice since:yesterday",
+    fr="Je connais : {known} Par exemple : audit qui:alice depuis:hier",
+)
+SHOW_IT = Text(
+    en="“{word}” is no filter. That event: /pve-cluster audit show {word}",
+    fr="« {word} » n'est pas un filtre. Cet événement : /pve-cluster audit show {word}",
+)
+NO_VALUE = Text(en="{name}: needs a value behind it", fr="{name}: attend une valeur derrière")
+TOO_LONG = Text(en="{name}: takes {most} characters at most", fr="{name}: prend {most} caractères au plus")
+NOT_A_SEQ = Text(
+    en="“{word}” is not the number of an event: whole numbers from 1 on",
+    fr="« {word} » n'est pas le numéro d'un événement : nombres entiers à partir de 1",
+)
+NEITHER = Text(
+    en="“{word}” is neither the number of an event nor that of a request",
+    fr="« {word} » n'est ni le numéro d'un événement ni celui d'une demande",
+)
+SEVERAL = Text(
+    en="“{word}” is a filter. Those events: /pve-cluster audit {word}",
+    fr="« {word} » est un filtre. Ces événements : /pve-cluster audit {word}",
+)
+NOT_A_REQUEST = Text(en="“{word}” is not the number of a request", fr="« {word} » n'est pas le numéro d'une demande")

@@ -1,0 +1,136 @@
+"""A chart of activity as it is told: a picture, and the same in words for who does not see it. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from bot.approvals.repository import BOT
+from bot.core.action import Cell, Finding, Json, Report, Severity
+from bot.core.attachments import COMMENT, picture_attachment
+from bot.core.i18n import Language, Text, per_language
+from bot.core.names import truncate
+from bot.ledger.query import Activity, ActivityKey, AuditQuery
+from bot.services.audit.activity import Chart, ChartGroup, CountMatrix, build_chart
+from bot.services.audit.listing import NOTHING, SEARCH_LIMITED, WHAT, WHO, DisplayContext
+
+MAX_EVENTS = 20_000  # events, as for a page
+MAX_NAME_LENGTH = 18
+
+
+def chart_activity(activity: Activity, inquiry: AuditQuery, reader: DisplayContext, now_us: int) -> Chart | None:
+    """From the first moment that was asked for, or at which anything happened, to the last; None: nothing did.
+
+    What the bot did by itself is much, and follows from what people did: it is shown where there is nothing else.
+    """
+    if not activity.deeds:
+        return None
+    deeds = _user_activity(activity) or activity.deeds
+    first_us = activity.looked_back_us or inquiry.since_us or min(deeds).from_us
+    last_us = now_us if inquiry.until_us is None else min(inquiry.until_us - 1, now_us)
+    return build_chart(deeds, reader, first_us, max(first_us, last_us, max(deeds).from_us))
+
+
+def _user_activity(activity: Activity) -> dict[ActivityKey, int]:
+    return {deed: count for deed, count in activity.deeds.items() if deed.actor != BOT}
+
+
+def build_report(chart: Chart | None, activity: Activity, reader: DisplayContext) -> Report:
+    """In words."""
+    findings = tuple(_findings(activity, reader))
+    if chart is None:
+        return Report(Severity.NOTE, NOTHING, findings=findings)
+    headline = HEADLINE.format(title=chart.title, span=chart.span)
+    return Report(Severity.NOTE, headline, _pairs(chart), findings=findings, data=_data(chart))
+
+
+def _findings(activity: Activity, reader: DisplayContext) -> Iterator[Finding]:
+    if activity.looked_back_us is not None:
+        yield Finding(Severity.NOTE, SEARCH_LIMITED.format(time=reader.time(activity.looked_back_us)))
+    own = sum(count for deed, count in activity.deeds.items() if deed.actor == BOT)
+    if own and _user_activity(activity):
+        yield Finding(Severity.NOTE, WITHOUT_BOT.format(count=own))
+
+
+def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
+    """*line*: what was asked. *channel*: where all may see it, "" for who asked alone."""
+    words = [told.headline, *(PAIR.format(name=name, value=value) for name, value in told.pairs)]
+    alt = per_language(lambda language: ". ".join(word.render(language) for word in words))
+    of = per_language(lambda language: picture_spec(chart, language))
+    comment = COMMENT.format(headline=told.headline, line=line)
+    return replace(told, enclosed=picture_attachment(of, alt, comment, channel))
+
+
+def picture_spec(chart: Chart, language: Language) -> str:
+    """What `bot.connectors.charts` draws."""
+
+    def named(group: ChartGroup) -> str:
+        return truncate(group.name.render(language), MAX_NAME_LENGTH)
+
+    value: dict[str, Json] = {
+        "picture": "activity",
+        "title": chart.title.render(language),
+        "span": chart.span.render(language),
+        "people": [{"name": named(group), "is_rest": group.is_rest} for group in chart.people],
+        "when": {"labels": [name.render(language) for name in chart.slots.names], "counts": _json(chart.by_slot)},
+        "what": [
+            {"name": named(group), "counts": counts}
+            for group, counts in zip(chart.what, _json(chart.by_what), strict=True)
+        ],
+    }
+    return json.dumps(value, ensure_ascii=False)
+
+
+def _json(table: CountMatrix) -> list[Json]:
+    return [[*row] for row in table]
+
+
+def _pairs(chart: Chart) -> tuple[tuple[Text, Cell], ...]:
+    by_person = [sum(column) for column in zip(*chart.by_slot, strict=True)]
+    by_what = [sum(row) for row in chart.by_what]
+    return (
+        (WHO, _format_ranking(chart.people, by_person)),
+        (WHAT, _format_ranking(chart.what, by_what)),
+        (BUSIEST, _busiest(chart)),
+    )
+
+
+def _format_ranking(groups: Sequence[ChartGroup], counts: Sequence[int]) -> Text:
+    pairs = [*zip(groups, counts, strict=True)]
+    return per_language(lambda language: ", ".join(f"{group.name.render(language)} {count}" for group, count in pairs))
+
+
+def _busiest(chart: Chart) -> Text:
+    totals = [sum(row) for row in chart.by_slot]
+    most = max(totals)
+    return AT.format(when=chart.slots.names[totals.index(most)], count=most)
+
+
+def _data(chart: Chart) -> dict[str, Json]:
+    """The same for a program."""
+    people: list[Json] = [group.name.render("en") for group in chart.people]
+    what: list[Json] = [group.name.render("en") for group in chart.what]
+    starts: list[Json] = [start.isoformat() for start in chart.slots.starts]
+    return {
+        "people": people,
+        "what": what,
+        "from": starts,
+        "by_time": _json(chart.by_slot),
+        "by_what": _json(chart.by_what),
+    }
+
+
+HEADLINE = Text(en="{title}, {span}", fr="{title}, {span}")
+PAIR = Text(en="{name}: {value}", fr="{name} : {value}")
+BUSIEST = Text(en="Busiest", fr="Au plus fort")
+AT = Text(en="{when} ({count})", fr="{when} ({count})")
+WITHOUT_BOT = Text(
+    code="audit.bot-events-excluded",
+    en="Without what the bot did by itself ({count}): that is with who:bot",
+    fr="Sans ce que le bot a fait de lui-même ({count}) : c'est avec qui:bot",
+)
+AT_SHELL = Text(
+    en="As a picture: pve-cluster-bot audit chart --config F --to FILE",
+    fr="En image : pve-cluster-bot audit chart --config F --to FICHIER",
+)

@@ -1,0 +1,140 @@
+"""Takes events out of the ledger into files: asked for, carried out when it was confirmed, and written when they are sent."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+from bot.commands.parser import Command
+from bot.commands.result import LocalChange
+from bot.core.action import Json, Report, Severity
+from bot.core.attachments import Attachment
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.identity import Account, User
+from bot.core.plan import Plan, hash_plan
+from bot.ledger.query import AuditQuery, ReadAccess
+from bot.services.audit.args import ExportArgs, Format
+from bot.services.audit.export_plan import MAX_EVENTS, ExportFacts, format_event_count
+from bot.services.audit.listing import NOTHING
+from bot.services.audit.service import AuditService, format_command
+
+
+@dataclass(frozen=True)
+class ExportSpec:
+    """What is written. *checkpoint*: the number of the one that covers it, 0 for none."""
+
+    inquiry: AuditQuery
+    format: Format
+    checkpoint: int = 0
+
+
+ExportWriter = Callable[[ExportSpec, Path], Sequence[Path]]
+"""The files, in a folder. Raises `Refused` if they cannot be written."""
+
+
+@dataclass(frozen=True)
+class ExportService:
+    """*who_now*: who an account is, as Slack says at that moment. *sign*: a checkpoint of all there is now, and its number; None
+    where nobody signs. It raises `Refused` while nothing may be signed.
+    """
+
+    audit: AuditService
+    who_now: Callable[[Account], User]
+    write: ExportWriter
+    sign: Callable[[], int] | None = None
+
+    def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
+        """As `Audit`, and what is to be taken out."""
+        is_export = command.verb.name == "export"
+        return self._propose(command, who, channel) if is_export else self.audit.answer(command, who, channel)
+
+    def _propose(self, command: Command, who: User, channel: str | None) -> LocalChange:
+        args: ExportArgs = command.args
+        if args.public:
+            self.audit.require_channel(channel)
+        inquiry = self.audit.build_query(args.list_args, command.cluster, who)
+        now_us = self.audit.now_us()  # what is confirmed is what there was: also its confirmation is an event
+        inquiry = replace(inquiry, until_us=min(inquiry.until_us or now_us, now_us))
+        again = format_command(args.list_args, command.cluster, inquiry, "audit export")
+        self.audit.record_read(who, again, inquiry.cluster or None)
+        extent = ExportFacts(
+            events=self.audit.records.extent(inquiry, MAX_EVENTS),
+            asked=_encode_query(inquiry),
+            account=str(who.account),
+            channel=(channel or "") if args.public else "",
+            filters=again.removeprefix("audit export"),
+            is_signed=self.sign is not None,
+            closed=self.audit.forbidden_clusters(who),
+        )
+        return LocalChange(f"{again} --format {args.format.value}{' --public' * args.public}", extent)
+
+    def execute(self, plan: Plan) -> Report:
+        """Recorded and signed, if they may still read it; the files are written when they are sent."""
+        taken = plan.rests_on
+        try:
+            who, inquiry = self._reauthorize(taken)
+            count = self._count(inquiry)
+            self.audit.record(_export_event(plan, who, inquiry, count))
+            number = self.sign() if self.sign and taken["format"] == Format.JSONL else 0
+        except UserError as refused:
+            return Report(Severity.BAD, refused.text)
+        told = DONE.format(events=format_event_count(count))
+        of = verbatim(json.dumps({**taken, "checkpoint": number}))
+        comment = VERIFY.format(told=told) if number else told
+        enclosed = Attachment("export", of, comment, NOT_SENT, channel=str(taken["channel"]))
+        return Report(Severity.GOOD, told, enclosed=enclosed)
+
+    def _count(self, inquiry: AuditQuery) -> int:
+        """Raise `Refused` if there is nothing that they may read now."""
+        count = self.audit.records.extent(inquiry, MAX_EVENTS)
+        if not count:
+            raise UserError(NOTHING)
+        return count
+
+    def write_files(self, of: str, folder: Path) -> Sequence[Path]:
+        """Raise `Refused` if they may not read it any more, or if it cannot be written."""
+        taken = json.loads(of)
+        _, inquiry = self._reauthorize(taken)
+        return self.write(ExportSpec(inquiry, Format(taken["format"]), taken["checkpoint"]), folder)
+
+    def _reauthorize(self, taken: Mapping[str, Any]) -> tuple[User, AuditQuery]:
+        """Who asked, and what they wanted, as far as they may read now."""
+        team, _, user = taken["account"].partition("/")
+        who = self.who_now(Account(team, user))
+        return who, _decode_query(taken["asked"], self.audit.access_for(who))
+
+
+def _export_event(plan: Plan, who: User, inquiry: AuditQuery, count: int) -> Event:
+    detail: dict[str, Json] = {"what": plan.line, "name": who.name, "via": "slack", "plan_hash": hash_plan(plan.text)}
+    detail |= {"events": count, "format": plan.rests_on["format"], "channel": plan.rests_on["channel"]}
+    return Event(
+        EventType.AUDIT_EXPORTED, str(who.account), inquiry.cluster or None, "audit", outcome="exported", detail=detail
+    )
+
+
+def _encode_query(inquiry: AuditQuery) -> dict[str, Json]:
+    """Without how far they may read, which is asked again."""
+    values = {name: value for name, value in vars(inquiry).items() if name != "reach"}
+    return {name: [*sorted(value)] if isinstance(value, frozenset) else value for name, value in values.items()}
+
+
+def _decode_query(plain: Mapping[str, Any], reach: ReadAccess) -> AuditQuery:
+    values: dict[str, Any] = {
+        name: frozenset(value) if isinstance(value, list) else value for name, value in plain.items()
+    }
+    return AuditQuery(**values, reach=reach)
+
+
+DONE = Text(en="{events} of the ledger", fr="{events} du registre")
+VERIFY = Text(
+    en="{told}. To verify them, anywhere: `python3 -I verify_audit.py FILE`",
+    fr="{told}. Pour les vérifier, n'importe où : `python3 -I verify_audit.py FICHIER`",
+)
+NOT_SENT = Text(
+    en="The file with events of the ledger could not be sent: {why}. On the bot's server: `pve-cluster-bot audit export`",
+    fr="Le fichier d'événements du registre n'a pas pu être envoyé : {why}. Sur le serveur du bot : `pve-cluster-bot audit export`",
+)

@@ -1,0 +1,224 @@
+"""From the filters that somebody typed to what is asked of the ledger, or why that makes no sense."""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from difflib import get_close_matches
+from typing import Protocol
+
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName, NodeName, truncate
+from bot.core.timeparse import Calendar, fold, parse_time_range
+from bot.ledger.query import AuditQuery, ReadAccess, Scope
+from bot.services.audit.args import Filter, ListArgs, RequestIdArg
+
+
+class FilterValues(Protocol):
+    """What filters may name. Asked only for what is named."""
+
+    def people(self) -> Mapping[str, frozenset[str]]:
+        """The accounts of everybody who ever did something or is configured, by their names and by the accounts."""
+
+    def actions(self) -> Collection[str]: ...
+    def clusters(self) -> Collection[str]: ...
+    def outcomes(self) -> Collection[str]: ...
+
+
+@dataclass(frozen=True)
+class Caller:
+    """Who asks: their own accounts, how far they may read, and the calendar they live by."""
+
+    scope: Scope
+    accounts: frozenset[str]
+    reach: ReadAccess
+    calendar: Calendar
+
+
+def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory: FilterValues) -> AuditQuery:
+    """Raise `Refused`, with the nearest that there is, for what is unknown, cannot be, or contradicts itself."""
+    _require_once(which.filters)
+    given = {one.name: one.value for one in which.filters}
+    if cluster is not None:
+        _require_same(given.get("cluster"), cluster)
+        given["cluster"] = cluster
+    since_us, until_us = _window(given, asker.calendar)
+    inquiry = AuditQuery(
+        actors=_actors(given.get("who"), asker, memory),
+        outcomes=_outcomes(given.get("outcome"), memory),
+        cluster=_cluster(given.get("cluster"), asker, memory),
+        node=NodeName(given["node"]) if "node" in given else "",
+        request=RequestIdArg(given["request"]) if "request" in given else "",
+        text=given.get("text", ""),
+        reach=asker.reach,
+        since_us=since_us,
+        until_us=until_us,
+    )
+    inquiry = _filter_by_type(inquiry, given.get("what"), memory)
+    return _only_own(inquiry, asker) if which.mine else inquiry
+
+
+def _require_once(filters: Sequence[Filter]) -> None:
+    twice = [name for name, count in Counter(one.name for one in filters).items() if count > 1]
+    if twice:
+        raise UserError(DUPLICATE_FILTER.format(name=twice[0]))
+
+
+def _require_same(named: str | None, option: str) -> None:
+    if named is not None and named != option:
+        raise UserError(DUPLICATE_FILTER.format(name="cluster"))
+
+
+def _only_own(inquiry: AuditQuery, asker: Caller) -> AuditQuery:
+    if inquiry.actors and not inquiry.actors <= asker.accounts:
+        raise UserError(MINE_AND_OTHER)
+    return replace(inquiry, actors=asker.accounts)
+
+
+def _actors(word: str | None, asker: Caller, memory: FilterValues) -> frozenset[str]:
+    if word is None:
+        return frozenset()
+    name = fold(word).removeprefix("@")
+    if name in OWN:
+        return asker.accounts
+    people = {fold(one): accounts for one, accounts in memory.people().items()}
+    found = people.get(name) or _by_user(name, people)
+    if asker.scope is Scope.OWN and not (found and found <= asker.accounts):
+        raise UserError(ONLY_YOURS)
+    if not found:
+        raise UserError(_unknown(NO_PERSON, word, name, (one for one in people if "/" not in one)))
+    return found
+
+
+def _by_user(name: str, people: Mapping[str, frozenset[str]]) -> frozenset[str]:
+    """By the account's own number, as `U0BOB`, without its workspace."""
+    return frozenset(account for one in people.values() for account in one if fold(account).endswith(f"/{name}"))
+
+
+def _outcomes(word: str | None, memory: FilterValues) -> frozenset[str]:
+    if word is None:
+        return frozenset()
+    name = OUTCOMES.get(fold(word), fold(word).replace(" ", "_"))
+    known = memory.outcomes()
+    if name not in known:
+        raise UserError(_unknown(NO_OUTCOME, word, name, known, lists=True))
+    return frozenset({name})
+
+
+def _cluster(word: str | None, asker: Caller, memory: FilterValues) -> str:
+    if word is None:
+        return ""
+    name, known = ClusterName(word), memory.clusters()
+    if name not in known:
+        open_ = sorted(set(known) - asker.reach.but)
+        raise UserError(_unknown(NO_CLUSTER, word, name, open_, lists=True))
+    return name
+
+
+def _filter_by_type(inquiry: AuditQuery, word: str | None, memory: FilterValues) -> AuditQuery:
+    """A kind of event, all kinds that begin so, or an action."""
+    if word is None:
+        return inquiry
+    name = WHAT.get(fold(word), fold(word))
+    stem = name.removesuffix("s")
+    kinds = frozenset(str(kind) for kind in EventType if name == kind or kind.partition(".")[0] in {name, stem})
+    actions = frozenset({name} & set(memory.actions()))
+    if not kinds and not actions:
+        known = [*memory.actions(), *EventType, *dict.fromkeys(kind.partition(".")[0] for kind in EventType)]
+        raise UserError(_unknown(NO_KIND, word, name, known))
+    return replace(inquiry, kinds=kinds, actions=actions)
+
+
+def _window(given: Mapping[str, str], calendar: Calendar) -> tuple[int | None, int | None]:
+    since_us = parse_time_range(given["since"], calendar).start_us if "since" in given else None
+    until_us = parse_time_range(given["until"], calendar).end_us if "until" in given else None
+    if since_us is not None and since_us > calendar.to_us(calendar.now):
+        raise UserError(NOT_YET.format(word=truncate(given["since"])))
+    if since_us is not None and until_us is not None and since_us >= until_us:
+        raise UserError(REVERSED_RANGE.format(since=truncate(given["since"]), until=truncate(given["until"])))
+    return since_us, until_us
+
+
+def _unknown(text: Text, word: str, name: str, known: Iterable[str], *, lists: bool = False) -> Text:
+    names = list(dict.fromkeys(known))
+    near = get_close_matches(name, names, n=1, cutoff=0.5)
+    hint = (
+        DID_YOU_MEAN.format(near=near[0])
+        if near
+        else CHOICES.format(known=", ".join(names))
+        if lists and names
+        else NONE
+    )
+    return text.format(word=truncate(word), hint=hint)
+
+
+OWN = frozenset({"me", "moi", "mine", "myself"})
+WHAT: Mapping[str, str] = {
+    "commande": "command",
+    "commandes": "command",
+    "demande": "request",
+    "demandes": "request",
+    "execution": "run",
+    "executions": "run",
+    "vote": "vote",
+    "politique": "policy",
+    "registre": "ledger",
+    "lecture": "audit.read",
+    "lectures": "audit.read",
+}
+OUTCOMES: Mapping[str, str] = {
+    "ok": "good",
+    "bon": "good",
+    "mauvais": "bad",
+    "avertissement": "warning",
+    "refuse": "refused",
+    "rejete": "denied",
+    "approuve": "approved",
+    "annule": "cancelled",
+    "expire": "expired",
+    "echec": "failed",
+    "echoue": "failed",
+    "reussi": "succeeded",
+    "fait": "done",
+    "inconnu": "unknown",
+    "arrete": "aborted",
+    "depasse": "superseded",
+    "tranche": "reconciled",
+}
+DID_YOU_MEAN = Text(en="Did you mean “{near}”?", fr="Vouliez-vous dire « {near} » ?")
+CHOICES = Text(en="I know: {known}", fr="Je connais : {known}")
+NONE = Text(en="Without that filter everything is shown", fr="Sans ce filtre, tout est affiché")
+DUPLICATE_FILTER = Text(en="{name}: is given twice: keep one", fr="{name}: est donné deux fois : n'en gardez qu'un")
+MINE_AND_OTHER = Text(
+    en="--mine are your own, and who: names somebody else: keep one of them",
+    fr="--mine, ce sont les vôtres, et who: nomme quelqu'un d'autre : gardez l'un des deux",
+)
+ONLY_YOURS = Text(
+    en="You may read your own events only: leave who: out. What your groups may read is in [audit.reading] of the configuration",
+    fr="Vous ne pouvez lire que vos propres événements : retirez who:. Ce que lisent vos groupes est dans [audit.reading] de la "
+    "configuration",
+)
+NO_PERSON = Text(
+    en="Nobody called “{word}” has ever done anything here. {hint}",
+    fr="Personne du nom de « {word} » n'a jamais rien fait ici. {hint}",
+)
+NO_OUTCOME = Text(
+    en="Nothing ever ended with “{word}”. {hint}", fr="Rien ne s'est jamais terminé par « {word} ». {hint}"
+)
+NO_CLUSTER = Text(
+    en="There is and was no cluster “{word}”. {hint}", fr="Il n'y a ni n'y eut de cluster « {word} ». {hint}"
+)
+NO_KIND = Text(
+    en="“{word}” is neither an action nor a kind of event. {hint}",
+    fr="« {word} » n'est ni une action ni une sorte d'événement. {hint}",
+)
+NOT_YET = Text(
+    en="“{word}” is still to come: nothing has happened since then",
+    fr="« {word} » est encore à venir : rien ne s'est passé depuis",
+)
+REVERSED_RANGE = Text(
+    en="since:{since} is not before until:{until}: swap them, or leave one out",
+    fr="since:{since} n'est pas avant until:{until} : échangez-les, ou retirez l'un des deux",
+)

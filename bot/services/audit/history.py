@@ -1,0 +1,318 @@
+"""MERGED
+
+Each event of a request's story as a sentence, as the minutes of a meeting have it. Pure.
+
+A request from its beginning, as minutes: who was there, what was said and done, at what time. Pure.
+"""
+
+from __future__ import annotations
+
+import shlex
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import replace
+
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.repository import BOT
+from bot.core.action import Cell, Finding, Json, Report, Severity
+from bot.core.events import EventType
+from bot.core.i18n import Text, verbatim
+from bot.core.names import truncate
+from bot.core.plan import Plan, parse_plan
+from bot.ledger.query import Entry
+from bot.services.audit.listing import (
+    ALTERED,
+    CLUSTER,
+    MAX_DETAIL_LENGTH,
+    DisplayContext,
+    event_data,
+    has_output,
+    zone_name,
+)
+
+MAX_TEXT_LENGTH = 600  # of one quotation; all of it is in the event
+
+
+def describe_event(entry: Entry, reader: DisplayContext) -> Text:
+    """What happened, who did it, and in their words why."""
+    made = SENTENCES.get(entry.kind)
+    told = made(entry) if made else OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
+    who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry.actor))
+    return _with_actor(told, who)
+
+
+def _with_actor(told: Text, who: Text) -> Text:
+    """Also in the sentence that this one continues."""
+    values = {name: _with_actor(one, who) if isinstance(one, Text) else one for name, one in told.values.items()}
+    return replace(told, values={**values, "who": who})
+
+
+def _created(entry: Entry) -> Text:
+    return _with_reason(CREATED, entry, "reason")
+
+
+def _voted(entry: Entry) -> Text:
+    told = VOTED.get(entry.outcome or "", VOTED_OTHERWISE).format(via=_via(entry))
+    typed, statement = _detail_text(entry, "typed"), _detail_text(entry, "statement")
+    told = TYPING.format(told=told, typed=typed) if typed else told
+    return SAYING.format(told=told, statement=statement) if statement else told
+
+
+def _not_counted(entry: Entry) -> Text:
+    deed = INTERACTION_LABELS.get(str(entry.detail.get("deed")), SOMETHING)
+    return NOT_COUNTED.format(deed=deed, via=_via(entry), why=_detail_text(entry, "why"))
+
+
+def _started(entry: Entry) -> Text:
+    argv = entry.detail.get("argv")
+    command = shlex.join(map(str, argv)) if isinstance(argv, list) else ""
+    return STARTED.format(
+        step=_detail_number(entry, "step") + 1,
+        node=_detail_text(entry, "node"),
+        command=truncate(command, MAX_TEXT_LENGTH),
+    )
+
+
+def _finished(entry: Entry) -> Text:
+    step, node = _detail_number(entry, "step") + 1, _detail_text(entry, "node")
+    told = ENDED.get(entry.outcome or "", ENDED_OTHERWISE).format(step=step, node=node, outcome=entry.outcome or "")
+    if entry.detail.get("exit") is None:
+        return told
+    took = format_elapsed(_detail_number(entry, "took_us"))
+    return WITH_EXIT.format(told=told, exit=entry.detail["exit"], took=took)
+
+
+def _template(text: Text, key: str = "why") -> Callable[[Entry], Text]:
+    return lambda entry: _with_reason(text, entry, key)
+
+
+def _with_reason(told: Text, entry: Entry, key: str) -> Text:
+    why = _detail_text(entry, key)
+    return BECAUSE.format(told=told, why=why) if why else told
+
+
+def _detail_text(entry: Entry, key: str) -> str:
+    value = entry.detail.get(key)
+    return truncate(str(value), MAX_TEXT_LENGTH) if value else ""
+
+
+def _detail_number(entry: Entry, key: str) -> int:
+    value = entry.detail.get(key)
+    return value if isinstance(value, int) else 0
+
+
+def _via(entry: Entry) -> Text:
+    return VIAS.get(str(entry.detail.get("via")), verbatim(""))
+
+
+def format_elapsed(took_us: int) -> Text:
+    """As long as somebody would say it: to the tenth of a second below a minute, else in minutes."""
+    tenths = max(0, took_us) // 100_000
+    if tenths < 600:
+        return SECONDS.format(seconds=tenths / 10)
+    minutes, rest = divmod(tenths // 10, 60)
+    hours, minutes = divmod(minutes, 60)
+    return HOURS.format(hours=hours, minutes=minutes) if hours else MINUTES.format(minutes=minutes, seconds=rest)
+
+
+THE_BOT = Text(en="The bot", fr="Le bot")
+SECONDS = Text(en="{seconds} s", fr="{seconds} s")
+MINUTES = Text(en="{minutes} min {seconds} s", fr="{minutes} min {seconds} s")
+HOURS = Text(en="{hours} h {minutes} min", fr="{hours} h {minutes} min")
+OTHER = Text(en="{who}: {kind} ({outcome})", fr="{who} : {kind} ({outcome})")
+BECAUSE = Text(en="{told}: “{why}”", fr="{told} : « {why} »")
+CREATED = Text(en="{who} asked for it", fr="{who} en fait la demande")
+VOTED: Mapping[str, Text] = {
+    "approve": Text(en="{who} approved it{via}", fr="{who} l'approuve{via}"),
+    "did": Text(en="{who} said that it was done{via}", fr="{who} déclare que ce fut fait{via}"),
+    "did_not": Text(en="{who} said that it was not done{via}", fr="{who} déclare que ce ne fut pas fait{via}"),
+}
+VOTED_OTHERWISE = Text(en="{who} voted{via}", fr="{who} vote{via}")
+TYPING = Text(en="{told}, typing “{typed}”", fr="{told}, en tapant « {typed} »")
+SAYING = Text(en="{told}, and said: “{statement}”", fr="{told}, et déclare : « {statement} »")
+INTERACTION_LABELS: Mapping[str, Text] = {
+    "approve": Text(en="approve it", fr="l'approuver"),
+    "deny": Text(en="deny it", fr="la rejeter"),
+    "cancel": Text(en="take it back", fr="la retirer"),
+    "stop": Text(en="stop it", fr="l'arrêter"),
+    "explain": Text(en="say why", fr="dire pourquoi"),
+    "break_glass": Text(en="run it alone", fr="l'exécuter seul"),
+    "review": Text(en="review it", fr="la revoir"),
+    "did": Text(en="say that it was done", fr="dire que ce fut fait"),
+    "did_not": Text(en="say that it was not done", fr="dire que ce ne fut pas fait"),
+}
+SOMETHING = Text(en="act on it", fr="agir dessus")
+NOT_COUNTED = Text(
+    en="{who} wanted to {deed}{via}, and could not: “{why}”", fr="{who} veut {deed}{via}, sans pouvoir : « {why} »"
+)
+STARTED = Text(en="Step {step} was sent to {node}: {command}", fr="L'étape {step} part vers {node} : {command}")
+ENDED: Mapping[str, Text] = {
+    "done": Text(en="Step {step} was done on {node}", fr="L'étape {step} est faite sur {node}"),
+    "failed": Text(en="Step {step} failed on {node}", fr="L'étape {step} échoue sur {node}"),
+    "refused": Text(
+        en="Step {step} did not run on {node}: its guard saw other facts",
+        fr="L'étape {step} n'est pas exécutée sur {node} : sa garde y voit d'autres faits",
+    ),
+    "never": Text(
+        en="Step {step} never ran on {node}, and cannot any more",
+        fr="L'étape {step} n'a jamais tourné sur {node}, et ne le peut plus",
+    ),
+    "unknown": Text(
+        en="What became of step {step} on {node}, nobody can tell",
+        fr="Ce qu'il est advenu de l'étape {step} sur {node}, personne ne peut le dire",
+    ),
+}
+ENDED_OTHERWISE = Text(
+    en="Step {step} ended on {node}: {outcome}", fr="L'étape {step} se termine sur {node} : {outcome}"
+)
+WITH_EXIT = Text(en="{told} (exit {exit}, after {took})", fr="{told} (code {exit}, après {took})")
+VIAS: Mapping[str, Text] = {
+    "button": Text(en=" on the card", fr=" sur la carte"),
+    "modal": Text(en=" in the form", fr=" dans le formulaire"),
+    "slash": Text(en=" by a command", fr=" par une commande"),
+    "cli": Text(en=" at the server's shell", fr=" depuis le shell du serveur"),
+}
+SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
+    EventType.REQUEST_CREATED: _created,
+    EventType.VOTE_RECORDED: _voted,
+    EventType.VOTE_REFUSED: _not_counted,
+    EventType.RUN_STARTED: _started,
+    EventType.RUN_FINISHED: _finished,
+    EventType.REQUEST_APPROVED: _template(Text(en="With that it was approved", fr="Avec cela, elle est approuvée")),
+    EventType.REQUEST_DENIED: _template(Text(en="{who} ended it: denied", fr="{who} y met fin : rejetée")),
+    EventType.REQUEST_EXPLAINED: _template(Text(en="{who} gave the reason", fr="{who} en donne la raison"), "reason"),
+    EventType.REQUEST_CANCELLED: _template(Text(en="{who} took it back", fr="{who} la retire")),
+    EventType.REQUEST_EXPIRED: _template(Text(en="Its time was over", fr="Son délai est passé")),
+    EventType.REQUEST_SUPERSEDED: _template(
+        Text(en="It was overtaken by other facts", fr="Elle est dépassée par les faits")
+    ),
+    EventType.REQUEST_REMINDED: _template(
+        Text(en="{who} reminded those who can approve", fr="{who} relance ceux qui peuvent approuver")
+    ),
+    EventType.REQUEST_ESCALATED: _template(
+        Text(en="{who} told further people of it", fr="{who} en avertit d'autres personnes")
+    ),
+    EventType.RUN_CLAIMED: _template(
+        Text(en="{who} looked at all facts again and began", fr="{who} revoit tous les faits et commence")
+    ),
+    EventType.RUN_STOPPING: _template(
+        Text(en="{who} said stop while it ran", fr="{who} demande l'arrêt en cours"), "reason"
+    ),
+    EventType.RUN_SUCCEEDED: _template(Text(en="All of it was done", fr="Tout est fait")),
+    EventType.RUN_FAILED: _template(Text(en="It failed", fr="Elle échoue")),
+    EventType.RUN_ABORTED: _template(Text(en="It was stopped on the way", fr="Elle est arrêtée en route")),
+    EventType.RUN_INDETERMINATE: _template(
+        Text(en="Nobody could tell what became of it", fr="Personne ne peut dire ce qu'il en est advenu")
+    ),
+    EventType.RUN_RECONCILED: _template(
+        Text(en="With that it was settled by people", fr="Avec cela, elle est tranchée par des personnes")
+    ),
+    EventType.RUN_UNDONE: _template(
+        Text(en="{who} looked later, and it did not hold", fr="{who} regarde plus tard, et cela n'a pas tenu"), "seen"
+    ),
+    EventType.RUN_REMINDED: _template(
+        Text(en="{who} saw that it still lasts, and said so", fr="{who} voit que cela dure encore, et le rappelle"),
+        "seen",
+    ),
+    EventType.RUN_OVER: _template(Text(en="{who} saw that it was over", fr="{who} voit que c'est terminé"), "seen"),
+    EventType.OUTPUT_ERASED: _template(
+        Text(en="{who} erased what its steps had printed", fr="{who} efface ce que ses étapes avaient affiché")
+    ),
+    EventType.BREAKGLASS_OPENED: _template(
+        Text(en="{who} broke the glass and ran it alone", fr="{who} brise la glace et l'exécute seul"), "reason"
+    ),
+    EventType.BREAKGLASS_REVIEWED: _template(
+        Text(en="{who} reviewed that the glass was broken", fr="{who} revoit ce bris de glace"), "reason"
+    ),
+}
+
+
+def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
+    """*story*: all its events, in order, at least one. *problems*: of those that are not as they were written."""
+    reader = replace(reader, names={**reader.names, **_recorded_names(story)})
+    plan = _plan(story)
+    altered = tuple(
+        Finding(Severity.BAD, ALTERED.format(seq=seq, problem=problem)) for seq, problem in problems.items()
+    )
+    return Report(
+        Severity.BAD if altered else Severity.NOTE,
+        HEADLINE.format(id=request, words=plan.words) if plan else OF.format(id=request),
+        (*_summary_fields(story, plan, reader), *_timeline(story, reader)),
+        findings=altered,
+        next=(EACH.format(id=request), *_output_hints(story)),
+        data={"request": request, "events": _events(story), "problems": {str(k): v for k, v in problems.items()}},
+    )
+
+
+def _output_hints(story: Sequence[Entry]) -> list[Text]:
+    """Where to read what its steps printed."""
+    seqs = [str(entry.seq) for entry in story if has_output(entry)]
+    return [SEE_OUTPUT.format(seqs=truncate(", ".join(seqs), MAX_DETAIL_LENGTH))] if seqs else []
+
+
+def _events(story: Sequence[Entry]) -> list[Json]:
+    return [event_data(entry) for entry in story]
+
+
+def _summary_fields(story: Sequence[Entry], plan: Plan | None, reader: DisplayContext) -> list[tuple[Text, Cell]]:
+    first, last = story[0], story[-1]
+    people = dict.fromkeys(reader.name(entry.actor) for entry in story if entry.actor != BOT)
+    ticket = first.detail.get("ticket")
+    pairs: list[tuple[Text, Cell]] = [(CLUSTER, first.cluster)] if first.cluster else []
+    pairs += [(PARTICIPANTS, ", ".join(people))] if people else []
+    pairs += [(COMMAND, plan.line)] if plan else []
+    pairs += [(TICKET, str(ticket))] if ticket else []
+    span = BEGAN_ENDED.format(
+        begun=reader.time(first.at_us), took=format_elapsed(last.at_us - first.at_us), zone=zone_name(reader.zone)
+    )
+    pairs += [(BEGUN, span)]
+    ended = next((entry.outcome for entry in reversed(story) if entry.outcome in STATE_LABELS), None)
+    return pairs + ([(OUTCOME, _state(ended))] if ended else [])
+
+
+def _state(word: str) -> Text:
+    return next(text for state, text in STATE_LABELS.items() if state == word)
+
+
+def _timeline(story: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
+    """The day only where it changes."""
+    found: list[tuple[Text, Cell]] = []
+    day = ""
+    for entry in story:
+        date, _, time = reader.time(entry.at_us).partition(" ")
+        found.append(
+            (verbatim(time if date == day and time else f"{date} {time}".strip()), describe_event(entry, reader))
+        )
+        day = date
+    return found
+
+
+def _recorded_names(story: Sequence[Entry]) -> dict[str, str]:
+    """As people were called at that time."""
+    said = {entry.actor: entry.detail.get("name") for entry in story}
+    return {actor: name for actor, name in said.items() if isinstance(name, str) and name}
+
+
+def _plan(story: Sequence[Entry]) -> Plan | None:
+    created = next((entry for entry in story if entry.kind == EventType.REQUEST_CREATED), None)
+    try:
+        return parse_plan(str(created.detail.get("plan"))) if created else None
+    except (ValueError, TypeError, LookupError, AttributeError):  # another version's, or somebody wrote it by hand
+        return None
+
+
+HEADLINE = Text(en="Minutes of request {id}: {words}", fr="Procès-verbal de la demande {id} : {words}")
+OF = Text(en="Minutes of request {id}", fr="Procès-verbal de la demande {id}")
+PARTICIPANTS = Text(en="Present", fr="Présents")
+COMMAND = Text(en="Command", fr="Commande")
+TICKET = Text(en="Ticket", fr="Ticket")
+BEGUN = Text(en="Begun", fr="Début")
+BEGAN_ENDED = Text(en="{begun} ({zone}), over after {took}", fr="{begun} ({zone}), durée {took}")
+OUTCOME = Text(en="Outcome", fr="Issue")
+SEE_OUTPUT = Text(
+    en="What a step printed: /pve-cluster audit show NO., with one of these numbers: {seqs}",
+    fr="Ce qu'une étape a affiché : /pve-cluster audit show N°, avec l'un de ces numéros : {seqs}",
+)
+EACH = Text(
+    en="Each event of it: /pve-cluster audit request:{id}",
+    fr="Chacun de ses événements : /pve-cluster audit demande:{id}",
+)

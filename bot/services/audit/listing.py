@@ -1,0 +1,229 @@
+"""MERGED
+
+What a reader needs of an event beside its kind: the command and its end, the words of people, why. Pure.
+
+A page of the ledger, and one event of it, as they are told. Pure.
+"""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass, replace
+from datetime import tzinfo
+
+from bot.core.action import Cell, CodeBlock, Finding, Json, Report, Severity, Table
+from bot.core.attachments import NavButton
+from bot.core.i18n import Text, verbatim
+from bot.core.names import ClusterName, truncate
+from bot.core.timeparse import local_time
+from bot.ledger.labels import EVENT_DESCRIPTIONS
+from bot.ledger.query import Entry, Page
+
+
+def summarize_detail(entry: Entry, longest: int) -> str:
+    detail = entry.detail
+    argv = detail.get("argv")
+    ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
+    ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
+    words = [str(detail[key]) for key in ("line", "deed", "what", "statement", "why", "seen") if detail.get(key)]
+    return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
+
+
+MAX_COUNT = 1000
+MAX_DETAIL_LENGTH = 120
+MAX_OUTPUT_LENGTH = 2_000
+
+
+@dataclass(frozen=True)
+class DisplayContext:
+    """*zone* None: that of this machine. *names*: of the accounts."""
+
+    zone: tzinfo | None
+    names: Mapping[str, str]
+
+    def time(self, at_us: int) -> str:
+        try:
+            return local_time(at_us, self.zone).strftime("%Y-%m-%d %H:%M:%S")
+        except (ValueError, ArithmeticError, OSError, TypeError):  # somebody wrote no time there
+            return str(at_us)
+
+    def name(self, actor: str) -> str:
+        return self.names.get(actor) or actor
+
+
+def page_report(page: Page, count: int | None, again: str, reader: DisplayContext) -> Report:
+    """*count*: of all that fit, more than COUNTED for more; None on later pages. *again*: the same question, as a line."""
+    shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
+    shown += "+" if page.looked_back_us is not None else ""
+    headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
+    columns = (SEQ, WHEN.format(zone=zone_name(reader.zone)), WHO, WHAT, CLUSTER, OUTCOME, DETAILS_COLUMN)
+    table = Table(columns, tuple(_row(entry, reader) for entry in page.entries))
+    return Report(
+        Severity.NOTE,
+        headline if page.entries else NOTHING,
+        findings=tuple(_search_limit_note(page, reader)),
+        tables=(table,) if page.entries else (),
+        next=(SEE_EVENT,) if page.entries else (),
+        turns=tuple(_nav_buttons(page, again)),
+        data={"events": [event_data(entry) for entry in page.entries], "older": page.older, "newer": page.newer},
+    )
+
+
+def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text]) -> Report:
+    hidden = (Finding(Severity.NOTE, NOT_SHOWN.format(cluster=name, why=why)) for name, why in closed.items())
+    return replace(report, findings=(*report.findings, *hidden))
+
+
+def event_report(entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "") -> Report:
+    """*printed*: by the step whose end it tells."""
+    pairs: list[tuple[Text, Cell]] = [
+        (WHEN.format(zone=zone_name(reader.zone)), reader.time(entry.at_us)),
+        (WHO, format_actor(entry.actor, reader)),
+        (WHAT, _event_label(entry.kind)),
+    ]
+    more = ((CLUSTER, entry.cluster), (ACTION, entry.action), (REQUEST, entry.request_id), (OUTCOME, entry.outcome))
+    pairs += [(label, value) for label, value in more if value]
+    pairs += [(CHAIN, INTACT)] if problem is None else []
+    detail = json.dumps(entry.detail, indent=2, ensure_ascii=False) if entry.detail else entry.body
+    found = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
+    found += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
+    story = (SEE_HISTORY.format(id=entry.request_id),) if entry.request_id else ()
+    return Report(
+        Severity.BAD if problem else Severity.NOTE,
+        EVENT.format(seq=entry.seq, kind=entry.kind),
+        tuple(pairs),
+        findings=tuple(found),
+        code=(CodeBlock(DETAIL, detail), *_output_tail(printed or "", entry.seq)),
+        next=story,
+        data={**event_data(entry), "hash": entry.hash, "prev_hash": entry.prev_hash, "problem": problem},
+    )
+
+
+def has_output(entry: Entry) -> bool:
+    """Whether it tells the end of a step that printed something."""
+    output = entry.detail.get("output")
+    return isinstance(output, dict) and bool(output.get("digest") and output.get("bytes"))
+
+
+def _output_tail(printed: str, seq: int) -> Iterable[CodeBlock]:
+    before = len(printed) - MAX_OUTPUT_LENGTH
+    if printed:
+        yield CodeBlock(
+            OUTPUT_TRUNCATED.format(count=before, seq=seq) if before > 0 else OUTPUT, printed[-MAX_OUTPUT_LENGTH:]
+        )
+
+
+def format_actor(actor: str, reader: DisplayContext) -> str:
+    name = reader.names.get(actor)
+    return f"{name} ({actor})" if name else actor
+
+
+def event_data(entry: Entry) -> dict[str, Json]:
+    """As the body has it."""
+    return {
+        "seq": entry.seq,
+        "at_us": entry.at_us,
+        "kind": entry.kind,
+        "actor": entry.actor,
+        "cluster": entry.cluster,
+        "action": entry.action,
+        "request_id": entry.request_id,
+        "outcome": entry.outcome,
+        "detail": dict(entry.detail),
+    }
+
+
+def zone_name(zone: tzinfo | None) -> Text:
+    return verbatim(str(zone)) if zone is not None else HERE
+
+
+def _row(entry: Entry, reader: DisplayContext) -> tuple[Cell, ...]:
+    return (
+        str(entry.seq),
+        reader.time(entry.at_us),
+        reader.name(entry.actor),
+        entry.kind,
+        entry.cluster or "",
+        entry.outcome or "",
+        summarize_detail(entry, MAX_DETAIL_LENGTH),
+    )
+
+
+def _nav_buttons(page: Page, again: str) -> Iterable[NavButton]:
+    if page.newer is not None:
+        yield NavButton(NEWER, f"{again} --after {page.newer}")
+    if page.older is not None:
+        yield NavButton(OLDER, f"{again} --before {page.older}")
+    yield NavButton(FILTER, again, has_form=True)
+
+
+def _span(page: Page, reader: DisplayContext) -> str:
+    if not page.entries:
+        return ""
+    return f"{reader.time(page.entries[-1].at_us)} – {reader.time(page.entries[0].at_us)}"
+
+
+def _search_limit_note(page: Page, reader: DisplayContext) -> Iterable[Finding]:
+    if page.looked_back_us is not None:
+        yield Finding(Severity.NOTE, SEARCH_LIMITED.format(time=reader.time(page.looked_back_us)))
+
+
+def _event_label(kind: str) -> Text:
+    meaning = EVENT_DESCRIPTIONS.get(kind)
+    return MEANS.format(kind=kind, meaning=meaning) if meaning else verbatim(kind)
+
+
+EVENTS = Text(en="Events: {count}, the newest first", fr="Événements : {count}, les plus récents d'abord")
+OLDER_ONES = Text(en="Events of {span}", fr="Événements de {span}")
+NOTHING = Text(code="audit.no-events", en="Nothing like that happened", fr="Rien de tel ne s'est passé")
+EVENT = Text(en="Event {seq}: {kind}", fr="Événement {seq} : {kind}")
+MEANS = Text(en="{kind}: {meaning}", fr="{kind} : {meaning}")
+HERE = Text(en="local time", fr="heure locale")
+SEQ = Text(en="No.", fr="N°")
+WHEN = Text(en="When ({zone})", fr="Quand ({zone})")
+WHO = Text(en="Who", fr="Qui")
+WHAT = Text(en="What", fr="Quoi")
+CLUSTER = Text(en="Cluster", fr="Cluster")
+ACTION = Text(en="Action", fr="Action")
+REQUEST = Text(en="Request", fr="Demande")
+OUTCOME = Text(en="Outcome", fr="Issue")
+DETAILS_COLUMN = Text(en="Particulars", fr="Détails")
+DETAIL = Text(en="All that is recorded of it", fr="Tout ce qui en est enregistré")
+OUTPUT = Text(en="What it printed", fr="Ce qu'elle a affiché")
+OUTPUT_TRUNCATED = Text(
+    en="The end of what it printed. The {count} characters before this, on the bot's server: pve-cluster-bot audit show {seq} --output",
+    fr="La fin de ce qu'elle a affiché. Les {count} caractères précédents, sur le serveur du bot : pve-cluster-bot audit show "
+    "{seq} --output",
+)
+ERASED = Text(
+    code="audit.output-erased",
+    en="What it printed was erased: who did that, and why, is told by its request",
+    fr="Ce qu'elle a affiché fut effacé : par qui, et pourquoi, sa demande le dit",
+)
+CHAIN = Text(en="In the ledger", fr="Dans le registre")
+INTACT = Text(en="as it was written", fr="tel qu'il fut écrit")
+ALTERED = Text(
+    code="audit.event-altered",
+    en="Event {seq} is not as it was written: {problem}",
+    fr="L'événement {seq} n'est pas tel qu'il fut écrit : {problem}",
+)
+SEE_HISTORY = Text(en="Its request: /pve-cluster audit request {id}", fr="Sa demande : /pve-cluster audit request {id}")
+SEE_EVENT = Text(
+    en="All of one: /pve-cluster audit show NO.; a request from its beginning: /pve-cluster audit request ID",
+    fr="Tout d'un seul : /pve-cluster audit show N° ; une demande depuis le début : /pve-cluster audit request ID",
+)
+OLDER = Text(en="Older", fr="Plus anciens")
+NEWER = Text(en="Newer", fr="Plus récents")
+FILTER = Text(en="Filter…", fr="Filtrer…")
+SEARCH_LIMITED = Text(
+    code="audit.scan-limit",
+    en="Looked back to {time}: what is older is looked at with “Older”, or with since: and until:",
+    fr="Recherché jusqu'au {time} : plus ancien, avec « Plus anciens », ou avec since: et until:",
+)
+NOT_SHOWN = Text(
+    code="audit.cluster-hidden",
+    en="Those of {cluster} are not shown to you. {why}",
+    fr="Ceux de {cluster} ne vous sont pas montrés. {why}",
+)

@@ -1,0 +1,269 @@
+"""Answers `audit` from the ledger: who asks, how far they may read, what they mean, and that they asked is recorded first."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import tzinfo
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+from bot.commands import policy
+from bot.commands.parser import Command
+from bot.commands.policy import Rule
+from bot.core.action import Json, Report
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+from bot.core.timeparse import MAX_TIME_US, Calendar, format_iso_utc
+from bot.ledger.query import AuditQuery, Entry, LedgerReader, Page, ReadAccess
+from bot.services.audit import chart_report
+from bot.services.audit.action import ACTION
+from bot.services.audit.args import ListArgs
+from bot.services.audit.filters import Caller, resolve_filters
+from bot.services.audit.history import history_report
+from bot.services.audit.listing import MAX_COUNT, DisplayContext, event_report, note_hidden_clusters, page_report
+from bot.services.audit.permissions import ReadPermissions, may_read_history, resolve_access
+
+READING = Command(ACTION, ACTION.verbs[0], ListArgs())
+PAGE_SIZE = 10
+MAX_HISTORY_EVENTS = 500
+
+
+@dataclass(frozen=True)
+class AuditSettings:
+    """What the configuration says. *people*: the accounts of each by name. *zone*: for whom Slack does not say theirs.
+
+    *channels*: where it may be read by all.
+    """
+
+    clusters: frozenset[str] = frozenset()
+    actions: frozenset[str] = frozenset()
+    people: Mapping[str, frozenset[str]] = field(default_factory=dict)
+    rights: ReadPermissions = field(default_factory=ReadPermissions)
+    zone: str = "UTC"
+    rules: Sequence[Rule] = ()
+    channels: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True)
+class KnownFilterValues:
+    """What filters may name: what is configured, and what ever was."""
+
+    records: LedgerReader
+    setting: AuditSettings
+
+    def people(self) -> Mapping[str, frozenset[str]]:
+        actors = self.records.known("actor")
+        found: dict[str, frozenset[str]] = {actor: frozenset({actor}) for actor in actors}
+        for actor, name in self.records.names(actors).items():
+            found[name] = found.get(name, frozenset()) | {actor}
+        return {**found, **{name: accounts for name, accounts in self.setting.people.items() if accounts}}
+
+    def actions(self) -> Collection[str]:
+        return self.setting.actions | frozenset(self.records.known("action"))
+
+    def clusters(self) -> Collection[str]:
+        return self.setting.clusters | frozenset(self.records.known("cluster"))
+
+    def outcomes(self) -> Collection[str]:
+        return self.records.known("outcome")
+
+
+@dataclass(frozen=True)
+class RecentEvents:
+    """The newest first, and how their reader is told of them."""
+
+    entries: tuple[Entry, ...]
+    reader: DisplayContext
+
+
+@dataclass(frozen=True)
+class AuditService:
+    """*record*: writes one event down, or raises. *require_ours*: raises where another organisation reads the channel.
+
+    *verify*: reads it all again, and says whether it is as it was written.
+    """
+
+    records: LedgerReader
+    record: Callable[[Event], object]
+    setting: AuditSettings
+    now_us: Callable[[], int]
+    require_ours: Callable[[str], None]
+    verify: Callable[[], Report]
+
+    def answer(self, command: Command, who: User, channel: str | None) -> Report:
+        """Raise `Refused`, with the reason, for what may not be read, makes no sense, or is not there."""
+        if command.verb.change is not None:
+            raise UserError(AT_SHELL)
+        if command.args.public:
+            self.require_channel(channel)
+        asker = self._caller(who)
+        match command.verb.name:
+            case "list":
+                told = self._list_events(command, who, asker)
+            case "chart":
+                told = self._chart(command, who, asker, channel)
+            case "verify":
+                self.record_read(who, "verify", None)
+                told = self.verify()
+            case "show":
+                told = self._show_event(command.args.which, who, asker)
+            case _:
+                told = self._show_event(command.args.id, who, asker)
+        return replace(told, is_public=command.args.public)
+
+    def recent(self, who: User, kinds: Collection[str], most: int, *, is_opened: bool) -> RecentEvents:
+        """The newest that they may read. *is_opened*: they asked for it; else it is what they look at, drawn anew."""
+        asker = self._caller(who)
+        if is_opened:
+            self.record_read(who, "home", None)
+        page = self.records.page(AuditQuery(kinds=frozenset(kinds), reach=asker.reach), limit=most)
+        return RecentEvents(page.entries, self._display(asker, page.entries))
+
+    def forbidden_clusters(self, who: User) -> Mapping[ClusterName, Text]:
+        """The clusters of which they may read nothing, each with the reason; whatever they do with what they read."""
+        return policy.forbidden_clusters(who, READING, self.setting.rules)
+
+    def access_for(self, who: User) -> ReadAccess:
+        """How far they may read now. Raise `Refused` if they may not at all."""
+        policy.authorize(who, READING, None, self.setting.rules)
+        return self._caller(who).reach
+
+    def build_query(self, which: ListArgs, cluster: ClusterName | None, who: User) -> AuditQuery:
+        """What they mean. Raise `Refused` for what is unknown, or makes no sense."""
+        return resolve_filters(which, cluster, self._caller(who), KnownFilterValues(self.records, self.setting))
+
+    def require_channel(self, channel: str | None) -> None:
+        """Raise `Refused` unless the ledger may be shown to all there."""
+        if channel is None:
+            raise UserError(NO_CHANNEL)
+        if channel not in self.setting.channels:
+            raise UserError(NOT_HERE)
+        self.require_ours(channel)
+
+    def _caller(self, who: User) -> Caller:
+        accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
+        scope, clusters = self.setting.rights.scope(who), KnownFilterValues(self.records, self.setting).clusters()
+        how_far = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who))
+        return Caller(scope, accounts, how_far, Calendar.at(self.now_us(), self._zone(who)))
+
+    def _zone(self, who: User) -> tzinfo:
+        for name in (who.zone, self.setting.zone):
+            try:
+                return ZoneInfo(name)
+            except (ZoneInfoNotFoundError, ValueError, OSError):
+                continue
+        return ZoneInfo("UTC")
+
+    def _list_events(self, command: Command, who: User, asker: Caller) -> Report:
+        which: ListArgs = command.args
+        memory = KnownFilterValues(self.records, self.setting)
+        inquiry = resolve_filters(which, command.cluster, asker, memory)
+        again = format_command(which, command.cluster, inquiry)
+        self.record_read(who, again, inquiry.cluster or None)
+        page = self.records.page(inquiry, before=which.before, after=which.after, limit=PAGE_SIZE)
+        is_first = which.before is None and which.after is None
+        count = self._count(inquiry, page) if is_first else None
+        told = page_report(page, count, again, self._display(asker, page.entries))
+        return self._with_hidden(told, who, inquiry)
+
+    def _with_hidden(self, told: Report, who: User, inquiry: AuditQuery) -> Report:
+        closed = self.forbidden_clusters(who)
+        return note_hidden_clusters(told, {name: why for name, why in closed.items() if inquiry.cluster in {"", name}})
+
+    def _count(self, inquiry: AuditQuery, page: Page) -> int:
+        """Where not all was looked at, as many as were found; to count them would be to look through it again."""
+        is_all_there_is = page.older is None or page.looked_back_us is not None
+        return len(page.entries) if is_all_there_is else self.records.count(inquiry, MAX_COUNT)
+
+    def _chart(self, command: Command, who: User, asker: Caller, channel: str | None) -> Report:
+        which: ListArgs = command.args.which
+        inquiry = resolve_filters(which, command.cluster, asker, KnownFilterValues(self.records, self.setting))
+        again = format_command(which, command.cluster, inquiry, "audit chart")
+        self.record_read(who, again, inquiry.cluster or None)
+        activity = self.records.activity(inquiry, chart_report.MAX_EVENTS)
+        reader = DisplayContext(asker.calendar.zone, self.records.names({deed.actor for deed in activity.deeds}))
+        chart = chart_report.chart_activity(activity, inquiry, reader, self.now_us())
+        told = self._with_hidden(chart_report.build_report(chart, activity, reader), who, inquiry)
+        if chart is None:
+            return told
+        if not who.is_member:  # at the server's shell
+            return replace(told, next=(chart_report.AT_SHELL,))
+        return chart_report.with_picture(told, chart, again, (channel or "") if which.public else "")
+
+    def _show_event(self, which: str, who: User, asker: Caller) -> Report:
+        if not which.isdecimal():
+            return self._history(which, who, asker)
+        entry = self.records.entry(int(which))
+        self.record_read(who, f"show {which}", entry.cluster if entry else None)
+        if entry is None:
+            raise UserError(NO_SUCH_EVENT.format(seq=which))
+        if not (asker.reach.permits(entry) or self._took_part(entry, asker.reach)):
+            raise UserError(NOT_YOURS.format(what=which))
+        return event_report(
+            entry, self.records.problem(entry), self._display(asker, [entry]), self.records.printed(entry)
+        )
+
+    def _took_part(self, entry: Entry, how_far: ReadAccess) -> bool:
+        """An event of a request in which they did something."""
+        if not entry.request_id or entry.cluster in how_far.but:
+            return False
+        return may_read_history(how_far, self.records.story(entry.request_id, MAX_HISTORY_EVENTS))
+
+    def _history(self, id_: str, who: User, asker: Caller) -> Report:
+        story = self.records.story(id_, MAX_HISTORY_EVENTS)
+        self.record_read(who, f"request {id_}", story[0].cluster if story else None)
+        if not story:
+            raise UserError(NO_SUCH_REQUEST.format(id=id_))
+        if not may_read_history(asker.reach, story):
+            raise UserError(NOT_YOURS.format(what=id_))
+        problems = {entry.seq: problem for entry in story if (problem := self.records.problem(entry))}
+        return history_report(id_, story, problems, self._display(asker, story))
+
+    def _display(self, asker: Caller, entries: Sequence[Entry]) -> DisplayContext:
+        return DisplayContext(asker.calendar.zone, self.records.names({entry.actor for entry in entries}))
+
+    def record_read(self, who: User, what: str, cluster: str | None) -> None:
+        """What was asked, never what was found; if that cannot be written down, nothing is read."""
+        detail: dict[str, Json] = {"what": what, "name": who.name, "via": "slack"}
+        self.record(Event(EventType.AUDIT_READ, str(who.account), cluster, "audit", outcome="answered", detail=detail))
+
+
+def format_command(which: ListArgs, cluster: str | None, inquiry: AuditQuery, verb: str = "audit") -> str:
+    """The same question at any later time: its times as they are now."""
+    words = [_format_filter(one.name, one.value) for one in which.filters if one.name not in {"since", "until"}]
+    words += [f"cluster:{cluster}"] if cluster else []
+    times = (("since", inquiry.since_us), ("until", inquiry.until_us))
+    words += [f"{name}:{format_iso_utc(us)}" for name, us in times if us is not None and 0 < us < MAX_TIME_US]
+    return " ".join([verb, *words, *(["--mine"] if which.mine else [])])
+
+
+def _format_filter(name: str, value: str) -> str:
+    return f'{name}:"{value}"' if " " in value and '"' not in value else f"{name}:{value}"
+
+
+AT_SHELL = Text(
+    en="The file would come in Slack; here it is pve-cluster-bot audit export --config F --to FILE",
+    fr="Le fichier arriverait dans Slack ; ici, c'est pve-cluster-bot audit export --config F --to FICHIER",
+)
+NOT_HERE = Text(
+    en="What the ledger says is shown to all only in the channels of the clusters and of [audit]: ask there, or without --public",
+    fr="Ce que dit le registre ne se montre à tous que dans les canaux des clusters et de [audit] : demandez là-bas, ou sans --public",
+)
+NO_CHANNEL = Text(
+    en="--public is for a channel, and there is none here: leave it out",
+    fr="--public est pour un canal, et il n'y en a pas ici : retirez-le",
+)
+NO_SUCH_EVENT = Text(
+    en="The ledger has no event {seq}. The newest: /pve-cluster audit",
+    fr="Le registre n'a pas d'événement {seq}. Les plus récents : /pve-cluster audit",
+)
+NO_SUCH_REQUEST = Text(
+    en="The ledger knows no request {id}. Those that there are: /pve-cluster audit what:request",
+    fr="Le registre ne connaît pas de demande {id}. Celles qu'il y a : /pve-cluster audit quoi:demande",
+)
+NOT_YOURS = Text(
+    en="{what} is not yours to read. What your groups may read is in [audit.reading] and [[policy]] of the configuration",
+    fr="Vous ne pouvez pas lire {what}. Ce que lisent vos groupes est dans [audit.reading] et [[policy]] de la configuration",
+)

@@ -1,0 +1,164 @@
+"""Signs the ledger now and then, takes the checkpoints to where the database's owner has no say, and gives receipts."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Protocol
+
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.repository import CorruptRequestError, RequestRepository
+from bot.approvals.request import Request
+from bot.core.action import Risk
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import Receipt, SignedCheckpoint, Signer
+from bot.store import LedgerIntegrityError, SqlAnchoring, SqlCheckpoints
+from bot.store.ledger.restore_gate import require_trusted_anchor
+
+FILE, WEBHOOK, RECEIPTS = "file", "webhook", "receipts"
+
+
+class CheckpointFile(Protocol):
+    """Checkpoints beside the database, in order."""
+
+    def last(self) -> SignedCheckpoint | None:
+        """None: there is none yet. Raise `Refused` if it cannot be read."""
+
+    def append(self, signed: list[SignedCheckpoint]) -> None:
+        """Raise `Refused` if they could not all be written."""
+
+
+class CheckpointWebhook(Protocol):
+    """Somebody else's server that keeps checkpoints."""
+
+    def post(self, signed: SignedCheckpoint) -> None:
+        """Raise `Refused` unless it says that it has it."""
+
+
+@dataclass(frozen=True)
+class CheckpointMessages:
+    """The messages: of a checkpoint, of a receipt in its request's thread, and of a ledger that was changed."""
+
+    anchored: Callable[[SignedCheckpoint], tuple[OutboundMessage, ...]]
+    receipt: Callable[[Request, Receipt], tuple[OutboundMessage, ...]]
+    broken: Callable[[Text], tuple[OutboundMessage, ...]]
+
+
+@dataclass(frozen=True)
+class Checkpointer:
+    """*every_us*: between two checkpoints, also when nothing happened. *is_open*: whether this database may be signed.
+
+    *why*: what keeps a checkpoint from a place, by that place.
+    """
+
+    checkpoints: SqlCheckpoints
+    anchoring: SqlAnchoring
+    docket: RequestRepository
+    signer: Signer
+    every_us: int
+    words: CheckpointMessages
+    record: Callable[[Event, tuple[OutboundMessage, ...]], object]
+    file: CheckpointFile | None = None
+    webhook: CheckpointWebhook | None = None
+    is_open: Callable[[], bool] = lambda: True
+    why: dict[str, Text] = field(default_factory=dict, init=False, repr=False, compare=False)
+    _told: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
+    _unposted: set[int] = field(default_factory=set, init=False, repr=False, compare=False)
+
+    @property
+    def periodic_jobs(self) -> tuple[Callable[[], bool | None], ...]:
+        """What is done in each round; none that fails keeps the others from being done."""
+        return (self.sign_when_due, self.post_receipts, self.write_file, self.post)
+
+    def sign_when_due(self) -> None:
+        """At once when a request has ended: a backup in which it was still approved is then older than this."""
+        self.sign(0 if self.anchoring.has_unsigned_outcome() else self.every_us)
+
+    def sign(self, every_us: int = 0) -> SignedCheckpoint | None:
+        """None: not now. Raise `Refused` if the ledger is broken; that is recorded, and told, once."""
+        if not self.is_open():
+            return None
+        try:
+            signed = self.checkpoints.sign(self.signer, self.words.anchored, every_us)
+        except LedgerIntegrityError as broken:
+            self._report_broken(broken)
+            raise
+        if signed and self.webhook:
+            self._unposted.add(signed.checkpoint.number)
+        return signed
+
+    def write_file(self) -> None:
+        """All that the file has not. What is in the file already says how far it is: two writers cannot disagree."""
+        if self.file is None or not self.is_open():
+            return
+        try:
+            if last := self.file.last():
+                require_trusted_anchor(
+                    last, self.signer.keyring
+                )  # else one with a high number would keep out all that follow
+            while missing := self.checkpoints.since(last.checkpoint.number if last else 0):
+                self.file.append(missing)
+                last = missing[-1]
+        except UserError as refused:
+            self.why[FILE] = refused.text
+            raise
+        self.why.pop(FILE, None)
+
+    def post(self) -> bool:
+        """The next one, until it is taken; whether there was one. What this notary signed also if the database has it that it was."""
+        if self.webhook is None or (number := self.anchoring.cursor_if_due(WEBHOOK)) is None:
+            return False
+        waiting = self.checkpoints.since(min([number, *(one - 1 for one in self._unposted)]), 1)
+        for signed in waiting:
+            self._post(signed, self.webhook)
+        self.why.pop(WEBHOOK, None)
+        return bool(waiting)
+
+    def _post(self, signed: SignedCheckpoint, webhook: CheckpointWebhook) -> None:
+        try:
+            webhook.post(signed)
+        except UserError as refused:
+            self.why[WEBHOOK] = refused.text
+            self.anchoring.back_off(WEBHOOK)
+            raise
+        number = signed.checkpoint.number
+        self.anchoring.mark_delivered(WEBHOOK, number)
+        # With those before it: what is not there was signed in a database that a backup has replaced since.
+        self._unposted.difference_update([one for one in self._unposted if one <= number])
+
+    def post_receipts(self) -> None:
+        """For each destructive run that ended. In its thread is then what proves it, whatever becomes of the database."""
+        head = self.anchoring.run_ends(2**62)[1]
+        after = self.anchoring.cursor_if_due(RECEIPTS, start=head)
+        if after is None or after >= head:
+            return
+        ends, head = self.anchoring.run_ends(after)
+        for end in ends:
+            request = self._destructive(end.request_id)
+            receipt = self._receipt(end.seq) if request else None
+            if request and receipt is None:
+                return
+            self.anchoring.mark_delivered(
+                RECEIPTS, end.seq, self.words.receipt(request, receipt) if request and receipt else ()
+            )
+        self.anchoring.mark_delivered(RECEIPTS, head)
+
+    def _receipt(self, seq: int) -> Receipt | None:
+        if found := self.checkpoints.receipt(seq):
+            return found
+        return self.checkpoints.receipt(seq) if self.sign() else None
+
+    def _destructive(self, id_: str) -> Request | None:
+        try:
+            request = self.docket.get(id_)
+        except CorruptRequestError:
+            return None
+        return request if request and request.plan.risk is Risk.DESTRUCTIVE else None
+
+    def _report_broken(self, broken: LedgerIntegrityError) -> None:
+        if broken.problem in self._told:
+            return
+        event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="broken", detail={"problem": broken.problem})
+        self.record(event, self.words.broken(broken.text))
+        self._told.add(broken.problem)

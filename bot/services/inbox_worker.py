@@ -1,0 +1,313 @@
+"""From a recorded command to its recorded answer: takes what waits in the inbox, has it done, puts the answer out."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from concurrent.futures import Executor, Future
+from contextlib import closing
+from dataclasses import dataclass, field, replace
+from threading import Lock
+from typing import Protocol
+
+import structlog
+
+from bot.approvals.limits import require_approvable_in_time, require_pending_capacity
+from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.approvals.request import Request, State
+from bot.approvals.requirements import (
+    REQUESTER,
+    ApprovalRequirements,
+    can_approve,
+    describe_approvers,
+    missing_approvals,
+)
+from bot.commands.gather import OutputDigest
+from bot.commands.processor import CollectorHook, CommandProcessor
+from bot.commands.result import Proposal, Response
+from bot.commands.submission import Submission, build_request
+from bot.core import progress
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.redact import redact
+from bot.core.units import SECOND_US
+from bot.services.approval_service import ApprovalService
+from bot.services.interim_messages import InterimMessages
+
+log = structlog.get_logger()
+MAX_DIRECT_MESSAGES = 10
+
+
+class Inbox(Protocol):
+    """What arrived and was recorded before it was acknowledged."""
+
+    def put(self, *asked: InboundCommand) -> int:
+        """Record them, durably, all or none; how many: one whose key was seen before is not recorded again."""
+
+    def take(self, limit: int, *, now_us: int) -> list[InboundCommand]:
+        """Claim what waits (also what a dead process claimed) and record `command.received`."""
+
+    def leave(self, asked: InboundCommand) -> None:
+        """Say that this process works on it no more, and has not finished it."""
+
+    def finish(
+        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+    ) -> None:
+        """In one transaction: this command is done, *event* is in the ledger, *letters* are in the outbox, and
+        the request of *filing*, if there is one, is there with its own event, its cards to be shown.
+        """
+
+
+class Outbox(Protocol):
+    """Messages that must reach people, also after a restart."""
+
+    def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
+        """The oldest of each reader, so that none overtakes another. They are lent: nobody else gets the same."""
+
+    def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
+        """Say that it is still being sent: nobody else gets it."""
+
+    def sent(self, letter: OutboundMessage, *, now_us: int) -> None: ...
+    def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
+        """It could not be sent now."""
+
+    def given_up(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
+        """It never will be."""
+
+
+class Directory(Protocol):
+    """Who people are, as Slack or the configuration says now."""
+
+    def who(self, account: Account) -> User:
+        """Raise `Refused` if it cannot be known now."""
+
+
+class ApproverDirectory(Protocol):
+    """Who could approve."""
+
+    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
+        """Everybody who might fill a slot, as Slack says now. Raise `Refused` if it cannot be known, or if *channel*
+        is shared with another organisation.
+        """
+
+
+ReplyRenderer = Callable[[Response, InboundCommand, User], Sequence[OutboundMessage]]
+"""Turns an answer into the messages that bring it, in the person's language."""
+
+
+@dataclass(frozen=True)
+class HandledCommand:
+    """One command done: what it answered, to whom, and what the ledger will say of it. *filing*: a new request."""
+
+    answer: Response
+    who: User
+    event: Event
+    filing: Submission | None = None
+
+
+@dataclass(frozen=True)
+class CommandHandler:
+    """Has one command done and says what to record of it; records nothing itself. *new_id*: for the next request.
+
+    *can_be_shown*: whether people can be shown all of its plan before they approve it.
+    """
+
+    workflow: CommandProcessor
+    directory: Directory
+    electorate: ApproverDirectory
+    judge: ApprovalService
+    now_us: Callable[[], int]
+    new_id: Callable[[], str]
+    language: Language = "en"
+    can_be_shown: Callable[[Request], bool] = lambda _request: True
+
+    def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
+        answer, who, kind, filing = self._handle(asked, track)
+        event = _event(kind, asked, answer, who, took_us=self.now_us() - asked.at_us)
+        return HandledCommand(answer, who, event, filing)
+
+    def _handle(
+        self, asked: InboundCommand, track: CollectorHook | None
+    ) -> tuple[Response, User, EventType, Submission | None]:
+        answer, who, kind = self._respond(asked, track)
+        if answer.proposal is None:
+            return answer, who, kind, None
+        try:
+            filing = self._submit(answer.proposal, asked, who)
+        except UserError as refused:
+            return replace(answer, proposal=None, refusal=refused.text), who, EventType.REQUEST_REFUSED, None
+        except Exception:
+            log.exception("request not filed", **asked.names)
+            return _internal_error(asked), who, EventType.COMMAND_FAILED, None
+        said = SUBMITTED.format(
+            id=filing.request.id, words=filing.request.plan.words, needs=describe_approvers(filing.request.demand)
+        )
+        return replace(answer, said=said), who, kind, filing
+
+    def _respond(self, asked: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
+        stranger = User(asked.account, str(asked.account), str(asked.account), MembershipStatus.UNMAPPED, self.language)
+        try:
+            who = self.directory.who(asked.account)
+        except UserError as refused:
+            return Response(asked.line, refusal=refused.text), stranger, EventType.COMMAND_REFUSED
+        try:
+            answer = (
+                self._handle_interaction(asked)
+                if asked.act
+                else self.workflow.process(asked.line, who, asked.channel, track)
+            )
+        except Exception:
+            log.exception("command failed", **asked.names)
+            return _internal_error(asked), who, EventType.COMMAND_FAILED
+        return answer, who, _event_type(answer)
+
+    def _handle_interaction(self, asked: InboundCommand) -> Response:
+        try:
+            heard = self.judge.handle(asked.act, asked.account, asked.channel) if asked.act else None
+            return Response(asked.line, said=heard)
+        except UserError as refused:
+            return Response(asked.line, refusal=refused.text)
+
+    def _submit(self, proposal: Proposal, asked: InboundCommand, who: User) -> Submission:
+        """Raise `Refused` if nobody there could have it run, or if there is nowhere to ask, or too much waits."""
+        self.judge.docket.require_open()
+        require_pending_capacity(self.judge.docket.find((State.PENDING,), person=who.person), proposal.plan)
+        is_own = not proposal.plan.cluster and {slot.group for slot in proposal.demand.slots} == {REQUESTER}
+        # What nobody else is asked of the bot's own records is nobody else's to read.
+        channel = asked.account.user if is_own else self.workflow.channel_of(proposal.plan, asked.channel)
+        present = [*self.electorate.of(proposal.demand, channel), who]
+        request = build_request(proposal, asked, who, self.new_id(), channel, self.judge.docket.clock_us())
+        if self.judge.glass_group not in who.groups:
+            _require_approvable(request, present)
+        if not self.can_be_shown(request):
+            raise UserError(TOO_LONG)
+        return Submission(request, (channel, *_direct_recipients(request, present)))
+
+
+def _require_approvable(request: Request, present: Sequence[User]) -> None:
+    """Raise `Refused` if nobody there could approve it before it expires."""
+    if empty := missing_approvals(request.demand, present, request.person):
+        raise UserError(NO_APPROVERS.format(missing=describe_approvers(request.demand.with_quotas(empty))))
+    require_approvable_in_time(request)
+
+
+def _internal_error(asked: InboundCommand) -> Response:
+    """A bug: the log has all of it under this number, the person gets the number."""
+    return Response(asked.line, refusal=FAILED.format(number=asked.key))
+
+
+def _direct_recipients(request: Request, present: Sequence[User]) -> list[str]:
+    """Those who can approve, unless they are so many that it would only be noise."""
+    able = [who for who in present if can_approve(who, request.demand, request.person)]
+    users = dict.fromkeys(who.account.user for who in able)
+    return [*users] if len(users) <= MAX_DIRECT_MESSAGES else []
+
+
+def _event_type(answer: Response) -> EventType:
+    if answer.blocked:
+        return EventType.REQUEST_REFUSED
+    return EventType.COMMAND_REFUSED if answer.refusal else EventType.COMMAND_ANSWERED
+
+
+@dataclass
+class InboxWorker:
+    """Works off the inbox, several commands at a time. `wake()` after each new row; nothing is lost without it."""
+
+    clerk: CommandHandler
+    inbox: Inbox
+    write: ReplyRenderer
+    answered: Callable[[Event], None]
+    pool: Executor
+    limit: int = 16
+    _under_way: set[Future[None]] = field(default_factory=set)
+    _lock: Lock = field(default_factory=Lock)
+    _next: Lock = field(default_factory=Lock)
+    send_progress: Callable[[Sequence[OutboundMessage]], None] = lambda _letters: None
+
+    def wake(self) -> None:
+        """Take what waits, as far as there is room, and start it in the pool. Called from any thread."""
+        if not self._next.acquire(blocking=False):
+            return  # another thread is about to take, and will find the same rows
+        with self._lock:
+            self._next.release()
+            self._under_way = {future for future in self._under_way if not future.done()}
+            room = self.limit - len(self._under_way)
+            waiting = self.inbox.take(room, now_us=self.clerk.now_us()) if room > 0 else []
+            self._under_way |= {self._submit(asked) for asked in waiting}
+
+    def close(self) -> None:
+        """Take nothing more: what waits is left to whoever takes it next."""
+        with self._lock:
+            self.limit = 0
+
+    def _submit(self, asked: InboundCommand) -> Future[None]:
+        """The timer starts here, so that a command that waits for a free worker also gets a notice."""
+        interim = InterimMessages(asked, self._write_interim, self.send_progress)
+        future = self.pool.submit(self._serve, asked, interim)
+        future.add_done_callback(lambda _future: interim.close())  # also if it is cancelled
+        interim.start((self.clerk.now_us() - asked.at_us) / SECOND_US)
+        return future
+
+    def _write_interim(self, answer: Response, asked: InboundCommand) -> Sequence[OutboundMessage]:
+        return self.write(answer, asked, self.clerk.directory.who(asked.account))
+
+    def _serve(self, asked: InboundCommand, interim: InterimMessages) -> None:
+        """Answer and event are stored together, or not at all: then the row stays, to be taken again."""
+        try:
+            with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.clerk.now_us)):
+                done = self.clerk.handle(asked, interim.track)
+            letters = self.write(done.answer, interim.reply_target(done.answer), done.who)
+            self.inbox.finish(asked, done.event, letters, done.filing)
+        except Exception:
+            self.inbox.leave(asked)
+            log.exception("not recorded", **asked.names)
+        else:
+            self.answered(done.event)
+
+
+def _event(kind: EventType, asked: InboundCommand, answer: Response, who: User, *, took_us: int) -> Event:
+    outcome = answer.report.level if answer.report else kind.partition(".")[2]
+    said = answer.report.headline if answer.report else answer.refusal or answer.said
+    detail: dict[str, Json] = {
+        "key": asked.key,
+        "line": redact(asked.line),
+        "name": who.name,
+        "via": asked.via,
+        "channel": asked.channel,
+        "verb": answer.verb,
+        "said": redact(said.render("en")) if said else None,
+        "took_us": took_us,
+        "outputs": [_output(seen) for seen in answer.outputs],
+    }
+    return Event(kind, str(asked.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
+
+
+def _output(seen: OutputDigest) -> dict[str, Json]:
+    return {
+        "node": seen.node,
+        "argv": list(seen.argv),
+        "exit": seen.exit,
+        "bytes": seen.bytes,
+        "sha256": seen.sha256,
+        "took_us": seen.took_us,
+    }
+
+
+SUBMITTED = Text(
+    en="Request {id} waits for approval: {words}. Needed: {needs}",
+    fr="La demande {id} attend d'être approuvée : {words}. Il faut : {needs}",
+)
+NO_APPROVERS = Text(
+    en="Nobody is there who could approve this. Missing: {missing}",
+    fr="Personne n'est là qui puisse approuver ceci. Il manque : {missing}",
+)
+TOO_LONG = Text(
+    code="request.plan-too-long",
+    en="This plan is longer than anybody can be shown, so nobody can approve it: ask for less at once",
+    fr="Ce plan est trop long pour être montré, donc personne ne peut l'approuver : demandez moins à la fois",
+)
+FAILED = Text(
+    en="That failed because of a mistake in the bot, not in what you typed. Its log has the reason under number {number}",
+    fr="Échec dû à une erreur du bot, pas à ce que vous avez tapé. Son journal en dit la raison sous le numéro {number}",
+)

@@ -1,0 +1,294 @@
+"""What one look at a cluster says: the verdicts of `status`, `links` and `certs`, and, by name, what is wrong. Pure."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator, Mapping
+from dataclasses import asdict, dataclass, replace
+from typing import Any
+
+from bot.actions import status
+from bot.actions.certs import status as certs
+from bot.actions.links import status as links
+from bot.cluster.certs import checks
+from bot.cluster.certs.facts import Certificates
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.ha import checks as ha_checks
+from bot.cluster.ha.config import HaResources
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health import nodes, pinned_host_keys
+from bot.cluster.health.coverage import NO_ANSWERS
+from bot.cluster.health.nodes import NodeHealth
+from bot.cluster.health.pinned_host_keys import PinnedHostKeys, stale_keys
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import Daemons
+from bot.cluster.host.ssh_keys import HostKeys
+from bot.cluster.links import checks as links_checks
+from bot.cluster.links import state
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.members import Members
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.quorum import checks as quorum_checks
+from bot.cluster.quorum import qdevice_votes, views
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.cluster.quorum.views import ClusterViews
+from bot.core.action import NOT_QUERIED, Finding, NoArgs, PerNode, Severity
+from bot.core.i18n import Text, literal
+
+STATUS, LINKS, CERTS = "status", "links status", "certs status"
+
+
+@dataclass(frozen=True)
+class Facts:
+    """As little as the three verdicts rest on: it is asked every minute."""
+
+    quorum: PerNode[Quorum]
+    members: PerNode[Members]
+    conf: PerNode[CorosyncConf]
+    stats: PerNode[LinkStats]
+    certificates: PerNode[Certificates]
+    ha: PerNode[Ha] = NO_ANSWERS
+    lrm: PerNode[Lrms] = NO_ANSWERS
+    resources: PerNode[HaResources] = NO_ANSWERS
+    daemons: PerNode[Daemons] = NO_ANSWERS
+    metrics: PerNode[NodeMetrics] = NO_ANSWERS
+    disks: PerNode[RootDisk] = NO_ANSWERS
+    inodes: PerNode[RootInodes] = NO_ANSWERS
+    pmxcfs: PerNode[PmxcfsLog] = NO_ANSWERS
+    clocks: PerNode[Clock] = NO_ANSWERS
+    addresses: PerNode[Addresses] = NO_ANSWERS
+    host_keys: PerNode[HostKeys] = NO_ANSWERS
+    pinned_keys: PerNode[PinnedHostKeys] = NO_ANSWERS
+
+
+@dataclass(frozen=True)
+class Verdict:
+    level: Severity
+    text: Text
+
+
+@dataclass(frozen=True)
+class HealthIssue:
+    """*about*: what it is and of whom, the same words in each look: `link 0 pve01 pve02`. *by*: the command that tells it."""
+
+    about: str
+    level: Severity
+    text: Text
+    fix: Text | None = None
+    by: str = STATUS
+
+
+@dataclass(frozen=True)
+class HealthSnapshot:
+    """*verdicts*: by the command that says more. *mute*: the nodes that left something unanswered.
+
+    *unchecked*: the health checks that could not run, as `disk pve03`, or `ha` for the whole cluster.
+    """
+
+    at_us: int
+    verdicts: Mapping[str, Verdict]
+    troubles: tuple[HealthIssue, ...] = ()
+    mute: tuple[str, ...] = ()
+    unchecked: tuple[str, ...] = ()
+
+    def may_still_have(self, about: str) -> bool:
+        """Whether that is still so, or worse, or cannot be told: what nobody says is not well again."""
+        kind, *names = about.split()
+        is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
+        is_seen = any(_covers(trouble.about, kind, names) for trouble in self.troubles)
+        is_explained = not {trouble.about for trouble in self.troubles}.isdisjoint(_explanations(about))
+        is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
+        return is_blind or is_seen or is_explained or is_unchecked or self._is_unverified(kind, names)
+
+    def _is_unverified(self, kind: str, names: list[str]) -> bool:
+        """Whether somebody was silent who could say it: of a whole link that is anybody."""
+        is_whole_link = kind in {"link", "cut", "mtu"} and len(names) == 1
+        return bool(self.mute) if is_whole_link else not {*names}.isdisjoint(self.mute)
+
+    @property
+    def text(self) -> str:
+        """`read(sight.text) == sight`."""
+        return json.dumps(asdict(self))
+
+
+def decode_snapshot(text: str) -> HealthSnapshot:
+    document = json.loads(text)
+    verdicts = {
+        line: Verdict(Severity(one["level"]), Text(**one["text"])) for line, one in document["verdicts"].items()
+    }
+    troubles = tuple(decode_issue(one) for one in document["troubles"])
+    return HealthSnapshot(
+        document["at_us"], verdicts, troubles, tuple(document["mute"]), tuple(document.get("unchecked", ()))
+    )
+
+
+def decode_issue(document: dict[str, Any]) -> HealthIssue:
+    fix = Text(**document["fix"]) if document["fix"] else None
+    return HealthIssue(
+        **{**document, "level": Severity(document["level"]), "text": Text(**document["text"]), "fix": fix}
+    )
+
+
+def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
+    """As the three commands would say it now."""
+    views_of = status.Facts(
+        facts.quorum,
+        facts.members,
+        facts.conf,
+        facts.ha,
+        facts.lrm,
+        daemons=facts.daemons,
+        metrics=facts.metrics,
+        disks=facts.disks,
+        inodes=facts.inodes,
+        pmxcfs=facts.pmxcfs,
+        clocks=facts.clocks,
+        resources=facts.resources,
+    )
+    links_of = state.LinkFacts(facts.conf, facts.stats, NOT_QUERIED, facts.addresses)
+    certs_of = certs.Facts(facts.certificates, members=facts.members)
+    reports = {
+        STATUS: status.ungrouped_report(status.StatusArgs(), views_of),
+        LINKS: links.report(NoArgs(), links_of, links_of),
+        CERTS: certs.report(NoArgs(), certs_of, certs_of),
+    }
+    found = ClusterViews(facts.quorum, facts.members, facts.conf)
+    verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
+    findings = {line: report.findings for line, report in reports.items()}
+    findings[STATUS] += tuple(stale_keys(found, facts.pinned_keys, facts.host_keys))
+    unchecked = tuple(_unchecked(facts, views_of.health, found))
+    return HealthSnapshot(
+        at_us, verdicts, _distinct_issues(findings, found), _unresponsive_nodes(facts, found), unchecked
+    )
+
+
+def _unchecked(facts: Facts, health: NodeHealth, found: ClusterViews) -> Iterator[str]:
+    for check, reads in {**health.reads, "host-keys": (facts.host_keys, facts.pinned_keys)}.items():
+        nodes = health.unavailable.union(*(fact.silent for fact in reads))
+        yield from (f"{check} {node}" for node in sorted(nodes) if node in found.ids or not found.ids)
+    readers = (found.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
+    if not (readers and found.best and found.best.quorate):
+        yield from ("ha", "host-keys")
+
+
+def _unresponsive_nodes(facts: Facts, found: ClusterViews) -> tuple[str, ...]:
+    """Of the cluster's own: one that was taken out of it may be silent for ever."""
+    silent = {*facts.quorum.silent, *facts.stats.silent, *facts.certificates.silent}
+    return tuple(sorted(silent & found.ids.keys() if found.ids else silent))
+
+
+def freeze_text(text: Text) -> Text:
+    """As it will be read: its values are in it."""
+    return literal(text.render("en"), text.render("fr")).with_code(text.code)
+
+
+def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], found: ClusterViews) -> tuple[HealthIssue, ...]:
+    """Each once, the first that tells of it; nothing that only leads up to something worse, or is of no node of the cluster."""
+    once: dict[str, HealthIssue] = {}
+    for line, reported in findings.items():
+        for trouble in _issues_from(reported, found):
+            once.setdefault(trouble.about, replace(trouble, by=line))
+    return tuple(one for one in once.values() if once.keys().isdisjoint(_explanations(one.about)))
+
+
+def _explanations(about: str) -> Iterator[str]:
+    """Name the troubles that make this one redundant."""
+    kind, names = _split(about)
+    yield _worse(kind, names)
+    if kind == "daemons" and names[1] == "pve-ha-crm":
+        yield "ha-master"
+    if kind in {"metrics", "ha-lrm"}:
+        yield from (f"{cause} {names[0]}" for cause in (OFF, "files", "disk-full", "inodes-full"))
+    if kind == "ha-lrm":
+        yield f"daemons {names[0]} pve-ha-lrm"
+
+
+def _issues_from(findings: tuple[Finding, ...], found: ClusterViews) -> Iterator[HealthIssue]:
+    for finding in findings:
+        kind, names = WATCHED.get(finding.code, ("", ()))
+        values = [str(finding.text.values[name]).replace(",", "") for name in names]
+        is_ours = "node" not in names or not found.ids or finding.text.values["node"] in found.ids
+        if (
+            kind
+            and is_ours
+            and finding.level is not Severity.NOTE
+            and not (kind == ENDS and finding.level is not Severity.BAD)
+        ):
+            fix = freeze_text(finding.fix) if finding.fix else None
+            yield HealthIssue(" ".join([kind, *values]), finding.level, freeze_text(finding.text), fix)
+
+
+def _split(about: str) -> tuple[str, list[str]]:
+    kind, *names = about.split()
+    return kind, names
+
+
+def _covers(about: str, kind: str, names: list[str]) -> bool:
+    """Whether that is the same or worse, of the same or of more: `link 0` is of each node, `link 0 pve01` of each of its peers."""
+    seen, of = _split(about)
+    return seen in {kind, WORSE.get(kind)} and {*of} <= {*names}
+
+
+def _worse(kind: str, names: list[str]) -> str:
+    return " ".join([WORSE.get(kind, ""), *names])
+
+
+OFF, MARGIN, QUORUM, ENDS = "off", "margin", "quorum", "ends"
+WORSE = {
+    "unheard": OFF,
+    MARGIN: QUORUM,
+    "parted": "link",
+    "link": "cut",
+    ENDS: "expired",
+    "disk": "disk-full",
+    "inodes": "inodes-full",
+    "ha-fence": "ha-recovery",
+}
+CHECK_OF = {
+    "disk-full": "disk",
+    "inodes-full": "inodes",
+    **dict.fromkeys(("ha-master", "ha-fence", "ha-recovery", "ha-error", "ha-lrm"), "ha"),
+}
+_NODE, _FILE = ("node",), ("node", "file")
+_LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
+_OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
+    (QUORUM, (), (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)),
+    ("split", (), (views.SPLIT_BRAIN,)),
+    (MARGIN, (), (quorum_checks.NO_MARGIN,)),
+    (OFF, _NODE, (quorum_checks.OFFLINE, views.COROSYNC_STOPPED, views.OTHER_PARTITION)),
+    (OFF, _NODE, (links_checks.NODE_UNREACHABLE, links_checks.ISOLATED, links_checks.STOPPED)),
+    ("unheard", _NODE, (views.UNREACHABLE, views.MEMBER_UNREACHABLE)),
+    ("files", _NODE, (views.NO_PMXCFS, views.READ_ONLY, views.PMXCFS_OFFLINE, views.PMXCFS_HANGS)),
+    ("pmxcfs", _NODE, (nodes.WRITE_FAILED, nodes.PMXCFS_ERROR)),
+    ("daemons", ("node", "unit"), (nodes.DAEMON_DOWN,)),
+    ("metrics", _NODE, (nodes.METRICS_STALE, nodes.METRICS_MISSING)),
+    ("disk", _NODE, (nodes.DISK_LOW,)),
+    ("disk-full", _NODE, (nodes.DISK_FULL,)),
+    ("inodes", _NODE, (nodes.INODES_LOW,)),
+    ("inodes-full", _NODE, (nodes.INODES_FULL,)),
+    ("host-keys", _NODE, (pinned_host_keys.STALE,)),
+    ("ha-master", (), (ha_checks.MASTER_STALE, ha_checks.MASTER_MISSING, ha_checks.MASTER_OFFLINE)),
+    ("ha-fence", _NODE, (ha_checks.NODE_OFFLINE, ha_checks.IN_FENCE)),
+    ("ha-recovery", _NODE, (ha_checks.IN_RECOVERY, ha_checks.RECOVERY_BLOCKED)),
+    ("ha-error", ("sid",), (ha_checks.IN_ERROR,)),
+    ("ha-lrm", _NODE, (ha_checks.LRM_STALE, ha_checks.STANDBY_STALE)),
+    ("qdevice", (), (quorum_checks.QDEVICE_NOT_VOTING, qdevice_votes.SUSPENDED, qdevice_votes.NOT_COUNTED)),
+    ("link", _PAIR, (links_checks.DOWN, links_checks.ONE_SIDED)),
+    ("link", _LINK, (links_checks.DOWN_EVERYWHERE,)),
+    ("link", _END, (links_checks.DOWN_ON_NODE,)),
+    ("parted", _SIDE, (links_checks.PARTITIONED, links_checks.PARTITIONED_CUT)),
+    ("mtu", _LINK, (links_checks.MTU_STALLED, links_checks.BELOW_INTERFACE, links_checks.SMALL_MTU)),
+    ("cut", _PAIR, (links_checks.CUT_OFF,)),
+    ("cut", _LINK, (links_checks.CUT_EVERYWHERE,)),
+    ("cut", _END, (links_checks.CUT_ON_NODE,)),
+    (ENDS, _FILE, (checks.EXPIRING,)),
+    ("expired", _FILE, (checks.EXPIRED,)),
+    (ENDS, ("file",), (checks.CA_EXPIRING,)),
+    ("expired", ("file",), (checks.CA_EXPIRED,)),
+)
+# Which of all findings are watched, by their codes, and which of their values say of whom they are. The others come and go
+# with a measurement, or are no sudden thing.
+WATCHED = {text.code: (kind, names) for kind, names, texts in _OF for text in texts}

@@ -1,0 +1,383 @@
+"""Who a Slack account is, as Slack says now: standing, language, groups."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+from http.client import HTTPException
+from itertools import islice
+from typing import Any
+
+from slack_sdk import WebClient
+from slack_sdk.errors import SlackApiError, SlackClientError
+
+from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota, can_view, matches_quota
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import GROUP_REMEDIES, Account, MembershipStatus, User
+from bot.services.request_timers import GroupMembers
+from bot.slack.api.check import NO_SCOPES_FIX, NO_TOKEN_FIX
+from bot.slack.api.errors import TOKEN_ERRORS, parse_failure
+from bot.slack.api.lookup_cache import CACHE_TTL_US, Key, LookupCache
+from bot.slack.api.settings import Group, SlackSettings
+from bot.slack.api.shared_channels import DM_PREFIXES, SHARED_FLAGS
+
+Object = dict[str, Any]
+SLACKBOT = "USLACKBOT"  # whose is_bot is false
+BOT_FLAGS = ("is_bot", "is_app_user", "is_workflow_bot", "is_connector_bot")
+UNKNOWN_USER_ERRORS = {"user_not_found", "user_not_visible"}
+ENOUGH_APPROVERS = 12  # the requester, and one more approver than get direct cards (desk.DIRECTLY_MOST)
+SINGLE_LOOKUPS = 2 * ENOUGH_APPROVERS  # users.info allows 100 a minute; beyond this, users.list is read instead
+USER_PAGES = 10  # users.list allows 20 a minute
+PAGE_SIZE = 200
+GUEST_FLAGS = ("is_restricted", "is_ultra_restricted")
+
+
+class SlackLookupError(UserError):
+    """Slack did not answer, or did not say."""
+
+    def __init__(self, method: str, reason: str, subject: str = "") -> None:
+        super().__init__(_explain_failure(method, reason, subject))
+        self.reason = reason
+
+
+def _explain_failure(method: str, reason: str, subject: str) -> Text:
+    if reason in TOKEN_ERRORS:
+        return TOKEN_REJECTED.format(reason=reason, fix=NO_TOKEN_FIX)
+    if reason == "missing_scope":
+        return SCOPE_MISSING.format(method=method, fix=NO_SCOPES_FIX)
+    if reason == "channel_not_found":
+        return CHANNEL_NOT_FOUND.format(channel=subject)
+    if reason in GROUP_REMEDIES:
+        return GROUP_UNREADABLE.format(group=subject, reason=reason, fix=GROUP_REMEDIES[reason])
+    return (USER_LOOKUP_FAILED if method == "users.info" else LOOKUP_FAILED).format(method=method, reason=reason)
+
+
+@dataclass
+class SlackDirectory:
+    """Called from worker threads. Answers are cached for a minute, but votes and runs never rely on the cache."""
+
+    client: WebClient
+    settings: SlackSettings
+    now_us: Callable[[], int]
+    cache: LookupCache = field(init=False)
+    locales: dict[str, tuple[int, str]] = field(default_factory=dict, init=False)  # user: when seen, locale
+
+    def __post_init__(self) -> None:
+        self.cache = LookupCache(self.now_us)
+
+    def who(self, account: Account) -> User:
+        """Raise `Refused` if Slack does not say."""
+        return DirectorySnapshot(self, self._used_groups()).who(account)
+
+    def who_now(self, account: Account) -> User:
+        """As Slack says at this moment, nothing remembered. Raise `Refused` if it does not say."""
+        return DirectorySnapshot(self, self._used_groups(), fresh=True).who(account)
+
+    def of(self, demand: ApprovalRequirements, channel: str) -> list[User]:
+        """Return the possible approvers: all of them if there are few, otherwise enough to fill every slot.
+
+        Raise `Refused` if they cannot be determined, or if a card must not or cannot be posted in *channel*.
+        """
+        snapshot = DirectorySnapshot(self, demand.groups)
+        snapshot.prefetch(())
+        if snapshot.posting_problem(channel):  # the bot may have been invited since the answer was cached
+            problem = DirectorySnapshot(self, fresh=True).posting_problem(channel)
+            if problem:
+                raise UserError(problem)
+        return snapshot.approvers(demand, channel)
+
+    def called(self, group: str) -> GroupMembers:
+        """A user group of which Slack does not say who is in it must not hide those whom the configuration names."""
+        known, snapshot = self.settings.groups.get(group, Group()), DirectorySnapshot(self, self._used_groups())
+        names, is_all = [*known.accounts], True
+        for usergroup in known.usergroups:
+            try:
+                names += snapshot.members(usergroup)
+            except SlackLookupError:
+                is_all = False
+        if len(names) > SINGLE_LOOKUPS:
+            snapshot.list_users()
+        found: list[User] = []
+        for name in dict.fromkeys(names):
+            try:
+                found.append(snapshot.who(_account(name, snapshot.own_team())))
+            except SlackLookupError:
+                is_all = False
+        return GroupMembers(tuple({who.account: who for who in found}.values()), is_all)
+
+    def require_ours_now(self, channel: str) -> None:
+        """As Slack says at this moment: for a vote. Raise `Refused` if *channel* is shared, or if Slack does not say."""
+        if not channel.startswith(DM_PREFIXES) and _is_shared(DirectorySnapshot(self, fresh=True).channel(channel)):
+            raise UserError(SHARED_CHANNEL.format(channel=channel))
+
+    def language_of(self, user: str) -> Language:
+        """What they read, as far as Slack says."""
+        if user not in self.locales or self.now_us() - self.locales[user][0] >= CACHE_TTL_US:
+            with suppress(UserError):
+                DirectorySnapshot(self).user(user)
+        return self.remembered_language_of(user)
+
+    def remembered_language_of(self, user: str) -> Language:
+        """What they read, as far as Slack has ever said: it is not asked."""
+        by_locale: dict[str, Language] = {"fr": "fr", "en": "en"}
+        _, locale = self.locales.get(user, (0, ""))
+        return by_locale.get(locale[:2], self.settings.language)
+
+    def _used_groups(self) -> frozenset[str]:
+        return frozenset(self.settings.groups) - self.settings.unused_groups
+
+
+@dataclass
+class DirectorySnapshot:
+    """The lookups of one operation. Each call is made at most once, even if it fails; failures raise `Silent`.
+
+    *groups*: the configured groups whose Slack user groups are read. *fresh*: bypass the directory's cache.
+    """
+
+    directory: SlackDirectory
+    groups: frozenset[str] = frozenset()
+    fresh: bool = False
+    _calls: dict[Key, Future[Any]] = field(default_factory=dict)
+    _listed: dict[str, Object] = field(default_factory=dict)
+
+    def prefetch(self, accounts: Iterable[Account]) -> None:
+        """Start, in parallel, every call that `who` needs for *accounts*."""
+        for account in accounts:
+            if account.user not in self._listed:
+                self._start("users.info", user=account.user, include_locale=1)
+        self._start("auth.test")
+        for name in self.groups:
+            for usergroup in self._group(name).usergroups:
+                self._start("usergroups.users.list", usergroup=usergroup)
+
+    def who(self, account: Account) -> User:
+        self.prefetch([account])
+        user, settings = self.user(account.user), self.directory.settings
+        name = (
+            (user.get("profile") or {}).get("display_name") or user.get("real_name") or user.get("name") or account.user
+        )
+        workspaces, joined = settings.teams | {self.own_team()}, _grid_teams(user)
+        own_teams = workspaces | {*filter(None, [self._read("auth.test").get("enterprise_id")])}
+        # Where Slack lists a user's workspaces, belonging to the organisation alone is not enough.
+        standing = membership_status(user, account, workspaces if joined else own_teams)
+        known_as = _account_aliases(user, account, own_teams)
+        person = next((settings.people[one] for one in known_as if one in settings.people), known_as[0])
+        groups, unknown = self._groups_of(known_as) if standing is MembershipStatus.MEMBER else (frozenset[str](), {})
+        if standing is MembershipStatus.MEMBER and account.team not in workspaces and joined & workspaces:
+            account = replace(account, team=self.own_team() if self.own_team() in joined else min(joined & workspaces))
+        language = self.directory.remembered_language_of(account.user)
+        return User(account, person, name, standing, language, groups, unknown, str(user.get("tz") or ""))
+
+    def user(self, id_: str) -> Object:
+        try:
+            user = self._listed.get(id_) or dict(self._read("users.info", user=id_, include_locale=1)["user"])
+        except SlackLookupError as silent:
+            if silent.reason not in UNKNOWN_USER_ERRORS:
+                raise
+            return {"deleted": True}  # who voted, or asked, and is gone for good must not keep a request from its end
+        self.directory.locales[id_] = (self.directory.now_us(), str(user.get("locale") or ""))
+        return user
+
+    def list_users(self) -> None:
+        """Read users in bulk. Anyone missing from the list is still looked up individually."""
+        with suppress(SlackLookupError):
+            for page in islice(self._pages("users.list", include_locale="1"), USER_PAGES):
+                self._listed |= {user["id"]: user for user in page}
+
+    def own_team(self) -> str:
+        return str(self._read("auth.test")["team_id"])
+
+    def members(self, usergroup: str) -> list[str]:
+        return list(self._read("usergroups.users.list", usergroup=usergroup)["users"])
+
+    def channel(self, id_: str) -> Object:
+        return dict(self._read("conversations.info", channel=id_)["channel"])
+
+    def posting_problem(self, id_: str) -> Text | None:
+        """Return why an approval card must not or cannot be posted in the channel."""
+        if id_.startswith(DM_PREFIXES):
+            return None
+        channel = self.channel(id_)
+        name = f"#{channel.get('name', id_)}"
+        if _is_shared(channel):
+            return SHARED_CHANNEL.format(channel=id_)
+        if channel.get("is_archived"):
+            return CHANNEL_ARCHIVED.format(channel=name)
+        if channel.get("is_member") is False:
+            return NOT_INVITED.format(channel=name, bot=self._read("auth.test")["user"])
+        return None
+
+    def approvers(self, demand: ApprovalRequirements, channel: str) -> list[User]:
+        """Look candidates up until each slot has more people than the demand has seats.
+
+        Every seat can then be filled, whoever the requester is and however the groups overlap.
+        """
+        seats = sum(slot.count for slot in demand.slots)
+        found: list[User] = []
+        checked: set[Account] = set()
+
+        def has_enough(slot: ApproverQuota) -> bool:
+            able = {who.person for who in found if matches_quota(who, slot, "")}
+            return len(able) > seats and len({who.person for who in found}) >= ENOUGH_APPROVERS
+
+        for slot in demand.slots:
+            candidates = iter(self._candidates(slot, demand, channel))
+            size = None if slot.group == REQUESTER else ENOUGH_APPROVERS  # any configured person may be the requester
+            while not has_enough(slot) and (batch := list(islice(candidates, size))):
+                checked.update(batch)
+                if len(checked) > SINGLE_LOOKUPS and size and not self._listed:
+                    self.list_users()
+                self.prefetch(batch)
+                people = [who for who in map(self.who, batch) if who.is_member and can_view(who, demand)]
+                found += [who for who in people if slot.group == REQUESTER or matches_quota(who, slot, "")]
+        return list({who.account: who for who in found}.values())
+
+    def _candidates(self, slot: ApproverQuota, demand: ApprovalRequirements, channel: str) -> Iterable[Account]:
+        """Return the accounts that might fill *slot*, without looking any of them up."""
+        team = self.own_team()
+        if slot.group == REQUESTER:  # also of who asked at the server's shell
+            return [_account(name, team) for name in sorted(self.directory.settings.people)]
+        if slot.group == ANYONE and not demand.seen_by:
+            pages = self._pages("conversations.members", channel=channel)
+            return (Account(team, user) for page in pages for user in page)
+        accounts = self._accounts_in(demand.seen_by[0] if slot.group == ANYONE else [slot.group])
+        for groups in demand.seen_by:
+            with suppress(SlackLookupError):  # this only saves lookups: `sees` decides
+                viewers = {account.user for account in self._accounts_in(groups)}
+                accounts = [account for account in accounts if account.user in viewers]
+        return accounts
+
+    def _accounts_in(self, names: Iterable[str]) -> list[Account]:
+        groups = [self._group(name) for name in names]
+        listed = {account for group in groups for account in group.accounts}
+        listed |= {user for group in groups for id_ in group.usergroups for user in self.members(id_)}
+        return sorted({_account(name, self.own_team()) for name in listed}, key=str)
+
+    def _groups_of(self, known_as: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
+        """Those that the account is in, and those of which Slack does not say so: they must not hide the others."""
+        ids = {name.rpartition("/")[2] for name in known_as}
+        found = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*known_as}}
+        unknown: dict[str, str] = {}
+        for name in self.groups - found:
+            for usergroup in self._group(name).usergroups:
+                try:
+                    if ids.intersection(self.members(usergroup)):
+                        found.add(name)
+                except SlackLookupError as silent:
+                    unknown[name] = silent.reason
+        return frozenset(found), {name: reason for name, reason in unknown.items() if name not in found}
+
+    def _group(self, name: str) -> Group:
+        return self.directory.settings.groups.get(name, Group())
+
+    def _pages(self, method: str, **params: str) -> Iterator[list[Any]]:
+        while True:
+            page = self._read(method, **params, limit=PAGE_SIZE)
+            yield page["members"]
+            params["cursor"] = (page.get("response_metadata") or {}).get("next_cursor", "")
+            if not params["cursor"]:
+                return
+
+    def _read(self, method: str, **params: str | int) -> Any:
+        try:
+            return self._start(method, **params).result()
+        except (SlackApiError, SlackClientError, HTTPException, OSError) as error:
+            subject = params.get("channel") or params.get("usergroup", "")
+            raise SlackLookupError(method, parse_failure(error).reason, str(subject)) from error
+
+    def _start(self, method: str, **params: str | int) -> Future[Any]:
+        key = (method, *map(str, params.values()))
+        if key not in self._calls:
+            call = partial(self.directory.client.api_call, method, params=params)
+            fresh = self.fresh and method != "auth.test"  # a token's workspace does not change
+            self._calls[key] = self.directory.cache.start(key, call, fresh=fresh)
+        return self._calls[key]
+
+
+def _is_shared(channel: Object) -> bool:
+    return any(channel.get(flag) for flag in SHARED_FLAGS)
+
+
+def _grid_teams(user: Object) -> frozenset[str]:
+    """Return the user's workspaces in an Enterprise Grid organisation."""
+    return frozenset((user.get("enterprise_user") or {}).get("teams") or ())
+
+
+def _account(name: str, own_team: str) -> Account:
+    team, slash, user = name.rpartition("/")
+    return Account(team if slash else own_team, user)
+
+
+def _account_aliases(user: Object, account: Account, own_teams: frozenset[str]) -> tuple[str, ...]:
+    """All the ways in which Slack may name this user: on a grid, the same one comes under several teams."""
+    whole = user.get("enterprise_user") or {}
+    own = f"{user.get('team_id') or account.team}/{user.get('id') or account.user}"
+    first = f"{whole['enterprise_id']}/{whole['id']}" if whole.get("id") else own
+    # The order must not depend on the payload's workspace, or one user could map to two people.
+    teams = (*sorted(own_teams), *sorted(_grid_teams(user)))
+    ids = sorted({account.user, *filter(None, (user.get("id"), whole.get("id")))})
+    return (first, own, *(f"{team}/{id_}" for team in teams for id_ in ids))
+
+
+def membership_status(user: Object, account: Account, own_teams: frozenset[str]) -> MembershipStatus:
+    """The first reason that speaks against the account; Slack's flags are read one by one, absent ones are false."""
+    if user.get("deleted"):
+        return MembershipStatus.DEACTIVATED
+    if account.user == SLACKBOT or any(user.get(flag) for flag in BOT_FLAGS):
+        return MembershipStatus.BOT
+    joined = _grid_teams(user)
+    teams = {user.get("team_id"), *joined}
+    # On Enterprise Grid a payload may name any workspace of the user, or the organisation (slackapi/bolt-js#1875).
+    aliases = {*teams, user["enterprise_user"].get("enterprise_id")} if joined & own_teams else set()
+    if user.get("is_stranger") or not teams & own_teams or account.team not in own_teams | aliases:
+        return MembershipStatus.EXTERNAL
+    if any(user.get(flag) for flag in GUEST_FLAGS):
+        return MembershipStatus.GUEST
+    if user.get("is_invited_user"):
+        return MembershipStatus.INVITED
+    return MembershipStatus.MEMBER
+
+
+USER_LOOKUP_FAILED = Text(
+    en="Slack does not say who you are ({method}: {reason}), so nothing was done. Try again in a minute",
+    fr="Slack ne dit pas qui vous êtes ({method} : {reason}), donc rien n'est fait. Réessayez dans une minute",
+)
+SHARED_CHANNEL = Text(
+    en="The channel {channel} is shared with another organisation: approvals are never shown there",
+    fr="Le canal {channel} est partagé avec une autre organisation : les approbations n'y sont jamais affichées",
+)
+LOOKUP_FAILED = Text(
+    en="A call to Slack failed ({method}: {reason}), so nothing was done. Try again in a minute",
+    fr="Un appel à Slack a échoué ({method} : {reason}), donc rien n'a été fait. Réessayez dans une minute",
+)
+TOKEN_REJECTED = Text(
+    en="Slack rejected the bot token ({reason}), so nothing was done. {fix}",
+    fr="Slack a rejeté le jeton du bot ({reason}), donc rien n'a été fait. {fix}",
+)
+SCOPE_MISSING = Text(
+    en="The Slack app lacks a scope for {method} (missing_scope), so nothing was done. {fix}",
+    fr="Il manque à l'app Slack une permission pour {method} (missing_scope), donc rien n'a été fait. {fix}",
+)
+GROUP_UNREADABLE = Text(
+    en="Cannot read the Slack user group {group} ({reason}), so nothing was done. {fix}",
+    fr="Impossible de lire le groupe Slack {group} ({reason}), donc rien n'a été fait. {fix}",
+)
+CHANNEL_NOT_FOUND = Text(
+    en="The bot cannot see channel {channel} (channel_not_found), so nothing was done. "
+    "If the channel is private, add the bot with /invite. Otherwise correct its ID in the configuration",
+    fr="Le bot ne voit pas le canal {channel} (channel_not_found), donc rien n'a été fait. "
+    "Si le canal est privé, ajoutez-y le bot avec /invite. Sinon, corrigez son identifiant dans la configuration",
+)
+CHANNEL_ARCHIVED = Text(
+    en="{channel} is archived, so no request was created. Unarchive it, or configure another channel for the cluster",
+    fr="{channel} est archivé, donc aucune demande n'a été créée. Désarchivez-le ou configurez un autre canal pour le cluster",
+)
+NOT_INVITED = Text(
+    en="The bot is not in {channel} and cannot post the approval card. No request was created. "
+    "Type /invite @{bot} there and try again",
+    fr="Le bot n'est pas dans {channel} et ne peut pas y publier la carte d'approbation. Aucune demande n'a été créée. "
+    "Tapez-y /invite @{bot}, puis réessayez",
+)

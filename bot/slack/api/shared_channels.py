@@ -1,0 +1,53 @@
+"""Whether another organisation reads a channel: what is approved is never shown there, nor what became of it."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from slack_sdk.web.async_client import AsyncWebClient
+
+from bot.slack.api.errors import SHARED, PermanentError
+from bot.slack.api.rate_limit import RateLimits
+
+CACHE_TTL_US = 60 * 1_000_000
+SHARED_FLAGS = ("is_ext_shared", "is_pending_ext_shared")
+DM_PREFIXES = ("U", "W", "D")  # a person, or the direct messages with one
+
+
+@dataclass
+class SharedChannelGuard:
+    """What Slack said is believed for a minute where something is only drawn anew; anything new asks again."""
+
+    client: AsyncWebClient
+    now_us: Callable[[], int]
+    _ours_us: dict[str, int] = field(default_factory=dict)
+    _lookups: dict[str, asyncio.Task[bool]] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        self._limits = RateLimits(self.now_us)
+
+    async def is_shared(self, channel: str, *, now: bool) -> bool:
+        """Raise `Later` or `Never` if Slack does not say. *now*: as it is at this moment."""
+        if channel.startswith(DM_PREFIXES):
+            return False
+        if not now and self.now_us() - self._ours_us.get(channel, -CACHE_TTL_US) < CACHE_TTL_US:
+            return False
+        if channel not in self._lookups or self._lookups[channel].done():  # concurrent callers share one call
+            self._lookups[channel] = asyncio.create_task(self._look_up(channel))
+        return await self._lookups[channel]
+
+    async def _look_up(self, channel: str) -> bool:
+        with self._limits.calling("conversations.info"):
+            found = await self.client.api_call("conversations.info", data={"channel": channel})
+        if any(found["channel"].get(flag) for flag in SHARED_FLAGS):
+            self._ours_us.pop(channel, None)
+            return True
+        self._ours_us[channel] = self.now_us()
+        return False
+
+    async def require_internal(self, channel: str) -> None:
+        """For a letter. Raise `Never` if it is shared, `Later` if Slack does not say."""
+        if await self.is_shared(channel, now=True):
+            raise PermanentError(SHARED)

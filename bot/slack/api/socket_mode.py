@@ -1,0 +1,128 @@
+"""Socket Mode: one connection that comes back by itself, whatever happened to it."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+import structlog
+from slack_bolt.adapter.socket_mode.aiohttp import AsyncSocketModeHandler
+from slack_bolt.async_app import AsyncApp
+from slack_sdk.socket_mode.aiohttp import SocketModeClient
+from slack_sdk.socket_mode.request import SocketModeRequest
+
+from bot.core.names import Secret
+from bot.slack.api.errors import parse_failure
+
+log = structlog.get_logger()
+WATCH_S = 5.0
+SILENT_S = 60.0
+PING_S = 10.0
+CONNECT_S = 10.0
+DRAIN_S = 5.0
+DRAIN_GRACE_S = 0.01
+
+
+@dataclass
+class SocketConnection:
+    """The handler is replaced when it does not recover. *connected* is set once, when Slack was first reached."""
+
+    app: AsyncApp
+    app_token: Secret
+    watch_s: float = WATCH_S
+    silent_s: float = SILENT_S
+    ping_s: float = PING_S
+    connect_s: float = CONNECT_S
+    drain_s: float = DRAIN_S
+    monotonic: Callable[[], float] = time.monotonic
+    connected: asyncio.Event = field(default_factory=asyncio.Event)
+    _handler: _Handler | None = None
+    _alive_at: float = 0.0
+    _is_alive: bool = False
+    _why: str = ""
+
+    def health_error(self) -> str | None:
+        """Why no command comes through it now, or None."""
+        if self._is_alive:
+            return None
+        return f"Slack is not connected ({self._why})" if self._why else "Slack is not connected"
+
+    async def run(self) -> None:
+        """Until cancelled; then no new command is read, and those being acknowledged get their time."""
+        try:
+            while True:
+                await self._watch()
+                await asyncio.sleep(self.watch_s)
+        finally:
+            await asyncio.shield(self._close())
+
+    async def _watch(self) -> None:
+        if self._handler is None:
+            await self._open()
+            return
+        client = self._handler.client
+        self._is_alive = await client.is_connected() and not await client.is_ping_pong_failing()
+        if self._is_alive:
+            self._alive_at = self.monotonic()
+        elif self.monotonic() - self._alive_at > self.silent_s:
+            log.warning("socket silent: opening a new one")
+            await self._close()
+        else:
+            # The SDK would try the same one-time URL for ever; without it, it asks for a new one.
+            client.wss_uri = None
+
+    async def _open(self) -> None:
+        """One attempt: the SDK's own goes on for ever, with the URL that was refused."""
+        handler = _Handler(self.app, self.app_token.reveal(), self.ping_s)
+        try:
+            async with asyncio.timeout(self.connect_s):
+                handler.client.wss_uri = await handler.client.issue_new_wss_url()
+                await handler.connect_async()  # type: ignore[no-untyped-call]  # Bolt's
+        except BaseException as error:
+            await handler.close_async()  # type: ignore[no-untyped-call]  # Bolt's
+            if not isinstance(error, Exception):
+                raise
+            # Slack may be down in any way; the next round tries again.
+            self._why = parse_failure(error).reason
+            log.warning("Slack cannot be reached", why=self._why)
+            return
+        self._why = ""
+        self._handler, self._alive_at, self._is_alive = handler, self.monotonic(), True
+        self.connected.set()
+
+    async def _close(self) -> None:
+        self._is_alive = False
+        if self._handler is not None:
+            await self._handler.drain(self.drain_s)
+            await self._handler.close_async()  # type: ignore[no-untyped-call]  # Bolt's
+            self._handler = None  # only now: who is cancelled before closes it at the end
+
+
+class _Handler(AsyncSocketModeHandler):
+    """Knows which envelopes it has read and not yet acknowledged."""
+
+    def __init__(self, app: AsyncApp, app_token: str, ping_s: float) -> None:
+        super().__init__(app, app_token, ping_interval=ping_s)
+        self.client.proxy = app.client.proxy
+        self._under_way: set[asyncio.Task[None]] = set()
+
+    async def handle(self, client: SocketModeClient, req: SocketModeRequest) -> None:  # type: ignore[override]  # Bolt's
+        task = asyncio.current_task()
+        assert task is not None  # noqa: S101 - a coroutine that runs has one
+        self._under_way.add(task)
+        try:
+            await super().handle(client, req)
+        finally:
+            self._under_way.discard(task)
+
+    async def drain(self, within_s: float) -> None:
+        """Acknowledge what comes until nothing does: Slack sends none of it a second time."""
+        try:
+            async with asyncio.timeout(within_s):
+                await asyncio.sleep(DRAIN_GRACE_S)  # what was read just now is queued, then under way
+                while self._under_way:
+                    await asyncio.wait({*self._under_way})
+        except TimeoutError:
+            log.warning("the socket is closed all the same", not_acknowledged=len(self._under_way))

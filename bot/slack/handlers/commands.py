@@ -1,0 +1,161 @@
+"""The Slack listeners: write the command down, acknowledge, hand over. Nothing slow runs on the event loop."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+import time
+from collections.abc import Awaitable, Callable
+from dataclasses import dataclass
+from typing import Any
+
+import structlog
+from slack_bolt import BoltResponse
+from slack_bolt.async_app import AsyncAck, AsyncApp
+from slack_bolt.error import BoltUnhandledRequestError
+
+from bot.approvals.messages import SLASH_COMMAND, InboundCommand
+from bot.commands.parser import SLASH
+from bot.commands.tokenizer import truncate_line
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import Account
+from bot.slack.handlers.recorder import InboxRecorder
+from bot.slack.views.block_kit import escape
+from bot.slack.views.modals import render_error_modal, replace_modal
+
+log = structlog.get_logger()
+ANYTHING = re.compile(".*", re.DOTALL)
+RECORD_TIMEOUT_S = 1.5  # Slack waits for 3 s
+LANGUAGE_TIMEOUT_S = 0.5  # of what is left then
+AfterAck = Callable[[dict[str, Any]], Awaitable[None]]
+AFTER_ACK_TIMEOUT_S = 10.0  # nobody waits for an acknowledgement
+
+
+@dataclass(frozen=True)
+class CommandReceiver:
+    """Where commands are written down, and what is said when they are not."""
+
+    recorder: InboxRecorder
+    now_us: Callable[[], int]
+    language: Language = "en"
+    record_s: float = RECORD_TIMEOUT_S
+    language_of: Callable[[str], Language] | None = None  # of a user; asks Slack, so it may take its time
+    told: Callable[[float, bool], object] = lambda _seconds, _is_recorded: (
+        None
+    )  # of each, right before it is acknowledged
+
+    async def receive(self, asked: InboundCommand) -> Text | None:
+        """Why it is not recorded, or None when it is."""
+        begun, is_recorded = time.monotonic(), False
+        try:
+            problem = await self._record(asked)
+            is_recorded = problem is None
+            return problem
+        finally:
+            self.told(time.monotonic() - begun, is_recorded)
+
+    async def _record(self, asked: InboundCommand) -> Text | None:
+        try:
+            async with asyncio.timeout(self.record_s):
+                await asyncio.shield(self.recorder.record(asked))
+        except TimeoutError:
+            return TOO_SLOW
+        except UserError as refused:
+            return refused.text
+        return None
+
+    async def user_language(self, user: str, within_s: float) -> Language:
+        """The language that *user* reads, or the configuration's where Slack does not say so in time."""
+        if self.language_of is None:
+            return self.language
+        try:
+            async with asyncio.timeout(within_s):
+                return await asyncio.to_thread(self.language_of, user)
+        except TimeoutError:
+            return self.language
+
+    async def handle_error(
+        self, error: Exception, body: dict[str, Any], response: BoltResponse | None
+    ) -> BoltResponse | None:
+        """What a listener did not expect. The body stays out of the log: it may hold what a person typed."""
+        if isinstance(error, BoltUnhandledRequestError):
+            log.info("nobody listens to that", kind=str(body.get("type")))
+        else:
+            log.error("listener failed", error=type(error).__name__, exc_info=error)
+        if response is None:  # acknowledged before it failed
+            return None
+        # Whatever it was, nobody must believe that a command or a form is recorded when it is not.
+        if "command" in body:
+            language = await self.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
+            return BoltResponse(status=200, body=_render_escaped(NOT_RECORDED, language))
+        if body.get("type") == "view_submission":
+            language = await self.user_language(body["user"]["id"], LANGUAGE_TIMEOUT_S)
+            return BoltResponse(status=200, body=replace_modal(render_error_modal(NOT_RECORDED, language)))
+        return BoltResponse(status=200, body="")
+
+
+def register_command_handlers(app: AsyncApp, reception: CommandReceiver, *then: AfterAck) -> None:
+    """Every envelope is acknowledged, also one that nobody expects: an unanswered one is a red error to the person.
+
+    *then*: what happens here after a command was recorded and acknowledged, beside its answer.
+    """
+
+    @app.command(SLASH)
+    async def typed(ack: AsyncAck, body: dict[str, Any]) -> None:
+        problem = await reception.receive(_parse_command(body, reception.now_us()))
+        if problem is None:
+            await ack()
+            for one in then:
+                await one(body)
+        else:
+            await ack(_render_escaped(problem, await reception.user_language(body["user_id"], LANGUAGE_TIMEOUT_S)))
+
+    @app.command(ANYTHING)
+    async def other_command(ack: AsyncAck, body: dict[str, Any]) -> None:
+        language = await reception.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
+        await ack(_render_escaped(OTHER_COMMAND.format(command=SLASH), language))
+
+    for unexpected in (app.action(ANYTHING), app.view(ANYTHING), app.view_closed(ANYTHING), app.shortcut(ANYTHING)):
+        unexpected(_ignore)
+    app.options(ANYTHING)(_no_options)
+    app.event(ANYTHING)(_ignore_event)
+    app.error(reception.handle_error)
+
+
+def _parse_command(body: dict[str, Any], now_us: int) -> InboundCommand:
+    return InboundCommand(
+        key=f"{SLASH_COMMAND}{body['trigger_id']}",
+        line=truncate_line(body.get("text") or ""),
+        account=Account(body["team_id"], body["user_id"], body.get("enterprise_id") or ""),
+        via="slack",
+        at_us=now_us,
+        channel=body["channel_id"],
+        reply_url=body["response_url"],
+    )
+
+
+async def _ignore(ack: AsyncAck) -> None:
+    await ack()
+
+
+async def _no_options(ack: AsyncAck) -> None:
+    await ack(options=[])
+
+
+async def _ignore_event() -> None:
+    """Bolt acknowledges an event by itself."""
+
+
+def _render_escaped(text: Text, language: Language) -> str:
+    return escape(text.render(language))
+
+
+TOO_SLOW = Text(
+    en="Not recorded in time, so nothing was done yet. If no answer comes within a minute, type it again",
+    fr="Pas enregistré à temps, donc rien n'est encore fait. Sans réponse d'ici une minute, tapez-le à nouveau",
+)
+NOT_RECORDED = Text(
+    en="Not recorded because of a mistake in the bot, so nothing was done. Its log has the reason",
+    fr="Pas enregistré à cause d'une erreur du bot, donc rien n'est fait. Son journal en dit la raison",
+)
+OTHER_COMMAND = Text(en="I only know {command}", fr="Je ne connais que {command}")

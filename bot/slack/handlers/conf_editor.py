@@ -1,0 +1,197 @@
+"""The form of `corosync edit`: opened at once, filled when the nodes have said what the file is, sent as `corosync replace`."""
+
+from __future__ import annotations
+
+import asyncio
+import shlex
+from dataclasses import dataclass
+from typing import Any, Protocol
+
+import aiohttp
+import structlog
+from slack_bolt.async_app import AsyncAck, AsyncApp
+from slack_sdk.errors import SlackApiError, SlackClientError
+
+from bot.actions.corosync.edit import SINCE, TEXT
+from bot.cluster.conf.packed import MAX_CONF_LENGTH, PAYLOAD_TOO_LARGE, PackedConf
+from bot.commands import parser
+from bot.commands.parser import Command
+from bot.commands.processor import CommandProcessor
+from bot.commands.result import Response
+from bot.commands.tokenizer import MAX_LINE_LENGTH
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import Account, User
+from bot.core.names import ClusterName
+from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
+from bot.slack.handlers.payloads import account_of, command_from_form
+from bot.slack.views.block_kit import Object, plain
+from bot.slack.views.modals import ModalMetadata, render_error_modal, replace_modal
+
+log = structlog.get_logger()
+CALLBACK_ID = "edited/corosync"
+CONF, REASON = "conf", "reason"
+REASON_MAX = 300
+CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
+Body = dict[str, Any]
+
+
+class UserLookup(Protocol):
+    """Asked in a worker thread; it may ask Slack, and raise `Refused`."""
+
+    def __call__(self, account: Account) -> User: ...
+
+
+@dataclass(frozen=True)
+class EditorMetadata(ModalMetadata):
+    """What the form is about: it travels in the view's private_metadata, and is looked at again when it is planned."""
+
+    cluster: str
+    since: str
+    channel: str
+
+    def line(self, conf: str, reason: str) -> str:
+        """The command that the form stands for. Raise `Refused` where none can carry it."""
+        whole = conf if conf.endswith("\n") else f"{conf}\n"
+        cluster = ClusterName(self.cluster)
+        words = ["corosync", "replace", PackedConf.pack(whole), "--since", self.since, "--cluster", cluster]
+        line = shlex.join([*words, *(["--reason", reason] if reason else [])])
+        if len(line) > MAX_LINE_LENGTH:
+            raise UserError(PAYLOAD_TOO_LARGE)
+        return line
+
+
+@dataclass(frozen=True)
+class ConfEditor:
+    app: AsyncApp
+    reception: CommandReceiver
+    workflow: CommandProcessor
+    who: UserLookup
+
+    async def on_command(self, body: Body) -> None:
+        """Where *body* is a typed command that asks for the form; the command itself is recorded and answered as any other."""
+        await self.open(body["trigger_id"], body.get("text") or "", _command_account(body), body["channel_id"])
+
+    async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+        """The same for the button of a finding."""
+        if not self._is_edit_command(line):
+            return
+        language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
+        try:
+            shown = await self.app.client.views_open(trigger_id=trigger_id, view=_render_loading(language))
+            view = await asyncio.to_thread(self._build_view, line, account, channel, language)
+            await self.app.client.views_update(view_id=shown["view"]["id"], view=view)
+        except CALL_ERRORS as error:  # the answer to the command shows the file, and what else to type
+            log.warning("the file was not opened", error=str(error)[:200])
+
+    def _is_edit_command(self, line: str) -> bool:
+        try:
+            command: Command = parser.parse(line, self.workflow.actions)
+        except UserError:
+            return False
+        return (command.action.name, command.verb.name) == ("corosync", "edit")
+
+    def _build_view(self, line: str, account: Account, channel: str, language: Language) -> Object:
+        try:
+            answer = self.workflow.process(line, self.who(account), channel)
+        except UserError as refused:
+            return render_error_modal(refused.text, language)
+        except Exception:
+            log.exception("the file was not read")
+            return render_error_modal(FAILED, language)
+        return _render_editor(answer, channel, language)
+
+
+def register_editor_handlers(editor: ConfEditor) -> None:
+    """Registered before the listener that ignores everything else."""
+
+    @editor.app.view(CALLBACK_ID)
+    async def sent(ack: AsyncAck, body: Body, view: Body) -> None:
+        await ack(**await _handle_submission(editor.reception, body, view))
+
+
+async def _handle_submission(reception: CommandReceiver, body: Body, view: Body) -> Body:
+    """The acknowledgement: nothing when it is written down, else what is wrong, beside the file."""
+    try:
+        about, (conf, reason) = EditorMetadata.read(view.get("private_metadata") or ""), _read_inputs(view)
+        line = about.line(conf, reason)
+        problem = await reception.receive(command_from_form(body, view, line, reception.now_us(), about.channel))
+    except UserError as refused:
+        problem = refused.text
+    except (ValueError, TypeError):
+        return replace_modal(render_error_modal(OUTDATED_FORM, await _language(reception, body)))
+    if problem is None:
+        return {}
+    return {"response_action": "errors", "errors": {CONF: problem.render(await _language(reception, body))}}
+
+
+async def _language(reception: CommandReceiver, body: Body) -> Language:
+    return await reception.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+
+
+def _command_account(body: Body) -> Account:
+    return Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
+
+
+def _read_inputs(view: Body) -> tuple[str, str]:
+    """The file, byte for byte, and why. Raise `ValueError` if that is not in it."""
+    values = (view.get("state") or {}).get("values") or {}
+    given = {name: next(iter(values[name].values())).get("value") or "" for name in (CONF, REASON) if name in values}
+    if CONF not in given:
+        raise ValueError("no file in the form")
+    return given[CONF], " ".join(given.get(REASON, "").split())
+
+
+def _render_loading(language: Language) -> Object:
+    return _modal([{"type": "section", "text": plain(READING.render(language))}], language)
+
+
+def _render_editor(answer: Response, channel: str, language: Language) -> Object:
+    """With the file in it; or why there is none."""
+    data = answer.report.data if answer.report else {}
+    if TEXT not in data or answer.cluster is None:
+        return render_error_modal(answer.report.headline if answer.report else answer.refusal or FAILED, language)
+    about = EditorMetadata(answer.cluster, str(data[SINCE]), channel)
+    conf = _input(
+        CONF, FILE.format(cluster=answer.cluster), language, initial_value=str(data[TEXT]), max_length=MAX_CONF_LENGTH
+    )
+    reason = _input(REASON, WHY, language, max_length=REASON_MAX) | {"optional": True}
+    hint: Object = {"type": "section", "text": plain(HINT.render(language))}
+    submit: Object = {
+        "callback_id": CALLBACK_ID,
+        "private_metadata": about.text,
+        "submit": plain(SEND.render(language)),
+    }
+    return _modal([hint, conf, reason], language) | submit
+
+
+def _modal(blocks: list[Object], language: Language) -> Object:
+    return {
+        "type": "modal",
+        "title": plain("corosync.conf"),
+        "close": plain(CLOSE.render(language)),
+        "blocks": [*blocks],
+    }
+
+
+def _input(name: str, label: Text, language: Language, **more: Any) -> Object:
+    element: Object = {"type": "plain_text_input", "action_id": name, "multiline": True, **more}
+    return {"type": "input", "block_id": name, "label": plain(label.render(language)), "element": element}
+
+
+CLOSE = Text(en="Close", fr="Fermer")
+SEND = Text(en="Ask for it", fr="Demander")
+WHY = Text(en="Why?", fr="Pourquoi ?")
+FILE = Text(en="corosync.conf of {cluster}", fr="corosync.conf de {cluster}")
+READING = Text(en="The nodes are asked for the file…", fr="Le fichier est demandé aux nœuds…")
+HINT = Text(
+    en="Nothing is changed yet: corosync tries what you send on every node, and people approve it. Leave config_version as it is.",
+    fr="Rien n'est encore changé : corosync essaie ce que vous envoyez sur chaque nœud, puis on l'approuve. Laissez config_version tel quel.",
+)
+OUTDATED_FORM = Text(
+    en="This form is of another version of the bot, so nothing was done: /pve-cluster corosync edit opens it anew",
+    fr="Ce formulaire vient d'une autre version du bot, donc rien n'est fait : /pve-cluster corosync edit le rouvre",
+)
+FAILED = Text(
+    en="The file could not be read because of a mistake in the bot. Its log has the reason",
+    fr="Le fichier n'a pas pu être lu à cause d'une erreur du bot. Son journal en dit la raison",
+)

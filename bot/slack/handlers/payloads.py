@@ -1,0 +1,116 @@
+"""From what Slack sends of a press or a form to what is written down: who, what, on which request, and once. Pure."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from hashlib import sha256
+from typing import Any
+
+from bot.approvals.messages import InboundCommand, Interaction, InteractionType
+from bot.approvals.request import Request
+from bot.commands.tokenizer import tokenize, truncate_line
+from bot.core.identity import Account
+from bot.slack.views.block_kit import clean
+from bot.slack.views.modals import SUBMIT_LABELS, RequestMetadata
+
+VALUE_MAX = 200
+DOUBLE_CLICK_S = 10  # who presses “Ask again” twice wants one request
+
+
+def value_of(action: dict[str, Any]) -> str:
+    """`REQUEST HASH`, as our buttons have it; whatever else came is no request's."""
+    return clean(str(action.get("value") or ""))[:VALUE_MAX]
+
+
+def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
+    """One press; a second delivery of it has the same key."""
+    request_id, _, plan_hash = value_of(action).partition(" ")
+    act = Interaction(InteractionType(action["action_id"]), request_id, "button", plan_hash)
+    place = body.get("container", {}).get("message_ts") or body.get("view", {}).get("id", "")
+    key = _dedup_key("click", body["user"]["id"], place, action["action_id"], action["action_ts"])
+    return _build_command(body, key, f"{act.deed} {request_id}", now_us, act)
+
+
+def parse_submission(
+    body: dict[str, Any], view: dict[str, Any], meant: RequestMetadata, values: dict[str, str], now_us: int
+) -> InboundCommand:
+    """Raise `ValueError` if it is a form that we send to nobody."""
+    kind = view["callback_id"].removeprefix("form/")
+    if kind not in SUBMIT_LABELS:
+        raise ValueError(kind)
+    deed = InteractionType(kind)
+    act = Interaction(deed, meant.request_id, "modal", meant.plan_hash, **values)
+    return command_from_form(body, view, f"{deed} {meant.request_id}", now_us, meant.channel, act)
+
+
+def command_from_form(
+    body: dict[str, Any], view: dict[str, Any], line: str, now_us: int, channel: str, act: Interaction | None = None
+) -> InboundCommand:
+    """What a form stands for; a second delivery of it has the same key."""
+    key = _dedup_key("form", body["user"]["id"], view["id"], view["hash"])
+    return _build_command(body, key, line, now_us, act, channel=channel)
+
+
+def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Request, now_us: int) -> InboundCommand:
+    """As if they typed it now: planned anew, asked for in their own name. Twice within a moment is once."""
+    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
+    key = _dedup_key("again", body["user"]["id"], request.id, str(moment))
+    named = any(word.partition("=")[0].lower() in {"--cluster", "-cluster"} for word in tokenize(request.plan.line))
+    line = request.plan.line if named or not request.cluster else f"{request.plan.line} --cluster {request.cluster}"
+    return _build_command(body, key, line, now_us, None)
+
+
+def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
+    """The command of a button in an answer, as if they typed it. Twice within a moment is once."""
+    line = truncate_line(clean(str(action.get("value") or "")))
+    moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
+    return _build_command(body, _dedup_key("ask", body["user"]["id"], line, str(moment)), line, now_us, None)
+
+
+def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
+    """To another page, as if they typed it: who presses is asked for their rights, whatever the button says.
+
+    The page takes the place of the one before, unless others read that too.
+    """
+    line = truncate_line(clean(str(action.get("value") or "")))
+    container = body.get("container", {})
+    key = _dedup_key(
+        "turn", body["user"]["id"], container.get("message_ts", ""), action["action_id"], action["action_ts"]
+    )
+    is_own = bool(container.get("is_ephemeral"))
+    return replace(_build_command(body, key, line, now_us, None), replaces=is_own)
+
+
+def account_of(body: dict[str, Any]) -> Account:
+    """Return the account that pressed, as a slash command typed in the same place would name it.
+
+    *user.team_id* is the user's own workspace, also over Slack Connect. On Enterprise Grid it is an arbitrary one of
+    their workspaces (slackapi/bolt-js#1875), so *team.id* is used there. Membership is decided by users.info.
+    """
+    user, team = body["user"], body.get("team") or {}
+    enterprise = (body.get("enterprise") or {}).get("id") or ""
+    home, here = user.get("team_id") or "", team.get("id") or ""
+    return Account((here or home) if enterprise else (home or here), user["id"], enterprise)
+
+
+def _build_command(
+    body: dict[str, Any], key: str, line: str, now_us: int, act: Interaction | None, channel: str | None = None
+) -> InboundCommand:
+    return InboundCommand(
+        key=key,
+        line=line,
+        account=account_of(body),
+        via="slack",
+        at_us=now_us,
+        channel=channel or channel_of(body),
+        reply_url=body.get("response_url") or "",
+        act=act,
+    )
+
+
+def channel_of(body: dict[str, Any]) -> str:
+    return str((body.get("channel") or {}).get("id") or body.get("container", {}).get("channel_id") or "")
+
+
+def _dedup_key(*words: str) -> str:
+    return f"{words[0]}/{sha256(' '.join(words).encode()).hexdigest()}"

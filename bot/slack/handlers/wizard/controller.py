@@ -1,0 +1,143 @@
+"""The listeners of `wizard`: a page at a time, every choice kept before the next one; in the end a command like any other."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Any, Protocol
+
+import aiohttp
+import structlog
+from slack_bolt.async_app import AsyncApp
+from slack_sdk.errors import SlackApiError, SlackClientError
+
+from bot.actions.wizard import NETWORKS
+from bot.approvals.messages import InboundCommand
+from bot.commands import parser
+from bot.commands.result import Response
+from bot.core.action import Action
+from bot.core.i18n import Language, Text, UserError
+from bot.core.identity import Account
+from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
+from bot.slack.views.block_kit import Object, escape
+from bot.slack.views.modals import render_error_modal
+from bot.slack.views.wizard import pages
+from bot.slack.views.wizard.draft import Draft, Inventory, Page
+
+log = structlog.get_logger()
+CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
+Body = dict[str, Any]
+RunCommand = Callable[[InboundCommand], Response]
+"""Has a read done and recorded, as if it was typed. It asks nodes, so it takes its time."""
+
+
+class DraftRepository(Protocol):
+    def get(self, account: Account, about: str) -> str: ...
+
+    def put(self, account: Account, about: str, text: str) -> None: ...
+
+
+@dataclass(frozen=True)
+class Wizard:
+    app: AsyncApp
+    reception: CommandReceiver
+    actions: Mapping[str, Action]
+    ask: RunCommand
+    drafts: DraftRepository
+
+    async def on_command(self, body: Body) -> None:
+        """Where *body* is a typed `wizard`; the command itself is recorded and answered as any other."""
+        account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
+        await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
+
+    async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
+        """A trigger is good for three seconds: the window comes at once, and is filled when the hosts have answered."""
+        if not self._is_wizard_command(line):
+            return
+        language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
+        asked = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
+        try:
+            shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
+            await self.update_view(shown["view"]["id"], lambda: self._render_first_page(asked, language), language)
+        except CALL_ERRORS as error:  # the answer to the command says what else to type
+            log.warning("the wizard was not opened", error=str(error)[:200])
+
+    async def update_view(self, view_id: str, draw: Callable[[], Object], language: Language) -> None:
+        """Who closed the window meanwhile has lost nothing."""
+        try:
+            view = await asyncio.to_thread(draw)
+        except UserError as refused:
+            view = render_error_modal(refused.text, language)
+        except Exception:
+            log.exception("a page of the wizard was not drawn")
+            view = render_error_modal(FAILED, language)
+        try:
+            await self.app.client.views_update(view_id=view_id, view=view)
+        except CALL_ERRORS as error:
+            log.info("a page of the wizard was not shown", error=str(error)[:200])
+
+    async def offer_resume(self, draft: Draft, account: Account, language: Language) -> None:
+        """To them alone: where they began, or else directly, as when that was in App Home."""
+        drawn = pages.render_resume_offer(draft.cluster, language)
+        text, blocks = escape("\n".join(part.text for part in drawn)), [part.block for part in drawn]
+        client = self.app.client
+        try:
+            if draft.channel:
+                with suppress(SlackApiError):
+                    await client.chat_postEphemeral(channel=draft.channel, user=account.user, text=text, blocks=blocks)
+                    return
+            await client.chat_postMessage(channel=account.user, text=text, blocks=blocks)
+        except CALL_ERRORS as error:  # typed again, it goes on there all the same
+            log.info("the wizard was not offered again", error=str(error)[:200])
+
+    def _is_wizard_command(self, line: str) -> bool:
+        try:
+            return parser.parse(line, self.actions).action.name == "wizard"
+        except UserError:
+            return False
+
+    def _render_first_page(self, asked: InboundCommand, language: Language) -> Object:
+        """Where they were, on what the hosts say now."""
+        answer = self.ask(asked)
+        report = answer.report
+        if report is None or answer.cluster is None or not report.data.get(NETWORKS):
+            return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
+        offer, kept = Inventory.of(report.data), self.load_draft(asked.account, answer.cluster)
+        new = Draft(answer.cluster, asked.channel or "", offer, name=answer.cluster)
+        draft = replace(kept.with_inventory(offer), channel=new.channel) if kept else new
+        self.save_draft(asked.account, draft)
+        return self.render_page(draft, asked.account, language)
+
+    def load_draft(self, account: Account, cluster: str) -> Draft | None:
+        """None also for what another version wrote."""
+        try:
+            return Draft.read(self.drafts.get(account, cluster))
+        except (ValueError, TypeError, KeyError):
+            return None
+
+    def save_draft(self, account: Account, draft: Draft) -> None:
+        self.drafts.put(account, draft.cluster, draft.text)
+
+    def render_page(self, draft: Draft, account: Account, language: Language) -> Object:
+        """The hosts are asked again for the checklist: that takes its time."""
+        if draft.page is Page.CHECKLIST:
+            key, now_us = f"wizard/{self.reception.now_us()}", self.reception.now_us()
+            asked = InboundCommand(key, f"{draft.line} --dry-run", account, "slack", now_us, draft.channel)
+            view = pages.render_checklist(draft, self.ask(asked), language)
+        elif not draft.offer.available_hosts(draft.name):
+            return render_error_modal(NO_HOST_AVAILABLE, language)
+        else:
+            view = (pages.render_hosts if draft.page is Page.HOSTS else pages.render_networks)(draft, language)
+        return view | {"private_metadata": draft.cluster}
+
+
+NO_HOST_AVAILABLE = Text(
+    en="Every host that answers is in another cluster already",
+    fr="Chaque hôte qui répond est déjà dans un autre cluster",
+)
+FAILED = Text(
+    en="The wizard cannot go on because of a mistake in the bot. Its log has the reason",
+    fr="L'assistant ne peut pas continuer à cause d'une erreur du bot. Son journal en dit la raison",
+)

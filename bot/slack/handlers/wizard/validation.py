@@ -1,0 +1,81 @@
+"""From what was entered on a page to the draft that follows from it. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from dataclasses import replace
+
+from bot.core.free_text import require_short
+from bot.core.i18n import Text, UserError
+from bot.core.names import ClusterName
+from bot.slack.views.wizard.draft import Draft, Page
+from bot.slack.views.wizard.pages import AGAIN, ASK, FIRST, HOSTS, LINK0, LINK1, NAME, REASON, TICKET
+
+InputValues = Mapping[str, tuple[str, ...]]
+
+
+class InvalidInputError(Exception):
+    """*name*: the input beside which *text* is said."""
+
+    def __init__(self, name: str, text: Text) -> None:
+        super().__init__(text.render("en"))
+        self.name, self.text = name, text
+
+
+def apply_inputs(callback: str, draft: Draft, values: InputValues) -> Draft:
+    """Raise `Wrong` for what cannot be, `KeyError` for a page that there is not."""
+    return PAGE_HANDLERS[callback](draft, values)
+
+
+def _apply_hosts(draft: Draft, values: InputValues) -> Draft:
+    try:
+        name = ClusterName(_first_value(values, NAME))
+    except UserError as refused:
+        raise InvalidInputError(NAME, refused.text) from None
+    first, chosen = _first_value(values, FIRST), values.get(HOSTS, ())
+    if first not in chosen:
+        raise InvalidInputError(FIRST, NOT_CHOSEN)
+    hosts = (first, *(host for host in chosen if host != first))
+    if not draft.offer.shared_networks(hosts):
+        raise InvalidInputError(HOSTS, NOTHING_SHARED)
+    links = draft.links if {*draft.links} <= {each.network for each in draft.offer.shared_networks(hosts)} else ()
+    return replace(draft, name=str(name), hosts=hosts, links=links, page=Page.NETWORKS)
+
+
+def _apply_networks(draft: Draft, values: InputValues) -> Draft:
+    links = tuple(link for name in (LINK0, LINK1) if (link := _first_value(values, name)))
+    if len({*links}) < len(links):
+        raise InvalidInputError(LINK1, SAME_NETWORK)
+    if not links or not {*links} <= {each.network for each in draft.offer.shared_networks(draft.hosts)}:
+        raise KeyError(links)  # no page of ours offers that
+    return replace(draft, links=links, page=Page.CHECKLIST)
+
+
+def _apply_reason(draft: Draft, values: InputValues) -> Draft:
+    reason, ticket = _first_value(values, REASON), _first_value(values, TICKET)
+    try:
+        require_short(reason, ticket)
+    except UserError as refused:
+        raise InvalidInputError(REASON, refused.text) from None
+    return replace(draft, reason=" ".join(reason.split()), ticket=ticket)
+
+
+def _first_value(values: InputValues, name: str) -> str:
+    return next(iter(values.get(name, ())), "")
+
+
+PAGE_HANDLERS: Mapping[str, Callable[[Draft, InputValues], Draft]] = {
+    f"wizard/{Page.HOSTS}": _apply_hosts,
+    f"wizard/{Page.NETWORKS}": _apply_networks,
+    ASK: _apply_reason,
+    AGAIN: _apply_reason,
+}
+NOT_CHOSEN = Text(en="It is not among the hosts that you chose", fr="Il n'est pas parmi les hôtes choisis")
+NOTHING_SHARED = Text(
+    en="These have no network in common: each needs an address in it",
+    fr="Ceux-ci n'ont aucun réseau en commun : chacun doit y avoir une adresse",
+)
+SAME_NETWORK = Text(
+    en="Two links in one network are one link: choose another, or none",
+    fr="Deux liens dans un réseau n'en font qu'un : choisissez-en un autre, ou aucun",
+)

@@ -1,0 +1,62 @@
+"""Messages that explain why a card, or its plan file, is missing. Pure."""
+
+from __future__ import annotations
+
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.request import Request
+from bot.core.i18n import Language, Text
+from bot.services.requests_command import PERSON
+from bot.slack.api.errors import SHARED, PermanentError, RetryableError
+
+
+def not_posted(
+    request: Request, place: str, error: RetryableError | PermanentError, language: Language, at_us: int
+) -> OutboundMessage:
+    """Tell the requester: in the request's channel where that is possible, otherwise in a direct message."""
+    user, why = request.requester.user, str(error)
+    if isinstance(error, RetryableError):
+        fix = RETRYING
+    elif PERSON.fullmatch(place):
+        fix = OPEN_IT
+    else:
+        fix = ALLOW_POSTS if why.startswith("restricted_action") else FIXES.get(why, OPEN_IT)
+    link = f"<@{place}>" if PERSON.fullmatch(place) else f"<#{place}>"
+    text = NOT_POSTED.format(id=request.id, place=link, why=IS_SHARED if why == SHARED else why, fix=fix).render(
+        language
+    )
+    if why == SHARED:
+        return OutboundMessage("message", user, {"text": text}, at_us)
+    return OutboundMessage("ephemeral", f"{request.channel}/{user}", {"text": text}, at_us)
+
+
+def not_attached(request_id: str, place: str, why: str, language: Language, at_us: int) -> OutboundMessage:
+    """Take the file's place in the card's thread."""
+    return OutboundMessage(
+        "message", f"{place}#{request_id}", {"text": NOT_ATTACHED.format(why=why).render(language)}, at_us
+    )
+
+
+NOT_POSTED = Text(
+    en="The card of request {id} could not be sent to {place} ({why}). {fix}",
+    fr="La carte de la demande {id} n'a pas pu être envoyée à {place} ({why}). {fix}",
+)
+IS_SHARED = Text(en="shared with another organisation", fr="canal partagé avec une autre organisation")
+RETRYING = Text(en="The bot retries until Slack accepts it", fr="Le bot réessaie jusqu'à ce que Slack l'accepte")
+OPEN_IT = Text(
+    en="Approvers can find the request in the bot's Home tab",
+    fr="Les approbateurs trouveront la demande dans l'onglet Accueil du bot",
+)
+INVITE = Text(
+    en="Add the bot to that channel with /invite, and the card will follow",
+    fr="Ajoutez le bot à ce canal avec /invite, et la carte suivra",
+)
+UNARCHIVE = Text(en="Unarchive the channel, and the card will follow", fr="Désarchivez le canal, et la carte suivra")
+ALLOW_POSTS = Text(
+    en="Ask a Slack admin to let the bot post there, and the card will follow",
+    fr="Demandez à un administrateur Slack d'autoriser le bot à y publier, et la carte suivra",
+)
+FIXES = {"not_in_channel": INVITE, "channel_not_found": INVITE, "is_archived": UNARCHIVE}
+NOT_ATTACHED = Text(
+    en="The plan could not be attached as a file ({why}). Press “Whole plan…” on the card to read it",
+    fr="Le plan n'a pas pu être joint ({why}). Appuyez sur « Plan entier… » dans la carte pour le lire",
+)

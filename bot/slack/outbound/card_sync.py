@@ -1,0 +1,336 @@
+"""Keeps the cards in Slack as the database has them: puts them up, draws them anew, each at most every two seconds."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from contextlib import suppress
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+import structlog
+from slack_sdk.web.async_client import AsyncWebClient
+
+from bot.approvals.queue import find_predecessor
+from bot.approvals.repository import Card, CardRepository, CorruptRequestError, RequestRepository
+from bot.approvals.request import Request, State
+from bot.cluster.links.diagram import vote_change_chart
+from bot.core.action import Finding, Severity
+from bot.core.attachments import Attachment
+from bot.core.i18n import Language, Text, UserError
+from bot.core.units import SECOND_US
+from bot.services.requests_command import PERSON
+from bot.slack.api.errors import (
+    BAD_BLOCKS,
+    CALL_ERRORS,
+    CHANNEL_ERRORS,
+    SHARED,
+    PermanentError,
+    RetryableError,
+    retry_delay_s,
+)
+from bot.slack.api.rate_limit import BACKGROUND_MAX, COPY_MAX, RateLimits, UpdateBudget
+from bot.slack.api.shared_channels import SharedChannelGuard
+from bot.slack.outbound import card_failures
+from bot.slack.views import block_kit
+from bot.slack.views.request_card import RenderedCard, fallbacks, render_card
+
+log = structlog.get_logger()
+POLL_S = 0.5
+MAX_CONCURRENT = 20
+RECHECK_US = 60 * SECOND_US
+# These cards can change while their request does not: what it waits for, and who settles an unknown outcome.
+RECHECKED = frozenset({State.APPROVED, State.INDETERMINATE})
+POSTPONE_US, POSTPONE_COPY_US = 2 * SECOND_US, 10 * SECOND_US
+INVITATION_S = 10  # between attempts in a channel that is closed to the bot
+REPORT_AT_ATTEMPT = 4  # a transient error has lasted 15 s by then
+REMEMBERED_MAX = 2_000
+
+
+@dataclass(frozen=True)
+class _Sent:
+    """What this process last sent for a card. *version*: `Card.drawn` at that time."""
+
+    version: int
+    state: State
+    content: int
+
+
+class SharedChannelError(Exception):
+    """Another organisation reads there."""
+
+
+@dataclass
+class CardSync:
+    """A crash between Slack's answer and its record puts a card up twice: the second is kept up to date from then on,
+    and a press on either is decided alike. *today*: a request with those who decide on it now; it may raise `Refused`.
+    """
+
+    cards: CardRepository
+    docket: RequestRepository
+    client: AsyncWebClient
+    now_us: Callable[[], int]
+    language: Language = "en"
+    has_glass: bool = False
+    language_of: Callable[[str], Language] | None = None
+    png: Callable[[str], bytes] | None = None
+    today: Callable[[Request], Request] = lambda request: request
+    news: asyncio.Event = field(default_factory=asyncio.Event)
+    _turn: asyncio.Lock = field(default_factory=asyncio.Lock, init=False)
+    _showing: set[asyncio.Task[None]] = field(default_factory=set, init=False)
+    _is_closed: bool = field(default=False, init=False)
+
+    def __post_init__(self) -> None:
+        self._sharing = SharedChannelGuard(self.client, self.now_us)
+        self._allowance = UpdateBudget(self.now_us)
+        self._limits = RateLimits(self.now_us)
+        self._sent: dict[tuple[str, str], _Sent] = {}
+
+    async def run(self) -> None:
+        """Until closed or cancelled. A database that does not answer is asked again later."""
+        try:
+            while not self._is_closed:
+                self.news.clear()
+                if not await self.sync_due():
+                    await self._wait_for_work()
+        finally:
+            for task in self._showing:
+                task.cancel()
+            await asyncio.gather(*self._showing, return_exceptions=True)
+
+    def close(self) -> None:
+        """Draw no other card; those under way are put up, and recorded."""
+        self._is_closed = True
+        self.news.set()
+
+    async def sync_due(self) -> bool:
+        """Once, what is due now; whether there was any."""
+        try:
+            due = await asyncio.to_thread(self.cards.due, MAX_CONCURRENT, now_us=self.now_us())
+        except UserError as refused:
+            log.warning("the cards cannot be read", why=str(refused))
+            return False
+        await asyncio.gather(*(self._try_sync(card) for card in due))
+        return bool(due)
+
+    async def _wait_for_work(self) -> None:
+        try:
+            async with asyncio.timeout(POLL_S):
+                await self.news.wait()
+        except TimeoutError:
+            pass
+
+    async def _try_sync(self, card: Card) -> None:
+        """Raise nothing: one card that cannot be drawn is not in the way of the others."""
+        try:
+            await self._sync(card)
+        except UserError as refused:
+            log.warning("a card was not recorded", request=card.request_id, why=str(refused))
+        except Exception as error:
+            log.exception("a card was not drawn", request=card.request_id)
+            with suppress(UserError):
+                await self._schedule_retry(card, type(error).__name__, retry_delay_s(card.attempts))
+
+    async def _sync(self, card: Card) -> None:
+        try:
+            request = await asyncio.to_thread(self.docket.get, card.request_id)
+        except CorruptRequestError as illegible:
+            await self._schedule_retry(card, illegible.why, None)
+            return
+        if request is None:
+            await self._schedule_retry(card, "no such request", None)
+            return
+        try:
+            try:
+                await self._publish(card, request, await asyncio.to_thread(self._render, card, request))
+            except SharedChannelError:
+                await self._withdraw(card)
+                raise PermanentError(SHARED) from None
+        except (RetryableError, PermanentError) as error:
+            await self._handle_failure(card, request, error)
+
+    async def _handle_failure(self, card: Card, request: Request, error: RetryableError | PermanentError) -> None:
+        """Schedule the next attempt, and tell the requester about a card that could not be posted."""
+        is_main, user = not _is_copy(card, request), request.requester.user
+        after_s, should_tell = None, True
+        if isinstance(error, RetryableError):
+            after_s = retry_delay_s(card.attempts, error.after_s)
+            should_tell = is_main and card.attempts == REPORT_AT_ATTEMPT
+        elif is_main and request.is_open and str(error) in CHANNEL_ERRORS:
+            # Aligned, so that the cards of one channel share a conversations.info call.
+            after_s = RECHECK_US / SECOND_US if card.ts else INVITATION_S - self.now_us() / SECOND_US % INVITATION_S
+        if should_tell and (card.needs_repost or not card.ts) and PERSON.fullmatch(user):
+            language = await asyncio.to_thread(self._language, user)
+            letter = card_failures.not_posted(request, card.place, error, language, self.now_us())
+            await asyncio.to_thread(self.cards.notify_once, letter)
+        await self._schedule_retry(card, str(error), after_s)
+
+    def _render(self, card: Card, request: Request) -> RenderedCard:
+        waits_for = find_predecessor(self.docket.line(), request.id) if request.state is State.APPROVED else None
+        with suppress(UserError):  # until Slack says, it names those of when it was asked for
+            request = self.today(request)
+        return render_card(
+            request, self.now_us(), self._language(card.place), has_glass=self.has_glass, ahead=waits_for
+        )
+
+    def _language(self, place: str) -> Language:
+        """Of the one person whom it reaches directly, else the bot's own."""
+        is_persons = PERSON.fullmatch(place)
+        return self.language_of(place) if is_persons and self.language_of else self.language
+
+    async def _publish(self, card: Card, request: Request, drawn: RenderedCard) -> None:
+        is_new, content = card.needs_repost or not card.ts, hash(repr(drawn))
+        await self._require_internal(card.place, now=is_new)
+        sent = self._sent.get((card.channel, card.ts))
+        if is_new:
+            old, card = card, await self._send(replace(card, channel="", ts="", drawn=0), request, drawn)
+            if old.ts:
+                with suppress(RetryableError):  # its buttons still act on the same request
+                    await self._replace_with_notice(old, MOVED)
+        elif sent != _Sent(card.drawn, request.state, content):
+            if not self._has_room(card, request, sent):
+                wait_us = POSTPONE_COPY_US if _is_copy(card, request) else POSTPONE_US
+                await asyncio.to_thread(self.cards.postpone, card, due_us=self.now_us() + wait_us)
+                return
+            self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
+            await self._send(card, request, drawn)
+        if drawn.plan_file and card.drawn == 0:
+            # Written down before its file follows: one that fails is sent again, and the card is not.
+            await self._record(card, request, content)
+            if not await self._upload_plan(card, request, drawn.plan_file):
+                return
+        await self._record(replace(card, drawn=request.version), request, content)
+        if self.png and card.drawn == 0 and (votes := vote_change_chart(request.plan)):
+            self._start_background(self._upload_chart(card, votes, self.png))
+
+    def _has_room(self, card: Card, request: Request, sent: _Sent | None) -> bool:
+        """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
+        is_running = request.state is State.RUNNING
+        if card.drawn == request.version and request.is_open:
+            return self._allowance.is_below(BACKGROUND_MAX)
+        if _is_copy(card, request):
+            return self._allowance.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
+        is_progress = is_running and sent is not None and sent.state is State.RUNNING
+        return self._allowance.has_room_for_progress or not is_progress
+
+    async def _send(self, card: Card, request: Request, drawn: RenderedCard) -> Card:
+        """Post or update the card, in a simpler form if Slack rejects its blocks."""
+        try:
+            return await self._call(card, drawn)
+        except PermanentError as never:
+            if str(never) not in BAD_BLOCKS:
+                raise
+            log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(never))
+        language = await asyncio.to_thread(self._language, card.place)
+        compact, text_only = fallbacks(request, language, has_glass=self.has_glass)
+        with suppress(PermanentError):
+            return await self._call(card, compact)
+        return await self._call(card, text_only)
+
+    async def _call(self, card: Card, drawn: RenderedCard) -> Card:
+        message = {"blocks": drawn.blocks, "text": drawn.text}
+        if card.ts:
+            with self._limits.calling("chat.update"):
+                self._allowance.record_call()
+                await self.client.api_call("chat.update", json={"channel": card.channel, "ts": card.ts, **message})
+            return card
+        with self._limits.calling("chat.postMessage", card.place):
+            answer = await self.client.api_call("chat.postMessage", json={"channel": card.place, **message})
+        return replace(card, channel=str(answer["channel"]), ts=str(answer["ts"]))
+
+    async def _upload_plan(self, card: Card, request: Request, plan: str) -> bool:
+        """Attach the plan, or say in the thread why not. Return False if another attempt is scheduled."""
+        try:
+            with self._limits.calling("files.getUploadURLExternal"):
+                await self._attach(card, plan)
+        except (RetryableError, PermanentError) as error:
+            is_final = isinstance(error, PermanentError) or (card.attempts >= REPORT_AT_ATTEMPT and not request.is_open)
+            if is_final or card.attempts == REPORT_AT_ATTEMPT:
+                language = await asyncio.to_thread(self._language, card.place)
+                letter = card_failures.not_attached(request.id, card.place, str(error), language, self.now_us())
+                await asyncio.to_thread(self.cards.notify_once, letter)
+            if not is_final:
+                await self._schedule_retry(card, str(error), retry_delay_s(card.attempts))
+            return is_final
+        return True
+
+    async def _record(self, card: Card, request: Request, content: int) -> None:
+        self._sent[card.channel, card.ts] = _Sent(card.drawn, request.state, content)
+        if len(self._sent) > REMEMBERED_MAX:
+            del self._sent[next(iter(self._sent))]
+        may_become_shared = request.state is State.PENDING and not _is_copy(card, request)
+        again_us = self.now_us() + RECHECK_US if may_become_shared or request.state in RECHECKED else None
+        await asyncio.to_thread(self.cards.drawn, card, now_us=self.now_us(), again_us=again_us)
+
+    async def _require_internal(self, place: str, *, now: bool) -> None:
+        if await self._sharing.is_shared(place, now=now):
+            raise SharedChannelError
+
+    async def _withdraw(self, card: Card) -> None:
+        """A channel may be shared after a card was put up there."""
+        if card.ts:
+            await self._replace_with_notice(card, WITHDRAWN)
+
+    async def _replace_with_notice(self, card: Card, text: Text) -> None:
+        """What hangs there no longer shows anything; if it was deleted, all the better."""
+        language = await asyncio.to_thread(self._language, card.place)
+        (said,) = block_kit.finding(
+            Finding(Severity.NOTE, text.format(id=card.request_id).with_code("request.card-replaced")), language
+        )
+        self._sent.pop((card.channel, card.ts), None)
+        message = {"channel": card.channel, "ts": card.ts, "text": block_kit.escape(said.text), "blocks": [said.block]}
+        with suppress(PermanentError), self._limits.calling("chat.update"):
+            self._allowance.record_call()
+            await self.client.api_call("chat.update", json=message)
+
+    async def _attach(self, hung: Card, plan: str) -> None:
+        name = f"plan-{hung.request_id}.txt"
+        await self.client.files_upload_v2(
+            channel=hung.channel, thread_ts=hung.ts, filename=name, content=plan, initial_comment=name
+        )
+
+    def _start_background(self, showing: Coroutine[Any, Any, None]) -> None:
+        """Beside the cards: a picture takes seconds, in which the card must not stand still."""
+        task = asyncio.create_task(showing)
+        self._showing.add(task)
+        task.add_done_callback(self._showing.discard)
+
+    async def _upload_chart(self, hung: Card, votes: Attachment, draw_png: Callable[[str], bytes]) -> None:
+        """In its thread, once; nothing where it cannot be drawn or sent, for the card has the same as a table."""
+        try:
+            language = await asyncio.to_thread(self._language, hung.place)
+            async with self._turn:  # each is a process, and holds a thread that the cards need too
+                png = await asyncio.to_thread(draw_png, votes.of.render(language))
+            picture = {
+                "filename": "votes.png",
+                "content": png,
+                "alt_txt": votes.alt.render(language) if votes.alt else "",
+            }
+            await self.client.files_upload_v2(
+                channel=hung.channel, thread_ts=hung.ts, file_uploads=[picture], initial_comment=VOTES.render(language)
+            )
+        except (UserError, *CALL_ERRORS) as error:
+            log.info("a card has no picture", request=hung.request_id, why=str(error))
+
+    async def _schedule_retry(self, card: Card, why: str, after_s: float | None) -> None:
+        log.warning("a card does not hang", request=card.request_id, place=card.place, why=why)
+        due_us = None if after_s is None else self.now_us() + round(after_s * SECOND_US)
+        await asyncio.to_thread(self.cards.later, card, due_us=due_us)
+
+
+def _is_copy(card: Card, request: Request) -> bool:
+    """Whether the card is one person's copy, not the one in the request's channel."""
+    return card.place != request.channel and PERSON.fullmatch(card.place) is not None
+
+
+VOTES = Text(en="Votes before and after this change", fr="Voix avant et après ce changement")
+MOVED = Text(
+    en="The card of request {id} was put up again: look for the newer one",
+    fr="La carte de la demande {id} a été remise : voyez la plus récente",
+)
+WITHDRAWN = Text(
+    en="Request {id} is no longer shown here: this channel is shared with another organisation. /pve-cluster requests {id} "
+    "in a direct message opens it",
+    fr="La demande {id} n'est plus affichée ici : ce canal est partagé avec une autre organisation. /pve-cluster requests "
+    "{id} en message direct l'ouvre",
+)

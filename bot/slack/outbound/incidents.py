@@ -1,0 +1,118 @@
+"""The one message of an incident: what went wrong, what of it is over, and where to read more."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from slack_sdk import WebClient
+from slack_sdk.errors import SlackApiError, SlackClientError
+
+from bot.core.action import Finding, Severity
+from bot.core.attachments import NavButton
+from bot.core.i18n import Language, Text, UserError
+from bot.core.units import SECOND_US
+from bot.services.monitoring.incidents import Incident, IncidentEntry, rank
+from bot.services.monitoring.snapshot import MARGIN
+from bot.slack.api.errors import BAD_BLOCKS, parse_failure
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.notification import shorten
+
+LINES_MAX = 20
+DELETED = "message_not_found"
+
+
+@dataclass(frozen=True)
+class IncidentPublisher:
+    """Called from a thread of its own. *require_ours*: raises where another organisation reads the channel."""
+
+    client: WebClient
+    require_ours: Callable[[str], None]
+    language: Language = "en"
+
+    def publish(self, channel: str, cluster: str, incident: Incident) -> str:
+        """The ts of its message. A crash right after Slack's answer brings a second one, which is then kept up to date."""
+        self.require_ours(channel)
+        message = {"channel": channel, **render_incident(cluster, incident, self.language)}
+        try:
+            try:
+                return self._send(message, incident.ts)
+            except SlackApiError as error:
+                if parse_failure(error).reason not in BAD_BLOCKS:
+                    raise
+                return self._send({**message, "blocks": []}, incident.ts)
+        except (SlackApiError, SlackClientError, OSError) as error:
+            reason = parse_failure(error).reason
+            if reason != DELETED:
+                raise UserError(NOT_POSTED.format(channel=channel, reason=reason)) from error
+        return incident.ts
+
+    def _send(self, message: Object, ts: str) -> str:
+        if not ts:
+            return str(self.client.api_call("chat.postMessage", json=message)["ts"])
+        self.client.api_call("chat.update", json={**message, "ts": ts})
+        return ts
+
+
+def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
+    """The message's text and blocks. Pure."""
+    lines = sorted(incident.lines, key=_sort_key)
+    rest = lines[1:] if incident.over_us is None else lines  # the first is the headline
+    shown = block_kit.merge_rich_text(
+        [*_render_issues(rest, language), *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)]
+    )
+    more = (NavButton(DIAGNOSE, f"diagnose --cluster {cluster}"),) if incident.over_us is None else ()
+    drawn = [
+        *_render_headline(cluster, incident, lines[0], language),
+        *shown,
+        *block_kit.navigation_buttons(more, language),
+    ]
+    text = block_kit.escape("\n".join(part.text for part in drawn))
+    return {"text": shorten(text), "blocks": [part.block for part in drawn]}
+
+
+def _sort_key(line: IncidentEntry) -> tuple[bool, int, bool]:
+    """What is not over first, the worst before the rest, and what failed before the margin that went with it."""
+    return line.over_us is not None, rank(line.trouble.level), line.trouble.about == MARGIN
+
+
+def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, language: Language) -> list[Block]:
+    """What a telephone shows of it."""
+    if incident.over_us is None:
+        trouble = worst.trouble
+        head = block_kit.headline(trouble.level, ONGOING.format(cluster=cluster, what=trouble.text), language)
+        return [*head, *block_kit.next_steps((trouble.fix,) if trouble.fix else (), language)]
+    lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
+    return block_kit.headline(Severity.GOOD, RECOVERED.format(cluster=cluster, minutes=lasted), language)
+
+
+def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block]:
+    found = [part for line in lines[:LINES_MAX] for part in block_kit.finding(_finding(line), language)]
+    left_out = len(lines) - LINES_MAX
+    return [*found, *(block_kit.title(MORE.format(count=left_out), language) if left_out > 0 else [])]
+
+
+def _finding(line: IncidentEntry) -> Finding:
+    trouble = line.trouble
+    if line.over_us is None:
+        return Finding(trouble.level, trouble.text.with_code("watch.ongoing"), trouble.fix)
+    return Finding(Severity.GOOD, RESOLVED.format(what=trouble.text, minutes=_minutes(line.over_us - line.since_us)))
+
+
+def _minutes(us: int) -> int:
+    return max(1, round(us / (60 * SECOND_US)))
+
+
+DIAGNOSE = Text(en="Diagnose", fr="Diagnostiquer")
+ONGOING = Text(en="{cluster}: {what}", fr="{cluster} : {what}")
+RECOVERED = Text(en="{cluster}: well again after {minutes} min", fr="{cluster} : rétabli après {minutes} min")
+CLUSTER_LABEL = Text(en="The cluster", fr="Le cluster")
+RESOLVED = Text(
+    code="watch.resolved", en="No longer, after {minutes} min: {what}", fr="Terminé, après {minutes} min : {what}"
+)
+MORE = Text(en="… and {count} more", fr="… et {count} autres")
+NOT_POSTED = Text(
+    en="Slack does not take what the watch has to say in {channel} ({reason}): see that the bot is in that channel",
+    fr="Slack n'accepte pas ce que la surveillance doit dire dans {channel} ({reason}) : voyez si le bot est dans ce canal",
+)

@@ -1,0 +1,170 @@
+"""What is said about a request in the thread of its card: reports, reminders, alarms. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.request import Progress, Request, State
+from bot.approvals.timers import TimerType
+from bot.core.action import Finding, Report, Severity
+from bot.core.i18n import Language, Text
+from bot.core.timeparse import format_timestamp
+from bot.services.request_timers import Reminder
+from bot.services.requests_command import PERSON
+from bot.slack.outbound.replies import render_report, split_messages
+from bot.slack.outbound.uploads import build_file_message
+from bot.slack.views import block_kit
+
+
+@dataclass(frozen=True)
+class RequestNotices:
+    """*alarm_channel*: who is told of a break-glass, "" for nobody. *language_of*: a person's; it asks nobody."""
+
+    now_us: Callable[[], int]
+    language: Language = "en"
+    alarm_channel: str = ""
+    language_of: Callable[[str], Language] | None = None
+
+    def tell(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
+        """The report of a run, as many messages as it takes; where files come with it, what is said with them is the report."""
+        if told.enclosed:
+            language = self.language if told.enclosed.channel else self._language_of(request.requester.user)
+            return (build_file_message(told.enclosed, request.requester.user, language, self.now_us()),)
+        drawn = render_report(told, self.language, request.cluster)
+        return tuple(
+            block_kit.build_message(_thread_address(request), one, self.now_us())
+            for one in split_messages(drawn, self.language)
+        )
+
+    def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
+        """That what it did lasts: in the thread, and to who asked for it, whom a thread may no longer reach."""
+        return (
+            *self.tell(request, told),
+            *self._direct_messages(_user_ids([request.requester.user]), _summarize(told)),
+        )
+
+    def remind(self, request: Request, reminder: Reminder) -> tuple[OutboundMessage, ...]:
+        """In the thread, and to each who has the card directly: a thread there would call nobody."""
+        text = REMINDED
+        if reminder.due is TimerType.ESCALATE:
+            text = (ESCALATED_TO_SOME if reminder.left_out else ESCALATED) if reminder.added else UNREACHED
+        said = text.format(
+            id=request.id,
+            words=request.plan.words,
+            moment=format_timestamp(request.approve_by_us),
+            group=request.demand.escalate_to,
+        )
+        found = Finding(Severity.WARNING, said)
+        return (
+            self._build_message(_thread_address(request), found, self.language),
+            *self._direct_messages(_user_ids(reminder.hangs), found),
+        )
+
+    def ended(self, request: Request, places: Sequence[str]) -> tuple[OutboundMessage, ...]:
+        """What became of it, to who asked for it; of an unknown outcome, also to all who can settle it."""
+        if request.is_open and request.state is not State.INDETERMINATE:
+            return ()
+        found = Finding(
+            LEVELS.get(request.state, Severity.WARNING), _describe_outcome(request).with_code("request.state-changed")
+        )
+        # Who has its card directly gets its report or its files there as well.
+        is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
+        persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
+        if request.state is State.INDETERMINATE:
+            persons += _user_ids(places)
+        # A run that went to its end brings its report there.
+        is_reported = all(step.progress is Progress.DONE for step in request.steps)
+        here = () if is_reported else (self._build_message(f"{request.channel}#{request.id}", found, self.language),)
+        return (*here, *self._direct_messages(persons, found))
+
+    def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
+        """To everybody who must know that somebody acts alone."""
+        text = ALARM.format(
+            name=request.name, words=request.plan.words, cluster=request.cluster, id=request.id, said=said
+        )
+        found = block_kit.finding(Finding(Severity.BAD, text), self.language)
+        here = block_kit.build_message(_thread_address(request), found, self.now_us())
+        if self.alarm_channel == request.channel:  # a thread alone calls nobody
+            return (replace(here, payload={**here.payload, "reply_broadcast": True}),)
+        # In the place of the alarm's channel nobody is told: who asked is who broke the glass.
+        there = f"{self.alarm_channel}#{request.id}"
+        return (here, block_kit.build_message(there, found, self.now_us())) if self.alarm_channel else (here,)
+
+    def _direct_messages(self, persons: Sequence[str], found: Finding) -> list[OutboundMessage]:
+        return [self._build_message(user, found, self._language_of(user)) for user in dict.fromkeys(persons)]
+
+    def _language_of(self, user: str) -> Language:
+        return self.language_of(user) if self.language_of else self.language
+
+    def _build_message(self, to: str, found: Finding, language: Language) -> OutboundMessage:
+        return block_kit.build_message(to, block_kit.finding(found, language), self.now_us())
+
+
+def _summarize(told: Report) -> Finding:
+    """The headline, with what is next."""
+    return Finding(told.level, told.headline.with_code("request.outcome"), told.next[0] if told.next else None)
+
+
+def _thread_address(request: Request) -> str:
+    """What is said to one person alone needs no thread."""
+    place = request.channel
+    return place if PERSON.fullmatch(place) else f"{place}#{request.id}/{request.requester.user}"
+
+
+def _user_ids(places: Sequence[str]) -> list[str]:
+    """Those of the places that are a person, not a channel, nor a login at the server's shell."""
+    return [place for place in places if PERSON.fullmatch(place)]
+
+
+def _describe_outcome(request: Request) -> Text:
+    why = WHY.format(why=request.why) if request.why else Text("", "")
+    locked = CLUSTER_LOCKED.format(cluster=request.cluster) if request.state is State.INDETERMINATE else Text("", "")
+    return OUTCOME.format(
+        id=request.id, words=request.plan.words, state=STATE_LABELS[request.state], why=why, locked=locked
+    )
+
+
+LEVELS: Mapping[State, Severity] = {
+    State.SUCCEEDED: Severity.GOOD,
+    State.RECONCILED: Severity.NOTE,
+    State.CANCELLED: Severity.NOTE,
+    State.FAILED: Severity.BAD,
+    State.INDETERMINATE: Severity.BAD,
+}
+OUTCOME = Text(
+    en="Request {id}, {words} — {state}{why}{locked}",
+    fr="Demande {id}, {words} — {state}{why}{locked}",
+)
+WHY = Text(en=". {why}", fr=". {why}")
+CLUSTER_LOCKED = Text(
+    en=". The cluster {cluster} is locked until people say on the card what happened",
+    fr=". Le cluster {cluster} est verrouillé tant que personne n'a dit sur la carte ce qui s'est passé",
+)
+REMINDED = Text(
+    code="request.reminder",
+    en="Still waiting for approval, until {moment}: {words} ({id})",
+    fr="Toujours en attente d'approbation, jusqu'à {moment} : {words} ({id})",
+)
+ESCALATED = Text(
+    code="request.escalated",
+    en="Still waiting for approval, until {moment}; {group} has been told: {words} ({id})",
+    fr="Toujours en attente d'approbation, jusqu'à {moment} ; {group} est prévenu : {words} ({id})",
+)
+ESCALATED_TO_SOME = Text(
+    code="request.partly-escalated",
+    en="Still waiting for approval, until {moment}; those of {group} who may see it have been told: {words} ({id})",
+    fr="Toujours en attente d'approbation, jusqu'à {moment} ; ceux de {group} qui peuvent la voir sont prévenus : {words} ({id})",
+)
+UNREACHED = Text(
+    code="request.escalation-failed",
+    en="Still waiting for approval, until {moment}; nobody of {group} could be reached: {words} ({id})",
+    fr="Toujours en attente d'approbation, jusqu'à {moment} ; personne de {group} n'a pu être joint : {words} ({id})",
+)
+ALARM = Text(
+    code="request.break-glass",
+    en="BREAK-GLASS: {name} runs this alone on {cluster}, without a second person: {words} ({id}). It must be reviewed",
+    fr="BRIS DE GLACE : {name} exécute ceci seul sur {cluster}, sans deuxième personne : {words} ({id}). À examiner",
+)

@@ -1,0 +1,63 @@
+"""What people read of the ledger's checkpoints: a line in the audit channel, a receipt in a request's thread. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.request import Request
+from bot.core.action import Finding, Severity
+from bot.core.events import canonical
+from bot.core.i18n import Language, Text
+from bot.core.timeparse import format_timestamp
+from bot.ledger.checkpoint import Receipt, SignedCheckpoint
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+
+@dataclass(frozen=True)
+class CheckpointNotices:
+    """*channel*: where people read of the ledger, "" for nowhere."""
+
+    now_us: Callable[[], int]
+    language: Language = "en"
+    channel: str = ""
+
+    def anchored(self, signed: SignedCheckpoint) -> tuple[OutboundMessage, ...]:
+        """Who reads it can compare it one day: whoever changes the database cannot change what people have seen."""
+        one = signed.checkpoint
+        text = ANCHORED.format(number=one.number, size=one.size, moment=format_timestamp(one.at_us), key=one.key_id)
+        return self._to_channel([*self._render(Severity.NOTE, text), *block_kit.preformatted(signed.line)])
+
+    def broken(self, why: Text) -> tuple[OutboundMessage, ...]:
+        return self._to_channel(self._render(Severity.BAD, why))
+
+    def receipt(self, request: Request, receipt: Receipt) -> tuple[OutboundMessage, ...]:
+        """In the thread of *request*; enough to verify it with `verify_audit.py` and nothing else."""
+        one = receipt.signed.checkpoint
+        text = RECEIPT.format(id=request.id, seq=receipt.seq, number=one.number, size=one.size, bytes=receipt.bytes)
+        drawn = [*self._render(Severity.NOTE, text), *block_kit.preformatted(canonical(receipt.document))]
+        return (
+            block_kit.build_message(f"{request.channel}#{request.id}/{request.requester.user}", drawn, self.now_us()),
+        )
+
+    def _to_channel(self, drawn: list[Block]) -> tuple[OutboundMessage, ...]:
+        return (block_kit.build_message(self.channel, drawn, self.now_us()),) if self.channel else ()
+
+    def _render(self, level: Severity, text: Text) -> list[Block]:
+        return block_kit.finding(Finding(level, text), self.language)
+
+
+ANCHORED = Text(
+    code="audit.checkpoint",
+    en="Checkpoint {number} of the ledger: {size} events, {moment}, signed by key {key}",
+    fr="Point de contrôle {number} du registre : {size} événements, {moment}, signé par la clé {key}",
+)
+RECEIPT = Text(
+    code="audit.receipt",
+    en="Receipt for request {id}: event {seq} is in checkpoint {number} of {size} events; the proof has {bytes} bytes. "
+    "Save the lines below in a file and run verify_audit.py on it",
+    fr="Reçu pour la demande {id} : l'événement {seq} est dans le point de contrôle {number} de {size} événements ; la "
+    "preuve a {bytes} octets. Enregistrez les lignes ci-dessous dans un fichier et lancez verify_audit.py dessus",
+)

@@ -1,0 +1,205 @@
+"""App Home as one person sees it: what needs them, how each cluster is, what is theirs, what happened. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import chain
+
+from bot.actions.status import STANDALONE, SUGGEST_WIZARD
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS, with_severity
+from bot.approvals.messages import InteractionType
+from bot.commands.parser import SLASH
+from bot.core.action import Cell, Finding, Json, Severity
+from bot.core.attachments import NavButton
+from bot.core.i18n import Language, Text, literal, verbatim
+from bot.core.names import truncate
+from bot.core.timeparse import Calendar
+from bot.core.units import SECOND_US
+from bot.ledger.labels import EVENT_DESCRIPTIONS
+from bot.ledger.query import Entry
+from bot.services.audit.listing import DisplayContext, summarize_detail
+from bot.services.audit.service import RecentEvents
+from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapshot
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block, Object
+from bot.slack.views.home_data import DIAGNOSE, WIZARD, ActionableRequest, ClusterOverview, HomeData
+from bot.slack.views.request_card import render_buttons
+
+CLUSTERS_MAX, ISSUES_MAX, TEXT_MAX = 20, 3, 280
+STANDALONE_0_1_0 = "Not in a cluster: the nodes that answered stand alone"  # stored without a code
+EVENT_MAX = 160
+
+
+def render_home(household: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
+    """A view for views.publish. *calendar*: of the person, for times."""
+    head = block_kit.headline(Severity.NOTE, TITLE, language)
+    if household.refused is not None:
+        return _view(
+            [
+                *head,
+                *block_kit.finding(Finding(Severity.BAD, household.refused.with_code("home.access-denied")), language),
+            ]
+        )
+    shown = household.healths[:CLUSTERS_MAX]
+    return _view(
+        [
+            *head,
+            *_render_requests(NEEDS_YOU if household.waiting else NOTHING_NEEDS_YOU, household.waiting, language),
+            *chain.from_iterable(_render_cluster(one, calendar, language) for one in shown),
+            *_render_omitted(household.healths[CLUSTERS_MAX:], language),
+            *(_render_requests(YOURS, household.mine, language) if household.mine else []),
+            *_render_events(household.recent, language),
+            *block_kit.next_steps((USAGE_HINT.format(slash=SLASH),), language),
+        ]
+    )
+
+
+def _view(shown: list[Block]) -> dict[str, Json]:
+    return {"type": "home", "blocks": [part.block for part in shown]}
+
+
+def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Language) -> list[Block]:
+    sight = health.sight
+    if sight is None:
+        return block_kit.finding(Finding(Severity.UNKNOWN, NOT_SEEN.format(cluster=health.cluster)), language)
+    verdict = sight.verdicts[STATUS]
+    judged = with_severity(verdict.level, _shorten(verdict.text))
+    title = CLUSTER_TITLE.format(mark=block_kit.SEVERITY_ICONS[verdict.level], cluster=health.cluster, verdict=judged)
+    rows: list[tuple[Text, Cell]] = [
+        (
+            label,
+            VERDICT.format(
+                mark=block_kit.SEVERITY_ICONS[said.level], said=with_severity(said.level, _shorten(said.text))
+            ),
+        )
+        for label, line in ((LINKS_LABEL, LINKS), (CERTS_LABEL, CERTS))
+        if (said := sight.verdicts.get(line))
+    ]
+    if health.changed is not None:
+        ended = _format_time(health.changed.ended_us or 0, calendar)
+        rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.words), when=ended)))
+    lines = [
+        *block_kit.title(title, language),
+        *_render_issues(sight, language),
+        *block_kit.pairs(tuple(rows), language),
+    ]
+    buttons = [
+        *block_kit.navigation_buttons(_command_buttons(health), language),
+        *_wizard_button(health, sight, language),
+    ]
+    return [*block_kit.merge_rich_text([*lines, _render_snapshot_time(sight, calendar, language)]), *buttons]
+
+
+def _wizard_button(health: ClusterOverview, sight: HealthSnapshot, language: Language) -> list[Block]:
+    """Where hosts stand alone, the window in which they become a cluster."""
+    verdict = sight.verdicts[STATUS].text
+    stands_alone = verdict.code == STANDALONE.code if verdict.code else verdict.render("en") == STANDALONE_0_1_0
+    return (
+        block_kit.suggestion_button(SUGGEST_WIZARD, health.cluster, language)
+        if stands_alone and WIZARD in health.asks
+        else []
+    )
+
+
+def _render_issues(sight: HealthSnapshot, language: Language) -> Iterable[Block]:
+    for trouble in sight.troubles[:ISSUES_MAX]:
+        yield from block_kit.finding(
+            Finding(trouble.level, _shorten(trouble.text).with_code("home.health-problem")), language
+        )
+
+
+def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:
+    return tuple(
+        NavButton(label, f"{line} --cluster {health.cluster}")
+        for line, label in COMMAND_LABELS.items()
+        if line in health.asks
+    )
+
+
+def _render_omitted(healths: tuple[ClusterOverview, ...], language: Language) -> list[Block]:
+    names = ", ".join(health.cluster for health in healths)
+    return block_kit.finding(Finding(Severity.NOTE, OTHERS.format(names=names)), language) if healths else []
+
+
+def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], language: Language) -> list[Block]:
+    return [*block_kit.title(title, language), *chain.from_iterable(_render_request(one, language) for one in offers)]
+
+
+def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
+    """With the buttons of its card that they could press now; its plan is read in a form, for here is no place for it."""
+    request = offer.request
+    title = REQUEST.format(mark=STATE_ICONS[request.state], words=_shorten(request.plan.words))
+    where = " · ".join(filter(None, (request.cluster, request.name)))
+    said = ABOUT.format(state=STATE_LABELS[request.state], where=where, id=request.id)
+    offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)
+    buttons: list[Json] = [
+        one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
+    ]
+    actions = [Block({"type": "actions", "elements": buttons}, "")] if buttons else []
+    return [*block_kit.pairs(((title, said),), language), *actions]
+
+
+def _render_events(recent: RecentEvents | None, language: Language) -> list[Block]:
+    if recent is None or not recent.entries:
+        return []
+    rows = tuple((verbatim(recent.reader.time(one.at_us)), _event(one, recent.reader)) for one in recent.entries)
+    return block_kit.merge_rich_text([*block_kit.title(RECENT, language), *block_kit.pairs(rows, language)])
+
+
+def _event(entry: Entry, reader: DisplayContext) -> Text:
+    what = EVENT_DESCRIPTIONS.get(entry.kind, verbatim(entry.kind))
+    where = " · ".join(filter(None, [entry.cluster, reader.name(entry.actor), summarize_detail(entry, EVENT_MAX)]))
+    return EVENT.format(what=what, where=where)
+
+
+def _render_snapshot_time(sight: HealthSnapshot, calendar: Calendar, language: Language) -> Block:
+    """When it was so; how long ago that is, Slack itself says whenever it is read."""
+    said = SEEN.format(when=_format_time(sight.at_us, calendar)).render(language)
+    ago: Object = {"type": "date", "timestamp": sight.at_us // SECOND_US, "format": "({ago})"}
+    return block_kit.rich({"type": "text", "text": f"{said} "}, ago, text=said)
+
+
+def _format_time(at_us: int, calendar: Calendar) -> str:
+    return Calendar.at(at_us, calendar.zone).now.strftime("%Y-%m-%d %H:%M:%S")
+
+
+def _shorten(text: Text) -> Text:
+    return literal(*(truncate(text.render(language), TEXT_MAX) for language in ("en", "fr")))
+
+
+UNRESTRICTED_BUTTONS = frozenset({"plan"})
+TITLE = Text(en="Proxmox VE clusters", fr="Clusters Proxmox VE")
+NEEDS_YOU = Text(en="Waiting for you", fr="En attente de vous")
+NOTHING_NEEDS_YOU = Text(en="Nothing waits for you", fr="Rien ne vous attend")
+YOURS = Text(en="Your latest requests", fr="Vos dernières demandes")
+RECENT = Text(en="What happened", fr="Ce qui s'est passé")
+CLUSTER_TITLE = Text(en="{mark} {cluster} · {verdict}", fr="{mark} {cluster} · {verdict}")
+VERDICT = Text(en="{mark} {said}", fr="{mark} {said}")
+LINKS_LABEL = Text(en="Links", fr="Liens")
+CERTS_LABEL = Text(en="Certificates", fr="Certificats")
+CHANGED = Text(en="Last change", fr="Dernier changement")
+CHANGE = Text(en="{words} ({when})", fr="{words} ({when})")
+SEEN = Text(en="As seen at {when}", fr="Tel que vu à {when}")
+NOT_SEEN = Text(
+    code="home.not-checked-yet",
+    en="{cluster} was not looked at yet: that is being done now",
+    fr="{cluster} n'a pas encore été vu : c'est en cours",
+)
+OTHERS = Text(
+    code="home.clusters-omitted",
+    en="There is no room here for {names}: /pve-cluster status --cluster NAME",
+    fr="Il n'y a pas la place ici pour {names} : /pve-cluster status --cluster NOM",
+)
+REQUEST = Text(en="{mark} {words}", fr="{mark} {words}")
+ABOUT = Text(en="{state} · {where} · {id}", fr="{state} · {where} · {id}")
+EVENT = Text(en="{what} · {where}", fr="{what} · {where}")
+USAGE_HINT = Text(
+    en="In a channel, type `{slash} status`; `{slash} help` says what else I can do",
+    fr="Dans un canal, tapez `{slash} status` ; `{slash} help` dit ce que je sais faire d'autre",
+)
+COMMAND_LABELS = {
+    DIAGNOSE: Text(en="Diagnose", fr="Diagnostiquer"),
+    STATUS: Text(en="Status", fr="État"),
+    LINKS: Text(en="Links", fr="Liens"),
+    CERTS: Text(en="Certificates", fr="Certificats"),
+}

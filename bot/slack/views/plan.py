@@ -1,0 +1,101 @@
+"""A plan as people read it, on its card, in its form, in its file: all of it, in every one of them. Pure."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from bot.commands.plan_format import format_steps
+from bot.core.action import Cell, CodeBlock, Step, Table, Votes
+from bot.core.i18n import Language, Text, verbatim
+from bot.core.plan import Plan
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block
+
+
+def plan_text(plan: Plan, language: Language) -> str:
+    """The whole plan for a file."""
+    return "\n".join(part.text for part in render_plan(plan, language))
+
+
+def render_plan(plan: Plan, language: Language) -> list[Block]:
+    """What was seen and what follows stand before the long scripts."""
+    drawn = _overview(plan, language)
+    for step, codes in zip(plan.steps, format_steps(plan.steps, partial(_step_title, plan)), strict=True):
+        drawn += _render_step(step, codes, language)
+    return block_kit.merge_rich_text(drawn)
+
+
+def render_outline(plan: Plan, language: Language) -> list[Block]:
+    """The same, but of its steps what they are and where, without their commands and guards."""
+    lines = "\n".join(_step_title(plan, number, step).render(language) for number, step in enumerate(plan.steps, 1))
+    return block_kit.merge_rich_text([*_overview(plan, language), *block_kit.preformatted(block_kit.clean(lines))])
+
+
+def render_overview(plan: Plan, language: Language) -> list[Block]:
+    """All but its steps."""
+    return block_kit.merge_rich_text(_overview(plan, language))
+
+
+def _overview(plan: Plan, language: Language) -> list[Block]:
+    drawn: list[Block] = []
+    for found in plan.findings:
+        drawn += block_kit.finding(found, language)
+    if plan.before and plan.after:
+        drawn += block_kit.plain_table(_votes_table(plan.before, plan.after), language)
+    return [*drawn, *block_kit.pairs(((UNDO, plan.undo),), language)]
+
+
+def _step_title(plan: Plan, number: int, step: Step) -> Text:
+    host = plan.hosts[step.on]
+    where = STEP_TITLE.format(number=number, title=step.title, login=host.login, node=step.on, key=host.fingerprint)
+    return LIMIT.format(where=where, seconds=step.timeout_s)
+
+
+def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -> list[Block]:
+    command, *guard = codes
+    drawn = block_kit.code(command, language)
+    if step.secret:
+        drawn += block_kit.pairs(((SECRET, step.secret),), language)
+    if step.marker:
+        drawn += block_kit.pairs(((MARKER, step.marker),), language)
+    return drawn + [part for one in guard for part in block_kit.code(one, language)]
+
+
+def _votes_table(before: Votes, after: Votes) -> Table:
+    def row(name: Text, one: object, other: object) -> tuple[Cell, Cell, Cell]:
+        return (name, _cell(one), _cell(other))
+
+    rows = (
+        row(PRESENT, before.present, after.present),
+        row(EXPECTED, before.expected, after.expected),
+        row(NEEDED, before.needed, after.needed),
+        row(QUORUM, before.quorate, after.quorate),
+        row(SURVIVES, before.survives, after.survives),
+    )
+    return Table((verbatim(" "), BEFORE, AFTER), rows, title=VOTES)
+
+
+def _cell(value: object) -> Cell:
+    if isinstance(value, bool):
+        return YES if value else NO
+    return str(value)
+
+
+STEP_TITLE = Text(
+    en="{number}. {title} · on {node} as {login}, host key {key}",
+    fr="{number}. {title} · sur {node} en {login}, clé d'hôte {key}",
+)
+LIMIT = Text(en="{where}, {seconds} s at most", fr="{where}, {seconds} s au plus")
+MARKER = Text(en="It has worked only if it prints", fr="Elle n'a réussi que si elle affiche")
+SECRET = Text(en="Reads from its input the secret", fr="Lit sur son entrée le secret")
+VOTES = Text(en="Quorum", fr="Quorum")
+BEFORE = Text(en="now", fr="maintenant")
+AFTER = Text(en="after", fr="après")
+PRESENT = Text(en="Votes present", fr="Voix présentes")
+EXPECTED = Text(en="Expected votes", fr="Voix attendues")
+NEEDED = Text(en="Votes needed", fr="Voix nécessaires")
+QUORUM = Text(en="Quorum", fr="Quorum")
+SURVIVES = Text(en="Failures survived", fr="Pannes supportées")
+YES = Text(en="yes", fr="oui")
+NO = Text(en="no", fr="non")
+UNDO = Text(en="To undo", fr="Pour annuler")

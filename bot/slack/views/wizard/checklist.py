@@ -1,0 +1,189 @@
+"""What was found of the hosts, line by line as people go through it before they build a cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+
+from bot.actions.build import checks
+from bot.cluster.certs import ca_checks
+from bot.cluster.changes.create import checks as creating
+from bot.cluster.changes.join import impact, messages
+from bot.cluster.links import preflight
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text
+
+
+@dataclass(frozen=True)
+class ChecklistItem:
+    """*level*: GOOD where nothing was found, else that of the worst. *found*: with what mends it."""
+
+    text: Text
+    level: Severity
+    found: tuple[Finding, ...] = ()
+
+
+@dataclass(frozen=True)
+class ChecklistTopic:
+    """*of*: the sentences that belong to it, as they are before they are filled in."""
+
+    text: Text
+    of: tuple[Text, ...]
+
+
+def build_checklist(found: Sequence[Finding]) -> tuple[ChecklistItem, ...]:
+    """Every line; what belongs to none tells of the result, or is in a line of its own where it forbids something."""
+    heard, *more = (_build_item(topic.text, found, topic.of) for topic in TOPICS)
+    if heard.level is Severity.BAD:  # then the rest is not known of all hosts
+        more = [each if each.found else ChecklistItem(each.text, Severity.UNKNOWN) for each in more]
+    known = {text.code for topic in TOPICS for text in topic.of}
+    rest = tuple(each for each in found if each.blocks and each.text.code not in known)
+    return (
+        heard,
+        *more,
+        *([ChecklistItem(OTHER, Severity.BAD, rest)] if rest else []),
+        ChecklistItem(UDP, Severity.UNKNOWN),
+    )
+
+
+def _build_item(text: Text, found: Iterable[Finding], of: tuple[Text, ...]) -> ChecklistItem:
+    wanted = {each.code for each in of}
+    here = tuple(each for each in found if each.text.code in wanted and each.level in _WORST_FIRST)
+    return ChecklistItem(text, min((each.level for each in here), key=_WORST_FIRST.index, default=Severity.GOOD), here)
+
+
+_WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # a note is no objection
+OTHER = Text(en="What else stands in the way", fr="Ce qui gêne encore")
+UDP = Text(
+    en="UDP 5405-5412 passes between them, which cannot be seen before corosync runs",
+    fr="UDP 5405-5412 passe entre eux, ce qui ne se voit pas avant que corosync tourne",
+)
+TOPICS = (
+    ChecklistTopic(
+        Text(en="Every host answers, and is the one meant", fr="Chaque hôte répond, et c'est bien lui"),
+        (
+            creating.NO_SUCH_NODE,
+            creating.UNREACHABLE,
+            creating.READ_FAILED,
+            creating.HOSTNAME_MISMATCH,
+            messages.NOT_LISTED,
+            messages.NODE_UNREACHABLE,
+            messages.MEMBER_UNREACHABLE,
+            messages.HOSTNAME_MISMATCH,
+            messages.READ_FAILED,
+            checks.DUPLICATE_NODE,
+        ),
+    ),
+    ChecklistTopic(
+        Text(
+            en="None is in another cluster, nor has left of one",
+            fr="Aucun n'est dans un autre cluster ni n'en garde de restes",
+        ),
+        (
+            creating.ALREADY_MEMBER,
+            creating.LEFTOVERS,
+            creating.RUNNING,
+            creating.NOT_MOUNTED,
+            creating.READ_ONLY,
+            creating.PEER_IN_CLUSTER,
+            creating.NAME_CONFIGURED,
+            creating.NAME_TAKEN,
+            messages.NO_CLUSTER,
+            messages.NOT_A_MEMBER,
+            messages.HAS_CONF,
+            messages.HAS_AUTHKEY,
+            messages.COROSYNC_RUNS,
+            messages.NO_PMXCFS,
+            messages.NAME_TAKEN,
+            messages.ID_TAKEN,
+            messages.NO_QUORUM,
+            messages.LOSES_QUORUM,
+            messages.DISAGREE,
+            messages.READ_ONLY,
+            messages.QDEVICE,
+            checks.ALREADY_COMPLETE,
+        ),
+    ),
+    ChecklistTopic(
+        Text(en="All have the same Proxmox VE", fr="Tous ont le même Proxmox VE"),
+        (
+            creating.PVE_DIFFERS,
+            creating.COROSYNC_DIFFERS,
+            messages.OTHER_MAJOR,
+            impact.OTHER_MINOR,
+            impact.OTHER_COROSYNC,
+        ),
+    ),
+    ChecklistTopic(
+        Text(
+            en="Host names mean the hosts' own addresses, not 127.0.1.1",
+            fr="Les noms d'hôtes désignent leurs propres adresses, pas 127.0.1.1",
+        ),
+        (
+            creating.UNRESOLVED,
+            creating.HOSTNAME_NOT_LOCAL,
+            messages.NAME_UNKNOWN,
+            messages.NAME_LOOPBACK,
+            messages.NAME_NOT_LOCAL,
+        ),
+    ),
+    ChecklistTopic(
+        Text(en="The clocks agree to a second", fr="Les horloges s'accordent à la seconde"),
+        (creating.CLOCK, creating.CLOCK_OFF, messages.CLOCK),
+    ),
+    ChecklistTopic(
+        Text(en="Those that join have no guests", fr="Ceux qui rejoignent n'ont pas de machines"),
+        (messages.HAS_GUESTS,),
+    ),
+    ChecklistTopic(
+        Text(en="They reach each other on every link", fr="Ils se joignent sur chaque lien"),
+        (
+            creating.NO_LINK0,
+            messages.NO_ADDRESS,
+            messages.LINK_MISSING,
+            messages.LINK_AMBIGUOUS,
+            messages.LINK_UNKNOWN,
+            messages.NETWORK_UNKNOWN,
+            messages.ADDRESS_TAKEN,
+            messages.INTERFACES,
+            checks.LINKS_MISMATCH,
+            checks.ADDRESS_MISMATCH,
+            preflight.LOOPBACK,
+            preflight.NOT_LOCAL,
+            preflight.DUPLICATE_ADDRESS,
+            preflight.SHARED_SUBNET,
+            preflight.DOWN,
+            preflight.NOT_IN_SUBNET,
+            preflight.MTU,
+            preflight.NO_PING,
+            preflight.REACHABILITY_UNKNOWN,
+            preflight.NO_ANSWER,
+            preflight.FRAGMENTS,
+            preflight.SLOW,
+            preflight.TOO_SLOW,
+        ),
+    ),
+    ChecklistTopic(
+        Text(
+            en="Root's way from one to the other is open: TCP 22 and 8006, keys, certificates",
+            fr="L'accès de root de l'un à l'autre est ouvert : TCP 22 et 8006, clés, certificats",
+        ),
+        (
+            preflight.PORT,
+            messages.PORT_CLOSED,
+            messages.BOT_KEY,
+            messages.SAME_KEY,
+            messages.SECOND_FACTOR,
+            messages.NO_CERTIFICATE,
+            ca_checks.CA_BROKEN,
+            ca_checks.CA_EXPIRING,
+            ca_checks.CA_EXPIRED,
+            messages.COPIES_DIFFER,
+            messages.WRONG_FINGERPRINT,
+            messages.SERVES_OTHER,
+            messages.NO_ROOT_KEY,
+            messages.NO_HOST_KEY,
+            impact.KEYS_REPLACED,
+        ),
+    ),
+)

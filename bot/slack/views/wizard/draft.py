@@ -1,0 +1,109 @@
+"""What a person has chosen so far, and what there was to choose from. Pure."""
+
+from __future__ import annotations
+
+import json
+import shlex
+from collections.abc import Mapping
+from dataclasses import asdict, dataclass, replace
+from enum import StrEnum
+from typing import Any, Self
+
+from bot.actions.wizard import HOSTS, NETWORKS, UNREACHABLE
+from bot.actions.wizard.networks import DEFAULT_LINK_COUNT
+
+
+class Page(StrEnum):
+    HOSTS = "hosts"
+    NETWORKS = "networks"
+    CHECKLIST = "checklist"
+
+
+@dataclass(frozen=True)
+class Network:
+    """As `wizard` tells of it. *addresses* and *interfaces*: by host."""
+
+    network: str
+    is_management: bool
+    addresses: Mapping[str, str]
+    interfaces: Mapping[str, str]
+
+
+@dataclass(frozen=True)
+class Inventory:
+    """*hosts*: those that answer, with the cluster that each is in, "" for none. *silent*: the others."""
+
+    hosts: Mapping[str, str]
+    networks: tuple[Network, ...]
+    silent: tuple[str, ...] = ()
+
+    @classmethod
+    def of(cls, data: Mapping[str, Any]) -> Self:
+        return cls(dict(data[HOSTS]), tuple(Network(**each) for each in data[NETWORKS]), tuple(data[UNREACHABLE]))
+
+    def available_hosts(self, name: str) -> tuple[str, ...]:
+        """Who can be in the cluster *name*: who is alone, or in it already."""
+        return tuple(host for host, cluster in self.hosts.items() if cluster in {"", name})
+
+    def shared_networks(self, hosts: tuple[str, ...]) -> tuple[Network, ...]:
+        """Those in which each of *hosts* has an address, the best for corosync first."""
+        return tuple(each for each in self.networks if all(host in each.addresses for host in hosts))
+
+
+@dataclass(frozen=True)
+class Draft:
+    """*cluster*: the one of the configuration. *hosts*: the first one makes the cluster. *links*: networks, link 0 first."""
+
+    cluster: str
+    channel: str
+    offer: Inventory
+    name: str = ""
+    hosts: tuple[str, ...] = ()
+    links: tuple[str, ...] = ()
+    reason: str = ""
+    ticket: str = ""
+    page: Page = Page.HOSTS
+
+    @property
+    def text(self) -> str:
+        return json.dumps(asdict(self))
+
+    @classmethod
+    def read(cls, text: str) -> Self:
+        """Raise `ValueError`, `TypeError` or `KeyError` if another version wrote it."""
+        found = json.loads(text)
+        networks = tuple(Network(**each) for each in found["offer"]["networks"])
+        offer = Inventory(found["offer"]["hosts"], networks, tuple(found["offer"]["silent"]))
+        chosen = {"hosts": tuple(found["hosts"]), "links": tuple(found["links"]), "page": Page(found["page"])}
+        return cls(**{**found, **chosen, "offer": offer})
+
+    def with_inventory(self, offer: Inventory) -> Draft:
+        """On what the hosts say now; a choice that is no more goes back to the page where it was made."""
+        if not {*self.hosts}.isdisjoint(offer.silent):
+            return replace(
+                self, offer=offer, page=Page.HOSTS
+            )  # it may be back soon: as after a build that broke with it
+        hosts, known = (
+            tuple(host for host in self.hosts if host in offer.available_hosts(self.name)),
+            offer.shared_networks(self.hosts),
+        )
+        now = replace(self, offer=offer, hosts=hosts)
+        if hosts != self.hosts or not hosts:
+            return replace(now, links=(), page=Page.HOSTS)
+        if not {*self.links} <= {each.network for each in known}:
+            return replace(now, links=(), page=min(self.page, Page.NETWORKS, key=[*Page].index))
+        return now
+
+    @property
+    def recommended_links(self) -> tuple[str, ...]:
+        """The networks to recommend for link 0 and link 1."""
+        return tuple(each.network for each in self.offer.shared_networks(self.hosts)[:DEFAULT_LINK_COUNT])
+
+    @property
+    def line(self) -> str:
+        """The command that all of this stands for."""
+        by_name = {each.network: each for each in self.offer.networks}
+        nodes = (f"{host}={','.join(by_name[link].addresses[host] for link in self.links)}" for host in self.hosts)
+        said = {"--reason": self.reason, "--ticket": self.ticket}
+        more = [word for option, words in said.items() if words for word in (option, words)]
+        return shlex.join(["build", self.name, *nodes, "--cluster", self.cluster, *more])

@@ -1,0 +1,244 @@
+"""The pages of the wizard, each drawn from the draft and what the hosts said. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from dataclasses import replace
+
+from bot.actions.build import checks
+from bot.actions.build.checks import EVEN, ODD
+from bot.commands.parser import SLASH
+from bot.commands.result import Response
+from bot.core.action import CodeBlock, Finding, Json, Report, Severity
+from bot.core.i18n import Language, Text
+from bot.slack.views import block_kit
+from bot.slack.views.block_kit import Block, Object, plain
+from bot.slack.views.wizard.checklist import ChecklistItem, build_checklist
+from bot.slack.views.wizard.draft import Draft, Network, Page
+from bot.slack.views.wizard.inputs import make_optional, menu, multi_select, option, text_input
+
+ASK, AGAIN, BACK, DEVICE = "wizard/ask", "wizard/again", "wizard/back", "wizard/qdevice"
+NAME, HOSTS, FIRST, LINK0, LINK1 = "name", "hosts", "first", "link0", "link1"
+REASON, TICKET, ADDRESS = "reason", "ticket", "address"
+NAME_MAX, REASON_MAX, TICKET_MAX, ADDRESS_MAX = 15, 300, 64, 45
+BLOCKS_MAX = 60  # blocks
+
+
+def render_loading(language: Language) -> Object:
+    return _modal([{"type": "section", "text": plain(LOADING.render(language))}], language)
+
+
+def render_hosts(draft: Draft, language: Language) -> Object:
+    free = draft.offer.available_hosts(draft.name)
+    options = [option(host, draft.offer.hosts[host]) for host in free]
+    chosen = tuple(host for host in draft.hosts if host in free) or free
+    taken = {host: cluster for host, cluster in draft.offer.hosts.items() if host not in free}
+    blocks: list[Json] = [
+        *_blocks(block_kit.title(HOSTS_STEP, language)),
+        text_input(NAME, NAMED.render(language), draft.name, NAME_MAX),
+        multi_select(HOSTS, WHICH.render(language), options, chosen),
+        menu(FIRST, WHICH_FIRST.render(language), options, chosen[0]),
+        *(
+            block
+            for host, cluster in taken.items()
+            for block in _notice(TAKEN.format(host=host, cluster=cluster), language)
+        ),
+        *(block for host in draft.offer.silent for block in _notice(UNREACHABLE.format(host=host), language)),
+    ]
+    return _page(Page.HOSTS, blocks, NEXT, language)
+
+
+def render_networks(draft: Draft, language: Language) -> Object:
+    """The best are chosen already; which they are is said."""
+    shared, chosen = draft.offer.shared_networks(draft.hosts), draft.links or draft.recommended_links
+    options = [option(each.network, _kind(each).render(language)) for each in shared]
+    second = menu(LINK1, SECOND.render(language), options, chosen[1] if len(chosen) > 1 else "")
+    blocks: list[Json] = [
+        *_blocks(block_kit.title(NETWORKS_STEP, language)),
+        *_blocks(block_kit.code(CodeBlock(WHERE, _address_table(draft, shared)), language)),
+        menu(LINK0, FIRST_LINK.render(language), options, chosen[0]),
+        *([make_optional(second, TWO_ARE_BETTER, language)] if len(shared) > 1 else []),
+        _back(language, Page.HOSTS),
+    ]
+    return _page(Page.NETWORKS, blocks, NEXT, language)
+
+
+def render_checklist(draft: Draft, answer: Response, language: Language) -> Object:
+    """*answer*: of `build … --dry-run`."""
+    found = answer.report.findings if answer.report else ()
+    if any(each.text.code == checks.ALREADY_COMPLETE.code for each in found):
+        return _render_complete(found, language)
+    may_ask = answer.report is not None and not answer.blocked
+    lines = build_checklist(found) if answer.report else ()
+    blocks: list[Json] = [
+        *_blocks(block_kit.title(CHECKLIST_STEP, language)),
+        *_limit_blocks([part for line in lines for part in _render_item(line, language)], language),
+        *_blocks(_summary(answer, draft, language)),
+        make_optional(text_input(REASON, WHY.render(language), draft.reason, REASON_MAX), IF_WANTED, language),
+        make_optional(text_input(TICKET, WHICH_TICKET.render(language), draft.ticket, TICKET_MAX), IF_WANTED, language),
+        _back(language, Page.HOSTS, Page.NETWORKS),
+    ]
+    return _modal(blocks, language) | _submit(ASK if may_ask else AGAIN, SEND if may_ask else LOOK_AGAIN, language)
+
+
+def _limit_blocks(drawn: list[Block], language: Language) -> list[Json]:
+    """A window holds 250 kB; what does not fit is said to be left out."""
+    packed = block_kit.merge_rich_text(drawn)
+    cut = block_kit.finding(Finding(Severity.WARNING, LEFT_OUT), language) if len(packed) > BLOCKS_MAX else []
+    return _blocks([*packed[:BLOCKS_MAX], *cut])
+
+
+def _render_item(line: ChecklistItem, language: Language) -> Iterator[Block]:
+    """Its state in words too: not everybody sees the mark."""
+    said = STATES[line.level].format(line=line.text).with_code("wizard.checklist-item")
+    yield from block_kit.finding(Finding(line.level, said), language)
+    for each in line.found:
+        yield from block_kit.finding(each, language)
+
+
+def _summary(answer: Response, draft: Draft, language: Language) -> list[Block]:
+    """What would be done, by the plan's own words, and what the votes would be; or why it cannot be said."""
+    report = answer.report or Report(Severity.BAD, answer.refusal or FAILED)
+    drawn = block_kit.headline(report.level, report.headline, language)
+    for each in report.findings:
+        if each.text.code in {EVEN.code, ODD.code}:
+            drawn += block_kit.finding(replace(each, fix=None), language)
+    return [*drawn, *block_kit.code(CodeBlock(TYPED, f"{SLASH} {draft.line}"), language)]
+
+
+def _render_complete(found: tuple[Finding, ...], language: Language) -> Object:
+    """The cluster stands. Where its votes are an even number, a QDevice comes next."""
+    drawn = block_kit.title(COMPLETE_STEP, language)
+    for each in found:
+        is_good = each.text.code == checks.ALREADY_COMPLETE.code
+        drawn += block_kit.finding(Finding(Severity.GOOD if is_good else each.level, each.text), language)
+    blocks = _blocks(drawn)
+    if not any(each.text.code == EVEN.code for each in found):
+        return _modal([*blocks, _back(language, Page.HOSTS)], language)
+    blocks.append(_back(language, Page.HOSTS))
+    blocks.append(text_input(ADDRESS, DEVICE_AT.render(language), "", ADDRESS_MAX))
+    return _modal(blocks, language) | _submit(DEVICE, SEND, language)
+
+
+def _notice(text: Text, language: Language) -> list[Json]:
+    return _blocks(block_kit.finding(Finding(Severity.NOTE, text.with_code("wizard.notice")), language))
+
+
+def _blocks(drawn: list[Block]) -> list[Json]:
+    return [part.block for part in drawn]
+
+
+def _kind(each: Network) -> Text:
+    return MANAGEMENT if each.is_management else FREE
+
+
+def _address_table(draft: Draft, shared: tuple[Network, ...]) -> str:
+    """Where each host is in each network: its address, and the interface that has it."""
+    lines = []
+    for each in shared:
+        lines.append(each.network)
+        lines += [f"  {host}  {each.addresses[host]}  {each.interfaces.get(host, '?')}" for host in draft.hosts]
+    return "\n".join(lines)
+
+
+def _page(page: Page, blocks: list[Json], label: Text, language: Language) -> Object:
+    return _modal(blocks, language) | _submit(f"wizard/{page}", label, language)
+
+
+def _submit(callback: str, label: Text, language: Language) -> Object:
+    return {"callback_id": callback, "submit": plain(label.render(language))}
+
+
+def _modal(blocks: list[Json], language: Language) -> Object:
+    return {
+        "type": "modal",
+        "title": plain(TITLE.render(language)),
+        "close": plain(CLOSE.render(language)),
+        "notify_on_close": True,
+        "blocks": [*blocks],
+    }
+
+
+def _back(language: Language, *pages: Page) -> Object:
+    buttons: list[Json] = [
+        {
+            "type": "button",
+            "action_id": f"{BACK}/{page}",
+            "text": plain(BACKS[page].render(language)),
+            "value": str(page),
+        }
+        for page in pages
+    ]
+    return {"type": "actions", "block_id": "back", "elements": buttons}
+
+
+def render_resume_offer(cluster: str, language: Language) -> list[Block]:
+    """What is said to who closed the window on the way, with the button that opens it again."""
+    return [
+        *block_kit.finding(Finding(Severity.NOTE, DRAFT_SAVED.format(cluster=cluster)), language),
+        *block_kit.command_button("wizard", cluster, language, RESUME),
+    ]
+
+
+DRAFT_SAVED = Text(
+    code="wizard.draft-saved",
+    en="What you chose for a new cluster ({cluster}) is kept",
+    fr="Vos choix pour un nouveau cluster ({cluster}) sont gardés",
+)
+RESUME = Text(en="Go on with the wizard", fr="Reprendre l'assistant")
+TITLE = Text(en="New cluster", fr="Nouveau cluster")
+CLOSE = Text(en="Close, and keep it", fr="Fermer et garder")
+NEXT = Text(en="Next", fr="Suivant")
+SEND = Text(en="Ask for approval", fr="Demander l'accord")
+LOOK_AGAIN = Text(en="Look again", fr="Regarder à nouveau")
+BACKS: Mapping[Page, Text] = {
+    Page.HOSTS: Text(en="Other hosts", fr="Autres hôtes"),
+    Page.NETWORKS: Text(en="Other networks", fr="Autres réseaux"),
+}
+LOADING = Text(
+    en="The hosts are looked at. That takes some seconds…", fr="Les hôtes sont examinés. Cela prend quelques secondes…"
+)
+HOSTS_STEP = Text(en="1 of 3: the hosts", fr="1 sur 3 : les hôtes")
+NETWORKS_STEP = Text(en="2 of 3: the networks", fr="2 sur 3 : les réseaux")
+CHECKLIST_STEP = Text(en="3 of 3: what the hosts say", fr="3 sur 3 : ce que disent les hôtes")
+COMPLETE_STEP = Text(en="The cluster stands", fr="Le cluster est debout")
+NAMED = Text(en="Name of the cluster, which can never be changed", fr="Nom du cluster, qui ne pourra plus changer")
+WHICH = Text(en="Which hosts?", fr="Quels hôtes ?")
+WHICH_FIRST = Text(
+    en="Which one first? It keeps its guests; the others must have none",
+    fr="Lequel en premier ? Il garde ses machines ; les autres ne doivent pas en avoir",
+)
+TAKEN = Text(en="{host} is in the cluster {cluster}", fr="{host} est dans le cluster {cluster}")
+UNREACHABLE = Text(
+    en="{host} does not answer now. What you chose is kept: close this, and come back when it does; or go on without it",
+    fr="{host} ne répond pas pour l'instant. Vos choix sont gardés : fermez, et revenez quand il répondra ; ou continuez sans lui",
+)
+WHERE = Text(en="In all of these each host has an address", fr="Dans tous ceux-ci chaque hôte a une adresse")
+MANAGEMENT = Text(en="management", fr="gestion")
+FREE = Text(en="free for corosync", fr="libre pour corosync")
+FIRST_LINK = Text(en="Link 0, which carries the traffic", fr="Lien 0, qui porte le trafic")
+SECOND = Text(en="Link 1, for when link 0 fails", fr="Lien 1, pour quand le lien 0 tombe")
+TWO_ARE_BETTER = Text(
+    en="Two networks are recommended, a dedicated one first; leave it empty for one alone",
+    fr="Deux réseaux sont recommandés, un dédié d'abord ; laissez vide pour un seul",
+)
+STATES: Mapping[Severity, Text] = {
+    Severity.GOOD: Text(en="{line}: yes", fr="{line} : oui"),
+    Severity.WARNING: Text(en="{line}: not quite", fr="{line} : pas tout à fait"),
+    Severity.BAD: Text(en="{line}: no", fr="{line} : non"),
+    Severity.UNKNOWN: Text(en="{line}: unknown", fr="{line} : on ne sait pas"),
+}
+LEFT_OUT = Text(
+    code="wizard.output-truncated",
+    en="There is more than fits here: type the line below with --dry-run to see all of it",
+    fr="Il y en a plus que la place ici : tapez la ligne ci-dessous avec --dry-run pour tout voir",
+)
+TYPED = Text(en="The same, typed", fr="La même chose, tapée")
+WHY = Text(en="Why?", fr="Pourquoi ?")
+WHICH_TICKET = Text(en="For which ticket?", fr="Pour quel ticket ?")
+IF_WANTED = Text(en="Where your policy wants it", fr="Si votre politique le veut")
+DEVICE_AT = Text(
+    en="IP address of a host outside of the cluster for the QDevice",
+    fr="Adresse IP d'un hôte hors du cluster pour le QDevice",
+)
+FAILED = Text(en="There is no answer", fr="Il n'y a pas de réponse")

@@ -1,0 +1,243 @@
+"""The whole database from SQLite to PostgreSQL: one transaction there, read again in full before it counts."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager, nullcontext
+from dataclasses import dataclass, field
+
+from sqlalchemy import Connection, Engine, Table, delete, func, insert, select, text
+from sqlalchemy.exc import DataError, IntegrityError
+
+from bot.approvals.request import State
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.store.admin.migrate import CurrentSchema, EmptySchema, UnknownSchema, inspect_schema, require_current_schema
+from bot.store.admin.relocation import require_not_moved
+from bot.store.admin.revisions import bring_to_head
+from bot.store.db.engine import open_engine, parse_url, read_tx, write_tx
+from bot.store.db.errors import StorageError, display_url
+from bot.store.db.postgres import allow_long_write
+from bot.store.db.process_lock import ProcessLock
+from bot.store.db.tables import CHAIN, audit_event, audit_head, metadata
+from bot.store.db.trigger_ddl import DbTrigger
+from bot.store.db.triggers import expected_triggers, find_trigger_mismatches
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.verify import verify_database, verify_in_transaction
+from bot.store.ledger.verify_scan import TrustSources
+from bot.store.repositories.jobs import JobQueue
+from bot.store.repositories.requests import load_queue, load_request
+
+BATCH_SIZE = 1_000
+
+
+@dataclass(frozen=True)
+class CopyResult:
+    """*events*, *hash*: of the ledger as it was taken. *rows*: of each table. *to*: where it is, without its password.
+
+    *was_there*: an earlier run had copied it; only the old database had still to be closed.
+    """
+
+    to: str
+    events: int
+    hash: str
+    rows: Mapping[str, int] = field(default_factory=dict)
+    was_there: bool = False
+
+
+@dataclass(frozen=True)
+class _CopyContext:
+    actor: str
+    now_us: Callable[[], int]
+    trust: TrustSources
+
+
+def copy_database(
+    source_url: str, target_url: str, actor: str, now_us: Callable[[], int], trust: TrustSources
+) -> CopyResult:
+    """All tables, and a job for each request that waits to be run; then the bot starts on the source no more.
+
+    Raise `Refused` if the source is in use or not as it was written, or the target holds anything; then the target is
+    as it was before.
+    """
+    if parse_url(source_url).drivername != "sqlite" or parse_url(target_url).drivername == "sqlite":
+        raise UserError(WRONG_BACKENDS)
+    require_current_schema(source_url)
+    with _temporary_engine(source_url) as source, _temporary_engine(target_url) as target:
+        sole = ProcessLock.of(source)
+        with sole.held() if sole else nullcontext():
+            require_not_moved(source)
+            _require_intact(source, trust)
+            return _copy_and_close_source(source, target, _CopyContext(actor, now_us, trust))
+
+
+@contextmanager
+def _temporary_engine(url: str) -> Iterator[Engine]:
+    engine = open_engine(url)
+    try:
+        yield engine
+    finally:
+        engine.dispose()
+
+
+def _require_intact(source: Engine, trust: TrustSources) -> None:
+    if problem := verify_database(source, trust).problem:
+        raise UserError(LEDGER_ALTERED.format(database=display_url(source.url), problem=problem))
+
+
+def _copy_and_close_source(source: Engine, target: Engine, taking: _CopyContext) -> CopyResult:
+    # The source's write lock is kept until the end: nothing is recorded there that is not taken along.
+    with write_tx(source) as old:
+        copied = _find_earlier_copy(old, target) or _copy_to_target(old, target, taking)
+        detail: dict[str, Json] = {"to": copied.to, "events": copied.events, "hash": copied.hash}
+        append_event(old, Event(EventType.LEDGER_MOVED, taking.actor, outcome="moved", detail=detail), taking.now_us())
+    return copied
+
+
+def _find_earlier_copy(old: Connection, target: Engine) -> CopyResult | None:
+    """What a run had brought there that died before it could close the source."""
+    if not isinstance(inspect_schema(target.url.render_as_string(hide_password=False)), CurrentSchema):
+        return None
+    head = _read_head(old)
+    query = select(audit_event.c.body).where(audit_event.c.seq == head.events + 1, audit_event.c.prev_hash == head.hash)
+    with read_tx(target) as connection:
+        body = connection.execute(query.where(audit_event.c.kind == EventType.LEDGER_COPIED)).scalar_one_or_none()
+    if body is None:
+        return None
+    return CopyResult(
+        display_url(target.url), head.events, head.hash, json.loads(body)["detail"]["rows"], was_there=True
+    )
+
+
+def _copy_to_target(old: Connection, target: Engine, taking: _CopyContext) -> CopyResult:
+    found = inspect_schema(target.url.render_as_string(hide_password=False))
+    if isinstance(found, UnknownSchema):
+        raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
+    try:
+        with write_tx(target) as new:
+            allow_long_write(new)
+            if not isinstance(found, EmptySchema):
+                _require_fresh(new, target)
+            bring_to_head(new)
+            return _fill_and_verify(old, new, target, taking)
+    except StorageError as refused:
+        raise UserError(NOTHING_COPIED.format(database=display_url(target.url), why=refused.text)) from None
+
+
+def _require_fresh(new: Connection, target: Engine) -> None:
+    """Nothing but what `db upgrade` puts there."""
+    rows = {table.name: _count(new, table) for table in metadata.sorted_tables if _table_exists(new, table)}
+    if {name for name, many in rows.items() if many} - {"audit_head", "audit_event"} or rows["audit_event"] > 1:
+        raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
+
+
+def _table_exists(new: Connection, table: Table) -> bool:
+    return bool(new.execute(select(func.to_regclass(table.name))).scalar_one())
+
+
+def _count(new: Connection, table: Table) -> int:
+    return int(new.execute(select(func.count()).select_from(table)).scalar_one())
+
+
+def _fill_and_verify(old: Connection, new: Connection, target: Engine, taking: _CopyContext) -> CopyResult:
+    with _triggers_disabled(new):
+        for table in reversed(metadata.sorted_tables):
+            new.execute(delete(table))
+        rows = {table.name: _copy_table(old, new, table) for table in metadata.sorted_tables}
+        _advance_sequences(new)
+    if missing := find_trigger_mismatches(new):
+        raise UserError(TRIGGERS_INVALID.format(database=display_url(target.url), guards=", ".join(missing)))
+    verdict = verify_in_transaction(new, taking.trust)
+    head = _read_head(old)
+    if verdict.problem or _read_head(new) != head:
+        raise UserError(
+            LEDGER_ALTERED.format(database=display_url(target.url), problem=verdict.problem or "another head")
+        )
+    _enqueue_approved(new)
+    copied = CopyResult(display_url(target.url), head.events, head.hash, rows)
+    _record_copy(old, new, copied, taking)
+    return copied
+
+
+def _record_copy(old: Connection, new: Connection, copied: CopyResult, taking: _CopyContext) -> None:
+    detail: dict[str, Json] = {"from": display_url(old.engine.url), "events": copied.events, "hash": copied.hash}
+    event = Event(EventType.LEDGER_COPIED, taking.actor, outcome="copied", detail={**detail, "rows": dict(copied.rows)})
+    append_event(new, event, taking.now_us())
+
+
+def _read_head(connection: Connection) -> CopyResult:
+    head = connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN)).one()
+    return CopyResult("", head.seq, head.hash)
+
+
+@contextmanager
+def _triggers_disabled(new: Connection) -> Iterator[None]:
+    """Guards let one row after the other in, and judge by rows that come later. Nobody else sees the tables meanwhile."""
+    own = [guard for guard in expected_triggers("postgresql") if guard.create[0].startswith("CREATE TRIGGER")]
+    for table in sorted({_table_of(guard) for guard in own}):
+        new.exec_driver_sql(f"ALTER TABLE {table} DISABLE TRIGGER USER")
+    yield
+    for guard in own:
+        new.exec_driver_sql(guard.create[1])
+
+
+def _table_of(guard: DbTrigger) -> str:
+    return guard.body.split(" ", 1)[0]
+
+
+def _copy_table(old: Connection, new: Connection, table: Table) -> int:
+    many, query = 0, select(table).order_by(*table.primary_key)
+    try:
+        with old.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
+            for some in rows.mappings().partitions(BATCH_SIZE):
+                new.execute(insert(table), [dict(row) for row in some])
+                many += len(some)
+    except (DataError, IntegrityError, ValueError) as error:
+        why = str(getattr(error, "orig", error)).partition("\n")[0]
+        raise UserError(ROW_REJECTED.format(table=table.name, after=many, why=why)) from None
+    return many
+
+
+def _advance_sequences(new: Connection) -> None:
+    """Numbers that the database gives go on after those that were given."""
+    for table in metadata.sorted_tables:
+        column = table.autoincrement_column
+        if column is not None:
+            sequence = func.pg_get_serial_sequence(table.name, column.name)
+            new.execute(select(func.setval(sequence, func.coalesce(func.max(column), 0) + 1, text("false"))))
+
+
+def _enqueue_approved(new: Connection) -> None:
+    """As an approval does; runs that somebody had begun are picked up by whoever starts there."""
+    jobs = JobQueue()
+    for one in load_queue(new):
+        if one.state is State.APPROVED and (request := load_request(new, one.id)):
+            jobs.on_approved(new, request)
+
+
+WRONG_BACKENDS = Text(
+    en="db copy brings a SQLite database to PostgreSQL: database.url is to be sqlite:///…, --to postgresql://user@host/name",
+    fr="db copy amène une base SQLite dans PostgreSQL : database.url doit être sqlite:///…, --to postgresql://utilisateur@hote/nom",
+)
+LEDGER_ALTERED = Text(
+    en="Nothing was copied: the ledger in {database} is not as it was written: {problem}. See audit verify",
+    fr="Rien n'a été copié : le registre dans {database} n'est pas tel qu'il fut écrit : {problem}. Voyez audit verify",
+)
+NOT_EMPTY = Text(
+    en="Nothing was copied: {database} is not empty. Name a database that holds nothing (createdb makes one)",
+    fr="Rien n'a été copié : {database} n'est pas vide. Indiquez une base qui ne contient rien (createdb en crée une)",
+)
+TRIGGERS_INVALID = Text(
+    en="Nothing was copied: the ledger in {database} would not be protected: {guards} missing, altered or not of the bot",
+    fr="Rien n'a été copié : le registre dans {database} ne serait pas protégé : {guards} absents, modifiés ou étrangers au bot",
+)
+NOTHING_COPIED = Text(
+    en="Nothing was copied, {database} holds what it held before: {why}. Then run db copy again",
+    fr="Rien n'a été copié, {database} contient ce qu'elle contenait : {why}. Puis relancez db copy",
+)
+ROW_REJECTED = Text(
+    en="Nothing was copied: PostgreSQL does not take a row of {table} after the first {after}: {why}",
+    fr="Rien n'a été copié : PostgreSQL n'accepte pas une ligne de {table} après les {after} premières : {why}",
+)

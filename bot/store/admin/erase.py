@@ -1,0 +1,111 @@
+"""What steps printed is taken out for good; that it was, by whom and why, is an event, and the ledger stays whole."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from sqlalchemy import ColumnElement, Connection, Engine, delete, func, select, update
+
+from bot.approvals.request import State
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import CHAIN, audit_blob, audit_event, audit_head, outbox, request, request_step
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.holds import HELD, active_holds
+from bot.store.repositories.cards import mark_cards_stale
+
+
+@dataclass(frozen=True)
+class _Target:
+    """A request, which of its steps, and which of what they printed."""
+
+    request: str
+    steps: ColumnElement[bool]
+    outputs: ColumnElement[bool]
+
+
+def erase_output(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> bool:
+    """All that a request printed, or only the step whose end is the event of that number.
+
+    Whether nothing of it is left in SQLite's log either, as there is while somebody reads. Raise `Refused` if it is held,
+    may still print, or there is nothing.
+    """
+    with write_tx(engine) as connection:
+        meant = _resolve_target(connection, what)
+        cluster = _require_erasable(connection, meant.request)
+        printed = select(request_step.c.number).where(meant.steps, request_step.c.said != "")
+        steps: list[Json] = [*connection.execute(printed.order_by(request_step.c.number)).scalars()]
+        if not steps:
+            raise UserError(NOTHING_TO_ERASE.format(what=what))
+        event = Event(
+            EventType.OUTPUT_ERASED, actor, cluster, None, meant.request, "erased", {"steps": steps, "why": why}
+        )
+        append_event(connection, event, now_us())
+        _overwrite(connection, meant)
+        mark_cards_stale(connection, meant.request, now_us())
+    return _truncate_wal(engine)
+
+
+def _resolve_target(connection: Connection, what: str) -> _Target:
+    if not what.isdecimal():
+        return _Target(what, request_step.c.request_id == what, audit_blob.c.request_id == what)
+    column = audit_event.c
+    own = (column.chain == CHAIN) & (column.seq == int(what)) & (column.kind == EventType.RUN_FINISHED)
+    event = connection.execute(select(column.request_id, column.body).where(own)).one_or_none()
+    if event is None:
+        raise UserError(NOTHING_TO_ERASE.format(what=what))
+    detail = json.loads(event.body)["detail"]
+    step = (request_step.c.request_id == event.request_id) & (request_step.c.number == detail["step"])
+    return _Target(event.request_id, step, audit_blob.c.digest == detail["output"].get("digest"))
+
+
+def _require_erasable(connection: Connection, id_: str) -> str | None:
+    """Its cluster. Until this is written nobody begins it, and nothing is held."""
+    query = select(request.c.cluster, request.c.state).where(request.c.id == id_).with_for_update()
+    found = connection.execute(query).one_or_none()
+    if found is not None and found.state == State.RUNNING:
+        raise UserError(STILL_RUNNING.format(id=id_))
+    connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update())
+    column = audit_event.c
+    ran = (column.request_id == id_) & column.kind.in_((EventType.RUN_STARTED, EventType.RUN_FINISHED))
+    last = connection.execute(select(func.max(column.seq)).where(ran)).scalar_one() or 0
+    for what, first in active_holds(connection).items():
+        if first <= last:
+            raise UserError(NOT_ERASED.format(why=HELD.format(what=what)))
+    return found.cluster if found else None
+
+
+def _overwrite(connection: Connection, meant: _Target) -> None:
+    at_us = select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN).scalar_subquery()  # when the event says
+    there = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
+    erased = {"salt": None, "content": None, "erased_us": at_us}
+    connection.execute(update(audit_blob).where(meant.outputs, there).values(erased))
+    connection.execute(update(request_step).where(meant.steps).values(said=""))
+    connection.execute(delete(outbox).where(outbox.c.done_us.is_not(None)))  # among them answers that quoted it
+
+
+def _truncate_wal(engine: Engine) -> bool:
+    """SQLite's log has the pages as they were, until they are written to the file (sqlite.org/wal.html)."""
+    if engine.dialect.name != "sqlite":
+        return True
+    connection = engine.raw_connection()
+    try:
+        (is_busy, *_) = connection.cursor().execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
+    finally:
+        connection.close()
+    return not is_busy
+
+
+NOTHING_TO_ERASE = Text(
+    en="Nothing is there that {what} printed: name a request, or the event with which one of its steps ended (run.finished)",
+    fr="Rien de ce que {what} a affiché n'est là : indiquez une demande, ou l'événement qui termine une étape (run.finished)",
+)
+STILL_RUNNING = Text(
+    en="Request {id} still runs, and may print more: erase it when it has ended",
+    fr="La demande {id} est encore en cours, et peut afficher autre chose : effacez quand elle sera finie",
+)
+NOT_ERASED = Text(en="Nothing is erased: {why}", fr="Rien n'est effacé : {why}")

@@ -1,0 +1,74 @@
+"""An older database taken into use, on somebody's responsibility: no old approval is alive, and what is lost is said."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from sqlalchemy import Engine
+
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import OPEN, Request, State, Transition, Trigger
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text
+from bot.ledger.checkpoint import SignedCheckpoint, Signer
+from bot.store.ledger.chain import SqlLedger
+from bot.store.ledger.checkpoints import SqlCheckpoints
+from bot.store.ledger.restore_gate import require_trusted_anchor
+from bot.store.repositories.requests import SqlRequestRepository
+
+MAX_ROWS = 100_000
+CLOSING_TRIGGERS = {State.PENDING: Trigger.SUPERSEDE, State.APPROVED: Trigger.SUPERSEDE, State.RUNNING: Trigger.LOSE}
+
+
+@dataclass(frozen=True)
+class Recovery:
+    """*anchors*: what was kept elsewhere; the last of them is ahead of this database."""
+
+    engine: Engine
+    now_us: Callable[[], int]
+    docket: SqlRequestRepository
+    anchors: Sequence[SignedCheckpoint]
+
+    def recover(self, actor: str, signer: Signer) -> SignedCheckpoint:
+        """Ends what is open, records who took it on, and signs: only what is written elsewhere then opens the gate.
+
+        Raise `Refused`, with nothing changed, if the last of the anchors is not signed by a key of *signer*.
+        """
+        last = max(self.anchors, key=lambda one: one.checkpoint.number)
+        require_trusted_anchor(last, signer.keyring)
+        for request in self.docket.find(tuple(OPEN), limit=MAX_ROWS):
+            if request.state in CLOSING_TRIGGERS:
+                self.docket.change(request.id, lambda now, _at_us: _close_request(now, actor))
+        lost = last.checkpoint
+        detail: dict[str, Json] = {
+            "kept_number": self._last_common_checkpoint(),
+            "lost_number": lost.number,
+            "lost_size": lost.size,
+            "lost_root": lost.root,
+        }
+        SqlLedger(self.engine, self.now_us).record(
+            Event(EventType.AUDIT_RECOVERED, actor, outcome="recovered", detail=detail)
+        )
+        signed = SqlCheckpoints(self.engine, self.now_us).sign(signer, after=lost.number)
+        assert signed is not None  # noqa: S101 - of no age, so there is one
+        return signed
+
+    def _last_common_checkpoint(self) -> int:
+        """The last checkpoint that both have."""
+        own = {one.checkpoint.number: one for one in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_ROWS)}
+        both = [one.checkpoint.number for one in self.anchors if own.get(one.checkpoint.number) == one]
+        return max(both, default=0)
+
+
+def _close_request(request: Request, actor: str) -> RequestUpdate | None:
+    move = CLOSING_TRIGGERS.get(request.state)
+    # Whatever its steps say here, it may have run since: a break-glass is to be reviewed.
+    return RequestUpdate(actor, Transition(move, RESTORED_FROM_BACKUP, {"reviewed_by": ""})) if move else None
+
+
+RESTORED_FROM_BACKUP = Text(
+    en="The database was put back from a backup, and nobody knows what was decided since: look at the cluster, and ask again",
+    fr="La base vient d'une sauvegarde, et personne ne sait ce qui fut décidé depuis : regardez le cluster, puis redemandez",
+)

@@ -1,0 +1,60 @@
+"""A database whose ledger goes on in another one: no bot works on it, so that two do not both go on."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+
+from sqlalchemy import Connection, Engine, select
+
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.errors import display_url
+from bot.store.db.tables import audit_event
+from bot.store.ledger.chain import append_event
+
+RELOCATION_EVENTS = (EventType.LEDGER_MOVED, EventType.LEDGER_REOPENED)
+
+
+def require_not_moved(engine: Engine) -> None:
+    """Raise `Refused` if its ledger was moved, and nobody took it up here again."""
+    with read_tx(engine) as connection:
+        to = _moved_to(connection)
+    if to is not None:
+        raise UserError(MOVED.format(database=display_url(engine.url), to=to))
+
+
+def reopen(engine: Engine, actor: str, now_us: Callable[[], int]) -> str:
+    """From here on this is the ledger again; where it had been moved. Raise `Refused` if it was not."""
+    with write_tx(engine) as connection:
+        to = _moved_to(connection)
+        if to is None:
+            raise UserError(NOT_MOVED.format(database=display_url(engine.url)))
+        append_event(
+            connection, Event(EventType.LEDGER_REOPENED, actor, outcome="reopened", detail={"from": to}), now_us()
+        )
+    return to
+
+
+def _moved_to(connection: Connection) -> str | None:
+    """Only what was SQLite ever moves: its copy, too, holds that event if it came back."""
+    if connection.dialect.name != "sqlite":
+        return None
+    turns = select(audit_event.c.kind, audit_event.c.body).where(audit_event.c.kind.in_(RELOCATION_EVENTS))
+    last = connection.execute(turns.order_by(audit_event.c.seq.desc()).limit(1)).one_or_none()
+    if last is None or last.kind != EventType.LEDGER_MOVED:
+        return None
+    return str(json.loads(last.body)["detail"]["to"])
+
+
+MOVED = Text(
+    en="The ledger in {database} goes on in {to}: write that as database.url. If that copy was never used and will not be, "
+    "pve-cluster-bot db reopen --config F takes this one up again",
+    fr="Le registre dans {database} continue dans {to} : indiquez cette adresse dans database.url. Si cette copie n'a jamais "
+    "servi et ne servira pas, pve-cluster-bot db reopen --config F reprend celui-ci",
+)
+NOT_MOVED = Text(
+    en="The ledger in {database} was not moved: there is nothing to take up again",
+    fr="Le registre dans {database} n'a pas été déplacé : il n'y a rien à reprendre",
+)

@@ -1,0 +1,89 @@
+"""MERGED
+
+What the database's own catalogue has: triggers and rules on the bot's tables, functions of triggers, indexes.
+
+Unique indexes that are locks, as the catalogue has them: without one, two do at once what only one may.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+
+from sqlalchemy import Connection, text
+
+from bot.store.db.tables import metadata
+from bot.store.db.trigger_ddl import PINNED_MARKER
+
+
+@dataclass(frozen=True)
+class CatalogEntry:
+    """*made*: as the body of a guard. *table*: the one on which it acts by itself; "" for a function or an index."""
+
+    name: str
+    made: str
+    table: str = ""
+
+
+def read_catalog(connection: Connection) -> Sequence[CatalogEntry]:
+    return _read_sqlite(connection) if connection.dialect.name == "sqlite" else _read_postgres(connection)
+
+
+def _read_sqlite(connection: Connection) -> list[CatalogEntry]:
+    # LIKE, as SQLite itself takes the type in capitals too.
+    table = "CASE WHEN type LIKE 'trigger' THEN tbl_name ELSE '' END"
+    rows = connection.execute(text(f"SELECT name, sql, {table} FROM sqlite_master"))  # noqa: S608 - our own words
+    return [CatalogEntry(*map(str, row)) for row in rows]
+
+
+def _read_postgres(connection: Connection) -> list[CatalogEntry]:
+    own = {"at_home": PINNED_MARKER, "tables": [*metadata.tables]}
+    found = [CatalogEntry(*row) for query in (_FUNCTIONS, _TRIGGERS, _RULES) for row in connection.execute(query, own)]
+    return found + [
+        CatalogEntry(name, _CASTS_AND_PARENTHESES.sub(r"\1", made)) for name, made in connection.execute(_INDEXES)
+    ]
+
+
+_FUNCTIONS = text(
+    "SELECT proname, prosrc || CASE WHEN proconfig IS NULL THEN ''"
+    " WHEN proconfig = ARRAY['search_path=' || quote_ident(current_schema()) || ', pg_temp'] THEN :at_home"
+    " ELSE '-- elsewhere' END FROM pg_proc"
+    " WHERE pronamespace = current_schema()::regnamespace AND pronargs = 0"
+)
+# tgtype: which statements it watches; tgenabled A: also under session_replication_role = replica;
+# tgqual, tgattr: rows, and columns, without which it does not look at a statement; internal ones are those of foreign keys.
+_TRIGGERS = text(
+    "SELECT t.tgname, c.relname || ' ' || p.proname || ' ' || t.tgtype::text || ' ' || t.tgenabled::text"
+    " || CASE WHEN t.tgqual IS NULL AND t.tgattr::text = '' AND p.pronamespace = c.relnamespace THEN ''"
+    " ELSE ' -- otherwise' END, c.relname"
+    " FROM pg_trigger t JOIN pg_class c ON c.oid = t.tgrelid JOIN pg_proc p ON p.oid = t.tgfoid"
+    " WHERE c.relnamespace = current_schema()::regnamespace AND c.relname = ANY(:tables) AND NOT t.tgisinternal"
+)
+_RULES = text(
+    "SELECT r.rulename, 'rule', c.relname FROM pg_rewrite r JOIN pg_class c ON c.oid = r.ev_class"
+    " WHERE c.relnamespace = current_schema()::regnamespace AND c.relname = ANY(:tables)"
+)
+_INDEXES = text(
+    "SELECT c.relname, pg_get_indexdef(c.oid, 0, true) FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
+    " WHERE c.relnamespace = current_schema()::regnamespace AND i.indisvalid"
+)
+# PostgreSQL spells an index otherwise once it was put back from a backup: with its casts and brackets elsewhere.
+_CASTS_AND_PARENTHESES = re.compile(r"('[^']*')|::(?:text|character varying)(?:\[\])?|[()]")
+
+
+def lock_indexes(dialect: str) -> Mapping[str, str]:
+    """By name. They are made with their table."""
+    return _SQLITE_LOCKS if dialect == "sqlite" else _POSTGRES_LOCKS
+
+
+_BUSY_INDEX, _GLASS_INDEX = "uq_request_busy_cluster", "uq_request_unreviewed_glass"
+_SQLITE_LOCKS = {
+    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request (cluster) WHERE state IN ('indeterminate', 'running')",
+    _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request (by_glass) WHERE by_glass AND reviewed_by = ''",
+}
+# Without brackets and casts: see bot.store.catalogue.
+_POSTGRES_LOCKS = {
+    _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request USING btree cluster WHERE state = ANY ARRAY['indeterminate', 'running']",
+    _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request USING btree by_glass WHERE by_glass AND reviewed_by = ''",
+}

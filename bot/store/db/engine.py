@@ -1,0 +1,177 @@
+"""Connections to SQLite or PostgreSQL, set up so that what is committed stays, and writers wait their turn."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
+from importlib.util import find_spec
+from pathlib import Path
+from sqlite3 import Connection as SqliteConnection
+from threading import Lock
+from typing import Any
+
+from sqlalchemy import URL, Connection, Engine, RootTransaction, create_engine, event, make_url
+from sqlalchemy.exc import ArgumentError
+from sqlalchemy.pool import ConnectionPoolEntry
+
+from bot.core.i18n import Text, UserError
+from bot.store.db import postgres
+from bot.store.db.errors import BUSY, CANNOT_OPEN, StorageError, display_url, translate_errors
+
+ACK_BUSY_MS = 1_000
+BUSY_MS = 10_000
+MAX_CONNECTIONS = 10  # half of them are kept
+# Otherwise each statement there sees a moment of its own.
+_READ_OPTIONS: dict[str, dict[str, int | str]] = {
+    "sqlite": {"reads": True},
+    "postgresql": {"isolation_level": "REPEATABLE READ", "postgresql_readonly": True},
+}
+_PRAGMAS = (
+    "journal_mode=WAL",
+    "synchronous=FULL",
+    "foreign_keys=ON",
+    "recursive_triggers=ON",
+    "trusted_schema=OFF",
+    "secure_delete=ON",
+)
+
+
+def open_engine(url: str) -> Engine:
+    """Open nothing yet, but create SQLite's file, for its owner only.
+
+    Raise `Refused` if *url* is no database, or its driver is not installed.
+    """
+    parsed = parse_url(url)
+    if parsed.get_backend_name() == "sqlite":
+        return _open_sqlite(parsed)
+    if None in map(find_spec, ("psycopg", "procrastinate")):
+        raise UserError(NO_DRIVER)
+    engine = create_engine(
+        parsed,
+        pool_size=MAX_CONNECTIONS // 2,
+        max_overflow=MAX_CONNECTIONS // 2,
+        pool_timeout=5,
+        pool_pre_ping=True,
+        isolation_level="READ COMMITTED",
+        hide_parameters=True,
+        connect_args=dict(postgres.connect_arguments(parsed)),
+    )
+    event.listen(engine, "connect", lambda connection, _entry: postgres.configure(connection, parsed), insert=True)
+    return engine
+
+
+def parse_url(url: str) -> URL:
+    """Raise `Refused` if it is neither a SQLite file nor a PostgreSQL database; *url* is not repeated, it has a password."""
+    try:
+        parsed = make_url(url)
+    except (ArgumentError, ValueError):
+        raise UserError(NOT_A_URL) from None
+    if parsed.drivername in {"postgres", "postgresql", "postgresql+psycopg"}:
+        return parsed.set(drivername="postgresql+psycopg")
+    if parsed.drivername == "sqlite" and parsed.database and parsed.database != ":memory:":
+        return parsed
+    raise UserError(NOT_A_URL)
+
+
+def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
+    """With what the driver connects, by place and by name, for one that has connections of its own."""
+    places, names = engine.dialect.create_connect_args(engine.url)
+    names.pop("context", None)  # SQLAlchemy's own types
+    return places, {**names, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
+
+
+@contextmanager
+def write_tx(engine: Engine, busy_ms: int = BUSY_MS) -> Iterator[Connection]:
+    """One transaction that may write. Raise `NotRecorded` if it cannot; then nothing of it is kept.
+
+    Do no network I/O inside: PostgreSQL ends the transaction once it has been idle for `postgres.WRITE_IDLE_S`.
+    """
+    with (
+        translate_errors(engine.url),
+        _writer_lock(engine, busy_ms),
+        engine.connect() as connection,
+        _begin_with(connection, busy_ms=busy_ms),
+    ):
+        if engine.dialect.name == "postgresql":
+            postgres.limit_write(connection, busy_ms)
+        yield connection
+
+
+@contextmanager
+def read_tx(engine: Engine) -> Iterator[Connection]:
+    """One consistent look, which never makes a writer wait."""
+    with (
+        translate_errors(engine.url),
+        engine.connect() as connection,
+        _begin_with(connection, **_READ_OPTIONS[engine.dialect.name]),
+    ):
+        yield connection
+
+
+def _begin_with(connection: Connection, **options: int | str) -> RootTransaction:
+    return connection.execution_options(**options).begin()
+
+
+@contextmanager
+def _writer_lock(engine: Engine, busy_ms: int) -> Iterator[None]:
+    # SQLite has one writer; its busy handler sleeps longer and longer, a lock hands over at once.
+    # Whoever must be quick waits for one other at most: the patient ones queue at a door before it.
+    locks: tuple[Lock, ...] = engine.get_execution_options().get("turns", ())
+    with ExitStack() as held:
+        for lock in locks if busy_ms > ACK_BUSY_MS else locks[-1:]:
+            if not lock.acquire(timeout=busy_ms / 1000):
+                raise StorageError(BUSY.format(database=display_url(engine.url), reason="busy"))
+            held.callback(lock.release)
+        yield
+
+
+def _open_sqlite(url: URL) -> Engine:
+    _create_private_file(url)
+    engine = create_engine(
+        url,
+        pool_size=MAX_CONNECTIONS // 2,
+        max_overflow=MAX_CONNECTIONS // 2,
+        pool_timeout=5,
+        hide_parameters=True,
+        execution_options={"turns": (Lock(), Lock())},
+    )
+    event.listen(engine, "connect", _configure_sqlite)
+    event.listen(engine, "begin", _begin_sqlite)
+    return engine
+
+
+def _create_private_file(url: URL) -> None:
+    path = Path(url.database or "")
+    if url.query.get("uri") or path.exists():
+        return
+    try:
+        os.close(os.open(path, os.O_CREAT | os.O_RDWR, 0o600))
+    except OSError as error:
+        raise StorageError(CANNOT_OPEN.format(database=display_url(url), reason=error.strerror)) from None
+
+
+def _configure_sqlite(connection: SqliteConnection, _entry: ConnectionPoolEntry) -> None:
+    connection.isolation_level = None  # the driver begins nothing by itself: `_begin` does
+    connection.execute(f"PRAGMA busy_timeout={BUSY_MS}")
+    for pragma in _PRAGMAS:
+        connection.execute(f"PRAGMA {pragma}")
+
+
+def _begin_sqlite(connection: Connection) -> None:
+    options = connection.get_execution_options()
+    connection.exec_driver_sql(f"PRAGMA busy_timeout={options.get('busy_ms', BUSY_MS)}")
+    # IMMEDIATE: a transaction that reads the head and then writes must hold the write lock from the start.
+    connection.exec_driver_sql("BEGIN" if options.get("reads") else "BEGIN IMMEDIATE")
+
+
+NOT_A_URL = Text(
+    en="database.url is not a database: write sqlite:////var/lib/pve-cluster-bot/bot.db or postgresql://user@host/name; "
+    "a URL that holds a password goes into the environment, as env:DATABASE_URL",
+    fr="database.url ne désigne pas une base de données : écrivez sqlite:////var/lib/pve-cluster-bot/bot.db ou "
+    "postgresql://utilisateur@hote/nom ; une URL avec mot de passe va dans l'environnement, par env:DATABASE_URL",
+)
+NO_DRIVER = Text(
+    en="PostgreSQL needs the extra `postgres`: install the bot again as '.[postgres,pictures]'",
+    fr="PostgreSQL demande l'extra `postgres` : réinstallez le bot par '.[postgres,pictures]'",
+)

@@ -1,0 +1,90 @@
+"""Messages on their way to people: kept until Slack has them, also over a restart."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
+
+from bot.approvals.messages import OutboundMessage
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import outbox
+
+LEASE_US = 25 * 1_000_000  # three ways tried in turn, eight seconds each
+FAILING_ATTEMPTS = 3
+RETENTION_US = 24 * 3600 * 1_000_000
+
+
+@dataclass(frozen=True)
+class SqlOutbox:
+    """The `Outbox` of the desk, in the database."""
+
+    engine: Engine
+
+    def put(self, letters: Sequence[OutboundMessage]) -> None:
+        """Queue messages that belong to no state change."""
+        with write_tx(self.engine) as connection:
+            for letter in letters:
+                connection.execute(insert(outbox), encode_message(letter))
+
+    def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
+        """The oldest of each reader, so that none overtakes another.
+
+        They are lent: nobody else gets the same, until their borrower is taken for dead.
+        """
+        free = or_(outbox.c.lent_us.is_(None), outbox.c.lent_us < now_us - LEASE_US)
+        waiting = outbox.c.done_us.is_(None) & (outbox.c.due_us <= now_us) & free & ~_has_older_pending()
+        query = select(outbox).where(waiting).order_by(outbox.c.id).limit(limit)
+        with read_tx(self.engine) as connection:
+            if connection.execute(query).first() is None:
+                return []
+        with write_tx(self.engine) as connection:
+            rows = connection.execute(query.with_for_update(skip_locked=True)).all()
+            connection.execute(update(outbox).where(outbox.c.id.in_([r.id for r in rows])).values(lent_us=now_us))
+            connection.execute(delete(outbox).where(outbox.c.done_us < now_us - RETENTION_US))
+            return [_decode_message(row) for row in rows]
+
+    def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
+        self._update(letter, lent_us=now_us)
+
+    def sent(self, letter: OutboundMessage, *, now_us: int) -> None:
+        self._update(letter, done_us=now_us, why=None)
+
+    def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
+        self._update(letter, due_us=due_us, attempts=letter.attempts + 1, lent_us=None, why=why)
+
+    def given_up(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
+        self._update(letter, done_us=now_us, attempts=letter.attempts + 1, why=why)
+
+    def delivery_error(self, channel: str) -> str | None:
+        """Why the newest message to *channel*, or into a thread there, was given up or keeps failing; else None."""
+        there = (outbox.c.to == channel) | outbox.c.to.startswith(f"{channel}#", autoescape=True)
+        tried = outbox.c.done_us.is_not(None) | (outbox.c.attempts >= FAILING_ATTEMPTS)
+        ended = select(outbox.c.why).where(there, tried).order_by(outbox.c.id.desc())
+        with read_tx(self.engine) as connection:
+            return connection.execute(ended.limit(1)).scalar_one_or_none()
+
+    def _update(self, letter: OutboundMessage, **values: int | str | None) -> None:
+        still_open = (outbox.c.id == letter.id) & outbox.c.done_us.is_(None)
+        with write_tx(self.engine) as connection:
+            connection.execute(update(outbox).where(still_open).values(values))
+
+
+def _has_older_pending() -> ColumnElement[bool]:
+    elder = outbox.alias()
+    same_reader = (elder.c.to == outbox.c.to) & elder.c.done_us.is_(None)
+    # Uploads go to another host, which a proxy may block while messages get through.
+    stuck_upload = (elder.c.way == "file") & (elder.c.attempts >= FAILING_ATTEMPTS)
+    return exists().where(same_reader, ~stuck_upload, elder.c.id < outbox.c.id)
+
+
+def encode_message(letter: OutboundMessage) -> dict[str, object]:
+    values = {"way": letter.way, "to": letter.to, "due_us": letter.due_us, "attempts": letter.attempts}
+    return {**values, "payload": json.dumps(letter.payload)}
+
+
+def _decode_message(row: Row[Any]) -> OutboundMessage:
+    return OutboundMessage(row.way, row.to, json.loads(row.payload), row.due_us, row.id, row.attempts)

@@ -1,0 +1,147 @@
+"""How far each place outside of the database has what it must have: kept until it does."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+
+import structlog
+from sqlalchemy import Engine, ScalarSelect, func, insert, select, update
+
+from bot.approvals.messages import OutboundMessage
+from bot.core.events import EventType
+from bot.core.i18n import Text
+from bot.core.units import SECOND_US
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.outbox import encode_message
+from bot.store.db.tables import CHAIN, audit_anchor, audit_checkpoint, audit_event, audit_head, outbox
+from bot.store.ledger.retention import RECEIPTS
+
+log = structlog.get_logger()
+FIRST_WAIT_S = 5
+MAX_WAIT_S = 600
+RUN_END_EVENTS = (
+    EventType.RUN_SUCCEEDED,
+    EventType.RUN_FAILED,
+    EventType.RUN_ABORTED,
+    EventType.RUN_INDETERMINATE,
+    EventType.RUN_RECONCILED,
+)
+
+
+REQUEST_END_EVENTS = (
+    *RUN_END_EVENTS,
+    EventType.REQUEST_CANCELLED,
+    EventType.REQUEST_EXPIRED,
+    EventType.REQUEST_SUPERSEDED,
+    EventType.REQUEST_DENIED,
+)
+
+
+@dataclass(frozen=True)
+class RunEnd:
+    """The row of the ledger with which a run ended."""
+
+    seq: int
+    request_id: str
+
+
+@dataclass(frozen=True)
+class SqlAnchoring:
+    """*altered*: the targets of which somebody else wrote how far they are, until the next start.
+
+    How long a target rests is kept here alone: in the database anybody who can write there could have it rest for ever.
+    """
+
+    engine: Engine
+    now_us: Callable[[], int]
+    altered: dict[str, Text] = field(default_factory=dict, init=False, repr=False, compare=False)
+    _seen: dict[str, int] = field(default_factory=dict, init=False, repr=False, compare=False)
+    _rests: dict[str, tuple[int, int]] = field(default_factory=dict, init=False, repr=False, compare=False)
+
+    def cursor_if_due(self, target: str, *, start: int = 0) -> int | None:
+        """Up to which number *target* has all; None: after a failure, it is not time yet. *start*: of a new one.
+
+        Where there is no such number it is again what it was before, and that is told.
+        """
+        if self._rests.get(target, (0, 0))[1] > self.now_us():
+            return None
+        number, last = audit_anchor.c.number, _max_cursor(target)
+        query = select(number, last.label("last"), (number > last).label("is_ahead"))
+        with read_tx(self.engine) as connection:
+            row = connection.execute(query.where(audit_anchor.c.target == target)).one_or_none()
+        if row is None:
+            return self._create_cursor(target, start)
+        self._seen[target] = self._reset_cursor(target, row.number, row.last) if row.is_ahead else int(row.number)
+        return self._seen[target]
+
+    def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
+        """*target* has all up to *number*; what brings it there by message goes into the outbox with that."""
+        self._rests.pop(target, None)
+        own = (audit_anchor.c.target == target) & (audit_anchor.c.number < number)
+        with write_tx(self.engine) as connection:
+            is_first = connection.execute(update(audit_anchor).where(own).values(number=number)).rowcount
+            if is_first and letters:
+                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+        if is_first:
+            self._seen[target] = number
+
+    def back_off(self, target: str) -> None:
+        """It was not taken: once more after a while, twice as long each time."""
+        failures, _ = self._rests.get(target, (0, 0))
+        wait_s = min(FIRST_WAIT_S * 2 ** min(failures, 10), MAX_WAIT_S)
+        self._rests[target] = (failures + 1, self.now_us() + wait_s * SECOND_US)
+
+    def run_ends(self, after: int) -> tuple[list[RunEnd], int]:
+        """The ends of runs in the rows after *after*, and the last row there is."""
+        column = audit_event.c
+        query = select(column.seq, column.request_id).where(
+            column.chain == CHAIN, column.seq > after, column.kind.in_(RUN_END_EVENTS)
+        )
+        with read_tx(self.engine) as connection:
+            head = connection.execute(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)).scalar_one()
+            found = connection.execute(query.where(column.seq <= head).order_by(column.seq)).all()
+        return [RunEnd(row.seq, row.request_id) for row in found], int(head)
+
+    def has_unsigned_outcome(self) -> bool:
+        """Whether any request ended after the last checkpoint."""
+        sizes = select(audit_checkpoint.c.size).order_by(audit_checkpoint.c.number.desc()).limit(1)
+        own = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
+        query = (
+            select(audit_event.c.seq)
+            .where(own, audit_event.c.kind.in_(REQUEST_END_EVENTS))
+            .order_by(audit_event.c.seq)
+            .limit(1)
+        )
+        with read_tx(self.engine) as connection:
+            return connection.execute(query).one_or_none() is not None
+
+    def _create_cursor(self, target: str, start: int) -> int:
+        values = {"target": target, "number": start, "attempts": 0, "due_us": 0}
+        with write_tx(self.engine) as connection:
+            connection.execute(insert(audit_anchor).values(values))
+        return start
+
+    def _reset_cursor(self, target: str, number: object, last: int) -> int:
+        """To where it was when it was last looked at here; else everything is sent once more."""
+        was = min(self._seen.get(target, 0), last)
+        with write_tx(self.engine) as connection:
+            connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=was))
+        self.altered[target] = CURSOR_ALTERED.format(target=target, number=number, last=last)
+        log.error("somebody altered how far checkpoints are", why=self.altered[target].render("en"))
+        return was
+
+
+def _max_cursor(target: str) -> ScalarSelect[int]:
+    """The greatest number that *target* can have: receipts go by events, all others by checkpoints."""
+    if target == RECEIPTS:
+        return select(audit_head.c.seq).where(audit_head.c.chain == CHAIN).scalar_subquery()
+    return select(func.coalesce(func.max(audit_checkpoint.c.number), 0)).scalar_subquery()
+
+
+CURSOR_ALTERED = Text(
+    en="audit_anchor in the database had it that {target} has all up to number {number}, but the last there is {last}: somebody "
+    "else wrote there, or took away what followed. What would have been left out is sent; this is said until the next start",
+    fr="d'après audit_anchor, dans la base, {target} avait tout jusqu'au numéro {number}, mais le dernier est {last} : quelqu'un "
+    "d'autre y a écrit, ou a retiré la suite. Ce qui aurait été omis est envoyé ; ceci est dit jusqu'au prochain démarrage",
+)

@@ -1,0 +1,244 @@
+"""Checkpoints of the ledger: what is signed was read again first, and a proof for one row takes only the rows around it."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass, field, fields
+from hashlib import sha256
+from typing import Any
+
+from sqlalchemy import Connection, Engine, Select, insert, select
+from sqlalchemy import Row as SqlRow
+from sqlalchemy.exc import OperationalError
+
+from bot.approvals.messages import OutboundMessage
+from bot.core.action import Json
+from bot.core.events import GENESIS, Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import Checkpoint, Keyring, Receipt, SignedCheckpoint, Signer
+from bot.ledger.merkle import AuditPaths, Frontier, leaf
+from bot.store.db.clock import DatabaseClock
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.errors import describe_decode_error
+from bot.store.db.outbox import encode_message
+from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head, outbox
+from bot.store.ledger.chain import LedgerRow, append_event, check_row, decode_row, select_rows
+
+Announcer = Callable[[SignedCheckpoint], Sequence[OutboundMessage]]
+"""The messages by which people are told of a checkpoint."""
+
+
+class LedgerIntegrityError(UserError):
+    """The ledger is not as it was written, so nothing is signed. *problem*: the first row, and what is wrong with it."""
+
+    def __init__(self, problem: str) -> None:
+        super().__init__(BROKEN.format(problem=problem))
+        self.problem = problem
+
+
+@dataclass(frozen=True)
+class _VerifiedPrefix:
+    """How far the ledger was read, and what was seen there."""
+
+    frontier: Frontier = field(default_factory=Frontier)
+    hash: str = GENESIS
+    at_us: int = 0
+
+    def extend(self, rows: Iterable[LedgerRow]) -> _VerifiedPrefix:
+        """Raise `Broken` at the first row that is not the next one, as it was written."""
+        leaves: list[bytes] = []
+        hash_, at_us = self.hash, self.at_us
+        for row in rows:
+            if problem := check_row(row, self.frontier.size + len(leaves) + 1, hash_, at_us):
+                raise LedgerIntegrityError(f"{problem} at {row.seq}")
+            hash_, at_us = row.hash, row.at_us
+            leaves.append(merkle_leaf(row.hash))
+        return _VerifiedPrefix(self.frontier.extended(leaves), hash_, at_us)
+
+
+@dataclass(frozen=True)
+class SqlCheckpoints:
+    """*now_us*: this process's clock; PostgreSQL has its own. Time goes on from the last checkpoint where that is ahead."""
+
+    engine: Engine
+    now_us: Callable[[], int]
+    _clock: DatabaseClock = field(init=False, repr=False, compare=False)
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
+
+    def last(self) -> SignedCheckpoint | None:
+        with read_tx(self.engine) as connection:
+            found = _latest_row(connection)
+        return decode_checkpoint(found) if found else None
+
+    def since(self, number: int, limit: int = 100) -> list[SignedCheckpoint]:
+        """Those after that *number*, in order."""
+        query = select(audit_checkpoint).where(audit_checkpoint.c.number > number)
+        with read_tx(self.engine) as connection:
+            found = connection.execute(query.order_by(audit_checkpoint.c.number).limit(limit)).all()
+        return [decode_checkpoint(row) for row in found]
+
+    def by_number(self, number: int) -> SignedCheckpoint:
+        """Raise `LookupError` if there is none."""
+        return self.since(number - 1, 1)[0]
+
+    def sign(
+        self, signer: Signer, announce: Announcer = lambda _signed: (), every_us: int = 0, after: int = 0
+    ) -> SignedCheckpoint | None:
+        """A checkpoint of all there is now, and its *announce*ment, in one transaction. None: the last one is younger
+        than *every_us*. *after*: its number is greater than that too. Raise `Broken` if the last one is not signed by a key
+        of *signer*, or what came since is not as it was written.
+        """
+        with read_tx(self.engine) as connection, _translate_decode_errors():
+            last = _verify_latest(connection, signer.keyring)
+            if self._is_recent(connection, last, every_us):
+                return None
+            tail = _verify_new_rows(connection, _signed_prefix(connection, last))
+        with write_tx(self.engine) as connection, _translate_decode_errors():
+            connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update()).one()
+            last = _verify_latest(connection, signer.keyring)
+            if self._is_recent(connection, last, every_us):
+                return None  # another bot was faster
+            self._record_key_change(connection, last, signer)
+            signed = self._insert_checkpoint(connection, signer, _verify_new_rows(connection, tail), after)
+            if letters := announce(signed):
+                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+            return signed
+
+    def receipt(self, seq: int) -> Receipt | None:
+        """That row *seq* is in the first checkpoint that has it; None: in none yet, or it is in the database no more."""
+        column = audit_checkpoint.c
+        with read_tx(self.engine) as connection:
+            query = select(audit_checkpoint).where(column.size >= seq).order_by(column.number).limit(1)
+            found = connection.execute(query).one_or_none()
+            if found is None:
+                return None
+            earlier = select(audit_checkpoint).where(column.size < seq, column.number < found.number)
+            before = connection.execute(earlier.order_by(column.number.desc()).limit(1)).one_or_none()
+            frontier = decode_frontier(before) if before else Frontier()
+            its = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
+            if its is None:  # it is in an archive
+                return None
+            leaves = leaves_between(connection, frontier.size, found.size)
+            path = AuditPaths.of(frontier, leaves, found.size, [seq - 1]).path(seq - 1)
+        row = decode_row(its)
+        body = sha256(row.body.encode()).hexdigest()
+        return Receipt(seq, row.prev_hash, body, tuple(one.hex() for one in path), decode_checkpoint(found))
+
+    def _is_recent(self, connection: Connection, last: SqlRow[Any] | None, every_us: int) -> bool:
+        return bool(last and every_us and self._clock.read(connection, last.at_us) < last.at_us + every_us)
+
+    def _record_key_change(self, connection: Connection, last: SqlRow[Any] | None, signer: Signer) -> None:
+        """That checkpoints are signed by another key from here on is itself in the ledger, before the first of them."""
+        if last is not None and last.key_id == signer.key_id:
+            return
+        detail: dict[str, Json] = {"key_id": signer.key_id, "public": signer.public.hex()}
+        detail["before"] = last.key_id if last else None
+        append_event(connection, Event(EventType.AUDIT_KEY_CHANGED, "bot", detail=detail), self._clock.read(connection))
+
+    def _insert_checkpoint(
+        self, connection: Connection, signer: Signer, tail: _VerifiedPrefix, after: int
+    ) -> SignedCheckpoint:
+        last = _latest_row(connection)
+        checkpoint = Checkpoint(
+            deployment=_deployment_id(connection),
+            number=max(last.number if last else 0, after) + 1,
+            size=tail.frontier.size,
+            root=tail.frontier.root.hex(),
+            head_hash=tail.hash,
+            at_us=self._clock.read(connection, last.at_us if last else 0),
+            key_id=signer.key_id,
+        )
+        signed = signer.sign(checkpoint)
+        frontier = json.dumps([one.hex() for one in tail.frontier.hashes])
+        connection.execute(
+            insert(audit_checkpoint).values(**asdict(checkpoint), signature=signed.signature, frontier=frontier)
+        )
+        return signed
+
+
+def merkle_leaf(hash_: str) -> bytes:
+    """The leaf of a row: its link, which binds its text and its place."""
+    return leaf(bytes.fromhex(hash_))
+
+
+def decode_frontier(row: SqlRow[Any]) -> Frontier:
+    """Raise `ValueError` or `TypeError` if it is none of a tree of that size."""
+    return Frontier.from_json(row.size, row.frontier)
+
+
+def decode_checkpoint(row: SqlRow[Any]) -> SignedCheckpoint:
+    return SignedCheckpoint(
+        Checkpoint(**{one.name: getattr(row, one.name) for one in fields(Checkpoint)}), row.signature
+    )
+
+
+@contextmanager
+def _translate_decode_errors() -> Iterator[None]:
+    """Raise `Broken` where what should be text is none."""
+    try:
+        yield
+    except OperationalError as error:
+        if problem := describe_decode_error(error):
+            raise LedgerIntegrityError(f"something is no text ({problem})") from None
+        raise
+
+
+def _deployment_id(connection: Connection) -> str:
+    if last := _latest_row(connection):  # the first row may lie in an archive
+        return str(last.deployment)
+    first = select(audit_event.c.body).where(audit_event.c.chain == CHAIN, audit_event.c.seq == 1)
+    deployment: str = json.loads(connection.execute(first).scalar_one())["detail"]["deployment"]
+    return deployment
+
+
+def _latest_row(connection: Connection) -> SqlRow[Any] | None:
+    query: Select[Any] = select(audit_checkpoint).order_by(audit_checkpoint.c.number.desc()).limit(1)
+    return connection.execute(query).one_or_none()
+
+
+def _verify_latest(connection: Connection, keyring: Keyring) -> SqlRow[Any] | None:
+    """The last checkpoint. Raise `Broken` if its signature does not count: anybody who writes to the database can add one."""
+    last = _latest_row(connection)
+    if last and (problem := keyring.checkpoint_error(decode_checkpoint(last))):
+        raise LedgerIntegrityError(f"checkpoint {last.number}: {problem}")
+    return last
+
+
+def _signed_prefix(connection: Connection, last: SqlRow[Any] | None) -> _VerifiedPrefix:
+    """Where the *last* checkpoint ends. Raise `Broken` if that is not as it was written."""
+    if last is None:
+        return _VerifiedPrefix()
+    row = connection.execute(select_rows().where(audit_event.c.seq == last.size)).one_or_none()
+    try:
+        frontier = decode_frontier(last)
+    except (ValueError, TypeError):
+        frontier = Frontier()
+    if frontier.root.hex() != last.root or row is None or row.hash != last.head_hash:
+        raise LedgerIntegrityError(f"checkpoint {last.number} is not of these rows")
+    return _VerifiedPrefix(frontier, last.head_hash, row.at_us)
+
+
+def _verify_new_rows(connection: Connection, tail: _VerifiedPrefix) -> _VerifiedPrefix:
+    query = select_rows().where(audit_event.c.seq > tail.frontier.size).order_by(audit_event.c.seq)
+    with connection.execute(query, execution_options={"yield_per": 1000}) as rows:
+        return tail.extend(decode_row(row) for row in rows)
+
+
+def leaves_between(connection: Connection, after: int, until: int) -> Iterator[bytes]:
+    """Of the rows after number *after*, up to *until*; however many there are, few are kept at a time."""
+    numbers = (audit_event.c.seq > after) & (audit_event.c.seq <= until) & (audit_event.c.chain == CHAIN)
+    query = select(audit_event.c.hash).where(numbers).order_by(audit_event.c.seq)
+    with connection.execute(query, execution_options={"yield_per": 1000}) as rows:
+        yield from (merkle_leaf(one) for one in rows.scalars())
+
+
+BROKEN = Text(
+    code="audit.log-altered",
+    en="The ledger is not as it was written ({problem}), so no checkpoint is signed: pve-cluster-bot audit verify --config F",
+    fr="Le registre n'est pas tel qu'il fut écrit ({problem}), donc aucun point de contrôle n'est signé : "
+    "pve-cluster-bot audit verify --config F",
+)

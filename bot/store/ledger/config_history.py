@@ -1,0 +1,85 @@
+"""What the configuration was when a bot last started, and the events of what is another now."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+
+from sqlalchemy import Connection, Engine, func, select
+
+from bot.approvals.repository import BOT
+from bot.approvals.request import BUSY
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.config_events import FlatConfig, change_events, reassigned_clusters
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import audit_archive, audit_event, request
+from bot.store.ledger.chain import append_event
+
+CARRIED_CONFIG_KEY = "stated"  # by an archive, of the configuration
+
+
+def record_config_changes(engine: Engine, now: FlatConfig, now_us: Callable[[], int]) -> None:
+    """In one transaction: all of them, or none. Raise `NotRecorded` if that cannot be done, `Refused` if a locked cluster
+    would be changed under another name.
+    """
+    with write_tx(engine) as connection:
+        _require_busy_nodes_unmoved(connection, now)
+        for event in change_events(_latest_config(connection), now, BOT):
+            append_event(connection, event, now_us())
+
+
+def _require_busy_nodes_unmoved(connection: Connection, now: FlatConfig) -> None:
+    column = request.c
+    for busy in connection.execute(select(column.id, column.cluster).where(column.state.in_([*BUSY]))).all():
+        for before in _configs_since_claim(connection, busy.id):
+            if new := reassigned_clusters(before, now).get(busy.cluster):
+                raise UserError(LOCKED.format(id=busy.id, old=busy.cluster, new=new))
+
+
+def _configs_since_claim(connection: Connection, request_id: str) -> list[FlatConfig]:
+    """All that the configuration was since that run was claimed: the last one need not have its cluster any more."""
+    column, configured = audit_event.c, audit_event.c.kind == EventType.CONFIG_CHANGED
+    own = select(func.min(column.seq)).where(column.request_id == request_id, column.kind == EventType.RUN_CLAIMED)
+    first = connection.execute(
+        select(func.max(column.seq)).where(configured, column.seq < own.scalar_subquery())
+    ).scalar()
+    bodies = connection.execute(select(column.body).where(configured, column.seq >= (first or 0))).scalars()
+    found = [parse_config_summary(body) for body in bodies]
+    return [one for one in (*found, None if first else _archived_config(connection)) if one]
+
+
+def _latest_config(connection: Connection) -> FlatConfig | None:
+    column = audit_event.c
+    query = (
+        select(column.body)
+        .where(column.kind == EventType.CONFIG_CHANGED)
+        .order_by(column.at_us.desc(), column.seq.desc())
+    )
+    body = connection.execute(query.limit(1)).scalar_one_or_none()
+    return _archived_config(connection) if body is None else parse_config_summary(body)
+
+
+def _archived_config(connection: Connection) -> FlatConfig | None:
+    """What it was at the end of what is archived."""
+    last = select(audit_archive.c.carried).order_by(audit_archive.c.to_seq.desc()).limit(1)
+    return parse_config_summary(connection.execute(last).scalar_one_or_none(), CARRIED_CONFIG_KEY)
+
+
+def parse_config_summary(text: str | None, *names: str) -> FlatConfig | None:
+    """Below those *names* in a JSON object; without any, in the body of a `config.changed`."""
+    try:
+        told = json.loads(text or "")
+        for name in names or ("detail", "now"):
+            told = told[name]
+        return {str(key): str(value) for key, value in told.items()}
+    except (ValueError, TypeError, LookupError, AttributeError):  # somebody made it something else: all is new then
+        return None
+
+
+LOCKED = Text(
+    en="clusters.{new}: it has nodes of {old}, where request {id} runs or is of unknown outcome. Leave them in {old} until "
+    "it has ended or was settled",
+    fr="clusters.{new} : il a des nœuds de {old}, où la demande {id} est en cours ou d'issue inconnue. Laissez-les dans {old} "
+    "jusqu'à ce qu'elle soit terminée ou réglée",
+)

@@ -1,0 +1,172 @@
+"""MERGED
+
+Events as lines that anybody can verify: `verify_audit.py` is shipped beside them and knows nothing of the bot.
+
+Events as a file, all of them or none: signed lines with what verifies them beside it, or another form.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+from sqlalchemy import ColumnElement, Engine, select, true
+
+from bot.core.action import Json
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import SignedCheckpoint
+from bot.ledger.formats import FORMATTERS, Record
+from bot.ledger.formats.csv_export import csv_lines
+from bot.ledger.merkle import AuditPaths
+from bot.ledger.verify_audit import FORMAT
+from bot.store.db.engine import read_tx
+from bot.store.db.tables import audit_event
+from bot.store.ledger.archives import ChainStart, load_chain_start
+from bot.store.ledger.chain import LedgerRow, decode_row, select_rows
+from bot.store.ledger.checkpoints import leaves_between
+from bot.store.ledger.outputs import export_output
+
+
+@dataclass(frozen=True)
+class SignedExport:
+    """*signed*: covers all that is exported. *public*: the key that signed it. *only*: which rows, None for all of them.
+
+    *has_outputs*: with what steps printed, which then cannot be erased there.
+    """
+
+    signed: SignedCheckpoint
+    public: bytes
+    only: ColumnElement[bool] | None = None
+    has_outputs: bool = False
+
+    def lines(self, engine: Engine) -> Iterator[str]:
+        """Without their line ends. Of all rows at once none is kept; of some, each has its proof."""
+        with read_tx(engine) as connection:
+            first = load_chain_start(connection)
+        yield _json_line(self._header(first))
+        yield _json_line({"type": "checkpoint", **self.signed.document})
+        events = 0
+        for line in self._range_lines(engine) if self.only is None else self._lines_with_proofs(engine):
+            yield line
+            events += 1
+        yield _json_line({"type": "end", "events": events})
+
+    def _header(self, first: ChainStart) -> dict[str, Json]:
+        one = self.signed.checkpoint
+        selection = "range" if self.only is None else "some"
+        tree: list[Json] = [each.hex() for each in first.frontier.hashes]
+        before: dict[str, Json] = {"from_seq": first.frontier.size + 1, "prev_hash": first.hash, "frontier": tree}
+        own: dict[str, Json] = {"type": "header", "format": FORMAT, "selection": selection, **before}
+        return {**own, "to_seq": one.size, "deployment": one.deployment, "public": self.public.hex()}
+
+    def _range_lines(self, engine: Engine) -> Iterator[str]:
+        for row in self._rows(engine, true()):
+            yield _json_line(self._event(engine, row))
+
+    def _lines_with_proofs(self, engine: Engine) -> Iterator[str]:
+        condition = self.only if self.only is not None else true()
+        paths = self._paths(engine, condition)
+        for row in self._rows(engine, condition):
+            yield _json_line({**self._event(engine, row), "path": [one.hex() for one in paths.path(row.seq - 1)]})
+
+    def _paths(self, engine: Engine, only: ColumnElement[bool]) -> AuditPaths:
+        size = self.signed.checkpoint.size
+        numbers = select(audit_event.c.seq).where(audit_event.c.seq <= size, only)
+        with read_tx(engine) as connection:
+            before = load_chain_start(connection).frontier
+            indexes = [seq - 1 for seq in connection.execute(numbers).scalars()]
+            return AuditPaths.of(before, leaves_between(connection, before.size, size), size, indexes)
+
+    def _event(self, engine: Engine, row: LedgerRow) -> dict[str, Json]:
+        told: dict[str, Json] = {"type": "event", "seq": row.seq, "prev_hash": row.prev_hash, "hash": row.hash}
+        told["body"] = row.body
+        if self.has_outputs and row.kind == EventType.RUN_FINISHED:
+            with read_tx(engine) as connection:
+                told |= export_output(connection, row.detail)
+        return told
+
+    def _rows(self, engine: Engine, only: ColumnElement[bool]) -> Iterator[LedgerRow]:
+        query = select_rows().where(audit_event.c.seq <= self.signed.checkpoint.size, only).order_by(audit_event.c.seq)
+        with (
+            read_tx(engine) as connection,
+            connection.execute(query, execution_options={"yield_per": 1000}) as rows,
+        ):
+            for row in rows:
+                yield decode_row(row)
+
+
+def stream_records(engine: Engine, only: ColumnElement[bool]) -> Iterator[Record]:
+    """In order; however many there are, few are kept at a time."""
+    query = select_rows().where(only).order_by(audit_event.c.seq)
+    with read_tx(engine) as connection, connection.execute(query, execution_options={"yield_per": 1000}) as rows:
+        for row in map(decode_row, rows):
+            yield Record(row.seq, row.body, row.prev_hash, row.hash)
+
+
+def _json_line(told: dict[str, Json]) -> str:
+    return json.dumps(told, separators=(",", ":"), ensure_ascii=True)
+
+
+VERIFIER = "verify_audit.py"
+
+
+def write_signed(engine: Engine, path: Path, export: SignedExport) -> int:
+    """How many events. Raise `Refused` as `write`."""
+    return write_atomically(path, export.lines(engine), verifier=True) - 3
+
+
+def write_plain(engine: Engine, path: Path, form: str, only: ColumnElement[bool]) -> int:
+    """The same, not to be verified: what is read in another program needs no proof there, and bears the numbers and hashes."""
+    found = stream_records(engine, only)
+    if form == "csv":
+        return write_atomically(path, (line.removesuffix("\r\n") for line in csv_lines(found)), end="\r\n") - 1
+    return write_atomically(path, _format_records(found, form))
+
+
+def _format_records(found: Iterable[Record], form: str) -> Iterator[str]:
+    return (FORMATTERS[form](record) for record in found)
+
+
+def write_atomically(path: Path, lines: Iterable[str], *, end: str = "\n", verifier: bool = False) -> int:
+    """All of them or nothing; how many. Raise `Refused` if that cannot be, or if *path* is there already."""
+    part, beside = (path.with_name(f"{name}.part") for name in (path.name, VERIFIER))
+    try:
+        if path.exists():
+            raise UserError(FILE_EXISTS.format(path=path))
+        try:
+            many = _write_lines(part, lines, end)
+            if verifier:
+                # One that an earlier export left there stays whole, whatever happens now.
+                shutil.copyfile(verify_audit.__file__, beside)
+                beside.rename(path.parent / VERIFIER)
+            part.rename(path)
+        finally:
+            part.unlink(missing_ok=True)
+            beside.unlink(missing_ok=True)
+    except OSError as error:
+        raise UserError(NOT_WRITTEN.format(path=path, why=error.strerror)) from None
+    return many
+
+
+def _write_lines(path: Path, lines: Iterable[str], end: str) -> int:
+    many = 0
+    with path.open("x", encoding="utf-8", newline="") as file:
+        for line in lines:
+            file.write(f"{line}{end}")
+            many += 1
+        file.flush()
+        os.fsync(file.fileno())
+    return many
+
+
+FILE_EXISTS = Text(en="{path} is already there: name another file", fr="{path} existe déjà : indiquez un autre fichier")
+NOT_WRITTEN = Text(
+    en="Nothing was exported: {path} cannot be written ({why}). Name a file in a directory that can",
+    fr="Rien n'a été exporté : impossible d'écrire {path} ({why}). Indiquez un fichier dans un répertoire accessible",
+)

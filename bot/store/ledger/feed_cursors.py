@@ -1,0 +1,68 @@
+"""How far each feed of the ledger's events has come: what was sent, and of it what is surely kept."""
+
+from __future__ import annotations
+
+from dataclasses import asdict, dataclass
+
+from sqlalchemy import Engine, insert, select, update
+
+from bot.core.i18n import Text, UserError
+from bot.ledger.formats import Record
+from bot.ledger.formats.cursor import FeedCursor
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import CHAIN, audit_event, audit_head, feed
+from bot.store.ledger.archives import load_chain_start
+
+
+@dataclass(frozen=True)
+class SqlFeedCursors:
+    """Named feeds; a new one begins at the first event that is in the database."""
+
+    engine: Engine
+
+    def place(self, name: str) -> FeedCursor:
+        with read_tx(self.engine) as connection:
+            found = connection.execute(select(feed).where(feed.c.name == name)).one_or_none()
+            first = load_chain_start(connection)
+        if found:
+            return FeedCursor(found.seq, found.hash, found.kept_seq, found.kept_hash)
+        return FeedCursor(first.frontier.size, first.hash, first.frontier.size, first.hash)
+
+    def after(self, place: FeedCursor, most: int) -> list[Record]:
+        """The next *most* events, in order. Raise `OtherLedger` if the ledger does not go on from *place*."""
+        column = audit_event.c
+        query = select(column.seq, column.body, column.prev_hash, column.hash).where(column.chain == CHAIN)
+        with read_tx(self.engine) as connection:
+            rows = connection.execute(query.where(column.seq > place.seq).order_by(column.seq).limit(most)).all()
+            head = connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN)).one()
+        before = rows[0].prev_hash if rows else head.hash
+        if before != place.hash or (rows and rows[0].seq != place.seq + 1):
+            raise LedgerDivergedError(LEDGER_DIVERGED.format(seq=place.seq))
+        return [Record(row.seq, row.body, row.prev_hash, row.hash) for row in rows]
+
+    def behind(self, place: FeedCursor) -> int:
+        """How many events are not sent yet."""
+        head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
+        with read_tx(self.engine) as connection:
+            return int(connection.execute(head).scalar_one()) - place.seq
+
+    def move(self, name: str, old: FeedCursor, new: FeedCursor) -> None:
+        """Unless another bot has moved it meanwhile: then it may be further, and what was sent twice is the same."""
+        here = (feed.c.name == name) & (feed.c.seq == old.seq)
+        with write_tx(self.engine) as connection:
+            moved = connection.execute(update(feed).where(here).values(asdict(new))).rowcount
+            if not moved and connection.execute(select(feed.c.name).where(feed.c.name == name)).first() is None:
+                connection.execute(insert(feed).values(name=name, **asdict(new)))
+
+
+class LedgerDivergedError(UserError):
+    """What was sent is not in this ledger: it was cut, changed, or put back from a backup."""
+
+
+LEDGER_DIVERGED = Text(
+    en="event {seq}, the last that was sent, is not followed by what this ledger holds: it was cut or put back from a "
+    "backup. Nothing more is sent. See `audit verify`; to send this ledger from its start, give the feed another name",
+    fr="l'événement {seq}, le dernier envoyé, n'est pas suivi de ce que contient ce registre : il a été coupé ou restauré "
+    "d'une sauvegarde. Plus rien n'est envoyé. Voyez `audit verify` ; pour envoyer ce registre depuis le début, donnez "
+    "un autre nom à l'envoi",
+)

@@ -1,0 +1,72 @@
+"""Legal hold: requests and events that stay in the database, and all that came after them, until somebody releases them."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable
+
+from sqlalchemy import Connection, Engine, func, select
+
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import CHAIN, audit_event
+from bot.store.ledger.chain import append_event
+
+
+def active_holds(connection: Connection) -> dict[str, int]:
+    """What is held, a request's id or an event's number, with the first event of it that is here."""
+    return {what: _first_event(connection, what) or first for what, first in _replay_holds(connection).items()}
+
+
+def place_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> None:
+    """Raise `Refused` if the database has no such event or request, or it is held already."""
+    with write_tx(engine) as connection:
+        if what in _replay_holds(connection):
+            raise UserError(HELD_ALREADY.format(what=what))
+        if not _first_event(connection, what):
+            raise UserError(TARGET_NOT_FOUND.format(what=what))
+        detail = {"what": what, "why": why}
+        append_event(connection, Event(EventType.AUDIT_HELD, actor, outcome="held", detail=detail), now_us())
+
+
+def release_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> None:
+    """Raise `Refused` if it is not held."""
+    with write_tx(engine) as connection:
+        if what not in _replay_holds(connection):
+            raise UserError(NOT_HELD.format(what=what))
+        detail = {"what": what, "why": why}
+        append_event(connection, Event(EventType.AUDIT_RELEASED, actor, outcome="released", detail=detail), now_us())
+
+
+def _replay_holds(connection: Connection) -> dict[str, int]:
+    """With the number of the event that says so."""
+    kinds = (EventType.AUDIT_HELD, EventType.AUDIT_RELEASED)
+    query = select(audit_event.c.kind, audit_event.c.seq, audit_event.c.body).where(audit_event.c.kind.in_(kinds))
+    found: dict[str, int] = {}
+    for kind, seq, body in connection.execute(query.order_by(audit_event.c.seq)):
+        what = str(json.loads(body)["detail"]["what"])
+        if kind == EventType.AUDIT_HELD:
+            found[what] = seq
+        else:
+            found.pop(what, None)
+    return found
+
+
+def _first_event(connection: Connection, what: str) -> int:
+    column = audit_event.c
+    own = column.seq == int(what) if what.isdecimal() else column.request_id == what
+    query = select(func.min(column.seq)).where(column.chain == CHAIN, own)
+    return int(connection.execute(query).scalar_one() or 0)
+
+
+TARGET_NOT_FOUND = Text(
+    en="{what} is no event and no request of which there are events in the database",
+    fr="{what} n'est ni un événement ni une demande dont des événements sont dans la base",
+)
+HELD = Text(
+    en="{what} is held, and all that came after it: pve-cluster-bot audit release --config F {what}",
+    fr="{what} est retenu, et tout ce qui suit : pve-cluster-bot audit release --config F {what}",
+)
+HELD_ALREADY = Text(en="{what} is held already", fr="{what} est déjà retenu")
+NOT_HELD = Text(en="{what} is not held", fr="{what} n'est pas retenu")

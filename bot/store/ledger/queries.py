@@ -1,0 +1,294 @@
+"""Asking the ledger: by index, page by page, and never through more of it than can be looked at while somebody waits."""
+
+from __future__ import annotations
+
+import json
+from collections import Counter
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, fields
+from itertools import islice
+from typing import Any
+
+from sqlalchemy import ColumnElement, Connection, Engine, and_, false, func, or_, select, true, tuple_
+
+from bot.core.action import Json
+from bot.core.events import EventType
+from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
+from bot.store.db.engine import read_tx
+from bot.store.db.tables import audit_event
+from bot.store.ledger.chain import LedgerRow, SqlLedger
+from bot.store.ledger.outputs import load_output
+from bot.store.ledger.text_search import contains_text
+
+MAX_DISTINCT = 500  # names of one sort
+NAME_LOOKBACK = 5  # of somebody, to learn their name
+c = audit_event.c
+Condition = ColumnElement[bool]
+# What an index answers, the condition that leaves the fewest first.
+INDEXED_FILTERS = ("request", "actor", "outcome", "what", "cluster", "reach")
+_COLUMNS = tuple(c[field.name] for field in fields(LedgerRow))
+
+
+@dataclass(frozen=True)
+class IndexScan:
+    """One walk along an index. *driver*: what the index finds; *rest*: what else must hold."""
+
+    driver: Condition
+    rest: tuple[Condition, ...]
+    window: tuple[Condition, ...]
+    looks_at: int
+    is_up: bool = False
+
+    def fetch_rows(self, connection: Connection, limit: int) -> tuple[list[LedgerRow], int | None]:
+        """The first that fit, and the number of the last event that is looked at, None where all are."""
+        end = self._end_if_filtered(connection)
+        query = select(*_COLUMNS).where(self.driver, *self.window, *self.rest, *self._until(end))
+        rows = connection.execute(query.order_by(*self._order).limit(limit))
+        return [LedgerRow(**row._mapping) for row in rows], end[1] if end else None
+
+    def fetch_seqs(self, connection: Connection, limit: int) -> Iterator[int]:
+        query = select(c.seq).where(
+            self.driver, *self.window, *self.rest, *self._until(self._end_if_filtered(connection))
+        )
+        yield from connection.execute(query.order_by(*self._order).limit(limit)).scalars()
+
+    def fetch_activity(self, connection: Connection, end: tuple[int, int] | None) -> Iterator[Any]:
+        """All that fit as far as *end*, without their bodies."""
+        light = select(c.seq, c.at_us, c.actor, c.action, c.kind)
+        query = light.where(self.driver, *self.window, *self.rest, *self._until(end))
+        yield from connection.execute(query, execution_options={"yield_per": 1000})
+
+    def _end_if_filtered(self, connection: Connection) -> tuple[int, int] | None:
+        return self.end(connection) if self.rest else None
+
+    def end(self, connection: Connection) -> tuple[int, int] | None:
+        """Time and number of the last event that is looked at, None where all are; by index alone."""
+        query = select(c.at_us, c.seq).where(self.driver, *self.window).order_by(*self._order)
+        end = connection.execute(query.offset(self.looks_at - 1).limit(1)).one_or_none()
+        return (end.at_us, end.seq) if end else None
+
+    def _until(self, end: tuple[int, int] | None) -> tuple[Condition, ...]:
+        if end is None:
+            return ()
+        here = tuple_(c.at_us, c.seq)
+        return (here <= end if self.is_up else here >= end,)
+
+    @property
+    def _order(self) -> tuple[ColumnElement[int], ...]:
+        return (c.at_us, c.seq) if self.is_up else (c.at_us.desc(), c.seq.desc())
+
+
+@dataclass(frozen=True)
+class SqlRecords:
+    """The ledger in a database that is at head. *looks_at*: so many events, for conditions that no index answers;
+    *looks_through*: the same, where nobody waits for a page.
+    """
+
+    engine: Engine
+    looks_at: int = 20_000
+    looks_through: int = 200_000
+
+    def page(
+        self, inquiry: AuditQuery, *, before: int | None = None, after: int | None = None, limit: int = 10
+    ) -> Page:
+        is_up = after is not None
+        with read_tx(self.engine) as connection:
+            ways = _plan_scans(inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
+            rows, end = _merge_scans(connection, ways, limit + 1)
+            looked_back_us = _at_us(connection, end) if end is not None else None
+        shown, more = rows[:limit], len(rows) > limit
+        last = shown[-1].seq if shown else None
+        on = last if more else end
+        shown = shown[::-1] if is_up else shown
+        newest = shown[0].seq if shown else None
+        oldest = shown[-1].seq if shown else None
+        if is_up:
+            return Page(tuple(map(_to_entry, shown)), older=oldest, newer=on, looked_back_us=None)
+        newer = newest if before is not None else None
+        return Page(tuple(map(_to_entry, shown)), on, newer, None if more else looked_back_us)
+
+    def count(self, inquiry: AuditQuery, most: int) -> int:
+        seen: set[int] = set()
+        with read_tx(self.engine) as connection:
+            for way in _plan_scans(inquiry, self.looks_at):
+                seen.update(way.fetch_seqs(connection, most + 1))
+        return min(len(seen), most + 1)
+
+    def extent(self, inquiry: AuditQuery, most: int) -> int | None:
+        seen: set[int] = set()
+        with read_tx(self.engine) as connection:
+            for way in _plan_scans(inquiry, self.looks_through):
+                if way.rest and way.end(connection) is not None:
+                    return None
+                seen.update(way.fetch_seqs(connection, most + 1))
+        return min(len(seen), most + 1)
+
+    def activity(self, inquiry: AuditQuery, most: int) -> Activity:
+        """Where several indexes lead to the same event, it counts once."""
+        deeds: Counter[ActivityKey] = Counter()
+        seen: set[int] = set()
+        with read_tx(self.engine) as connection:
+            ways = _plan_scans(inquiry, most)
+            ends = [end for way in ways if (end := way.end(connection)) is not None]
+            for row in (row for way in ways for row in way.fetch_activity(connection, max(ends, default=None))):
+                if len(ways) > 1 and row.seq in seen:
+                    continue
+                seen.update((row.seq,) if len(ways) > 1 else ())
+                if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # what became of it counts
+                    deeds[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
+        return Activity(deeds, max(ends)[0] if ends else None)
+
+    def entry(self, seq: int) -> Entry | None:
+        row = SqlLedger(self.engine, _no_clock).row(seq)
+        return _to_entry(row) if row else None
+
+    def story(self, request: str, limit: int) -> list[Entry]:
+        query = select(*_COLUMNS).where(c.request_id == request).order_by(c.seq).limit(limit)
+        with read_tx(self.engine) as connection:
+            return [_to_entry(LedgerRow(**row._mapping)) for row in connection.execute(query)]
+
+    def problem(self, entry: Entry) -> str | None:
+        ledger = SqlLedger(self.engine, _no_clock)
+        row = ledger.row(entry.seq)
+        return ledger.problem(row) if row else f"{entry.seq} is missing"
+
+    def printed(self, entry: Entry) -> str | None:
+        with read_tx(self.engine) as connection:
+            return load_output(connection, entry.detail)
+
+    def known(self, what: FilterColumn) -> list[str]:
+        with read_tx(self.engine) as connection:
+            return list(islice(_distinct_values(connection, c[what]), MAX_DISTINCT))
+
+    def names(self, actors: Collection[str]) -> dict[str, str]:
+        with read_tx(self.engine) as connection:
+            found = ((actor, _display_name(connection, actor)) for actor in sorted(actors))
+            return {actor: name for actor, name in found if name}
+
+
+def _no_clock() -> int:
+    raise TypeError("who only reads needs no clock")
+
+
+def _merge_scans(connection: Connection, ways: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:
+    """The first of all ways together; and where the one that got least far had to stop: beyond that nothing is told."""
+    found: dict[int, LedgerRow] = {}
+    ends: list[int] = []
+    is_up = any(way.is_up for way in ways)
+    for way in ways:
+        rows, end = way.fetch_rows(connection, limit)
+        found |= {row.seq: row for row in rows}
+        ends += [end] if end is not None and len(rows) < limit else []
+    stop = (min(ends) if is_up else max(ends)) if ends else None
+    rows = sorted(found.values(), key=lambda row: row.seq, reverse=not is_up)
+    if stop is not None:
+        rows = [row for row in rows if (row.seq <= stop if is_up else row.seq >= stop)]
+    return rows[:limit], stop
+
+
+def query_condition(inquiry: AuditQuery) -> Condition:
+    """All that is asked, as one condition: for whoever may take the time to look at every event."""
+    return and_(true(), *(or_(*one) for one in _filters(inquiry).values()), *_window(inquiry))
+
+
+def _plan_scans(
+    inquiry: AuditQuery, looks_at: int, start: tuple[Condition, ...] = (), *, is_up: bool = False
+) -> list[IndexScan]:
+    """By the condition that leaves the fewest, each of its values by its own index."""
+    asked = _filters(inquiry)
+    name = next((name for name in asked if name in INDEXED_FILTERS), None)
+    rest = tuple(or_(*one) for other, one in asked.items() if other != name)
+    window = (*_window(inquiry), *start)
+    drivers = asked[name] if name else (true(),)
+    return [IndexScan(driver, rest, window, looks_at // len(drivers), is_up) for driver in drivers]
+
+
+def _filters(inquiry: AuditQuery) -> dict[str, tuple[Condition, ...]]:
+    """What must hold, each as the alternatives of which one must; the most selective first."""
+    asked: dict[str, tuple[Condition, ...]] = {
+        "request": _equals_any(c.request_id, {inquiry.request} - {""}),
+        "actor": _equals_any(c.actor, inquiry.actors),
+        "outcome": _equals_any(c.outcome, inquiry.outcomes),
+        "what": (*_equals_any(c.kind, inquiry.kinds), *_equals_any(c.action, inquiry.actions)),
+        "cluster": _equals_any(c.cluster, {inquiry.cluster} - {""}),
+        "reach": _scope_filter(inquiry),
+        "but": _exclusion_filter(inquiry),
+        "node": (c.body.contains(f'"node":{json.dumps(inquiry.node)}', autoescape=True),) if inquiry.node else (),
+        "text": (contains_text(c.body, inquiry.text),) if inquiry.text else (),
+    }
+    return {name: alternatives for name, alternatives in asked.items() if alternatives}
+
+
+def _equals_any(column: ColumnElement[Any], values: Collection[str]) -> tuple[Condition, ...]:
+    return tuple(column == value for value in sorted(values))
+
+
+def _exclusion_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
+    closed = inquiry.reach.but
+    if not closed or (inquiry.cluster and inquiry.cluster not in closed):
+        return ()
+    return (c.cluster.is_(None), c.cluster.not_in(sorted(closed)))
+
+
+def _scope_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
+    """Nothing where all that is asked for is within it anyway."""
+    reach = inquiry.reach
+    is_own = bool(inquiry.actors) and inquiry.actors <= reach.accounts
+    if reach.is_all or is_own or inquiry.cluster in reach.clusters:
+        return ()
+    return (*_equals_any(c.actor, reach.accounts), *_equals_any(c.cluster, reach.clusters)) or (false(),)
+
+
+def _window(inquiry: AuditQuery) -> Iterator[Condition]:
+    if inquiry.since_us is not None:
+        yield c.at_us >= inquiry.since_us
+    if inquiry.until_us is not None:
+        yield c.at_us < inquiry.until_us
+
+
+def _cursor_filter(connection: Connection, before: int | None, after: int | None) -> tuple[Condition, ...]:
+    """By time and number, as the indexes have them; the time never goes back."""
+    seq = before if before is not None else after
+    if seq is None:
+        return ()
+    at_us = _at_us(connection, seq)
+    if at_us is None:
+        return (true(),) if before is None else (c.seq < seq,)
+    here = tuple_(c.at_us, c.seq)
+    return (here < (at_us, seq),) if before is not None else (here > (at_us, seq),)
+
+
+def _at_us(connection: Connection, seq: int) -> int | None:
+    return connection.execute(select(c.at_us).where(c.chain == 1, c.seq == seq)).scalar_one_or_none()
+
+
+def _distinct_values(connection: Connection, column: ColumnElement[str | None]) -> Iterator[str]:
+    """Each value once: from one to the next by index, however many events have it."""
+    last = ""
+    while True:
+        found = connection.execute(select(func.min(column)).where(column > last)).scalar_one()
+        if found is None:
+            return
+        yield found
+        last = found
+
+
+def _display_name(connection: Connection, actor: str) -> str:
+    query = select(c.body).where(c.actor == actor).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
+    said = (_parse_detail(body).get("name") for body in connection.execute(query).scalars())
+    return next((name for name in said if isinstance(name, str) and name), "")
+
+
+def _to_entry(row: LedgerRow) -> Entry:
+    values = {field.name: getattr(row, field.name) for field in fields(Entry) if field.name != "detail"}
+    return Entry(**values, detail=_parse_detail(row.body))
+
+
+def _parse_detail(body: str) -> dict[str, Json]:
+    """Empty where somebody made the body something else than the text of an event."""
+    try:
+        told = json.loads(body)
+    except (ValueError, TypeError, RecursionError):
+        return {}
+    detail = told.get("detail") if isinstance(told, dict) else None
+    return detail if isinstance(detail, dict) else {}

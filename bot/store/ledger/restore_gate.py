@@ -1,0 +1,92 @@
+"""Whether this database may change anything: one that is older than what was taken out of it was put back from a backup."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field
+
+from sqlalchemy import Engine
+
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import Keyring, SignedCheckpoint
+from bot.store.ledger.checkpoints import SqlCheckpoints
+
+
+@dataclass
+class RestoreGate:
+    """*last*: the newest checkpoint that is kept elsewhere; *missing*: why nobody can tell, if that place is away.
+
+    Once it was open it stays so while nobody can tell: the database is then in use. Only what it lacks shuts it again.
+    """
+
+    engine: Engine
+    last: Callable[[], SignedCheckpoint | None]
+    keyring: Keyring
+    missing: Callable[[], Text | None] = lambda: None
+    _open: bool = field(default=False, init=False)
+
+    def is_open(self) -> bool:
+        """Looked at anew, for who signs: a database can be put back, or written anew, while it is in use."""
+        return self._check() is None
+
+    def require(self) -> None:
+        """Raise `Refused` while it is in doubt."""
+        if reason := self.reason():
+            raise UserError(READ_ONLY.format(why=reason))
+
+    def require_now(self) -> None:
+        """The same, looked at anew."""
+        self._check()
+        self.require()
+
+    def reason(self) -> Text | None:
+        """Why it is in doubt; None: it was not when somebody last looked."""
+        return None if self._open else self._check()
+
+    def _check(self) -> Text | None:
+        try:
+            anchor = self._trusted_anchor()
+            reason = self._compare_anchor(anchor) if anchor else None
+        except UserError as refused:
+            return None if self._open else refused.text
+        self._open = reason is None
+        return reason
+
+    def _trusted_anchor(self) -> SignedCheckpoint | None:
+        """What the database must have. Raise `Refused` if nobody can tell."""
+        anchor = self.last()
+        if anchor:
+            require_trusted_anchor(anchor, self.keyring)
+        elif (missing := self.missing()) and SqlCheckpoints(self.engine, lambda: 0).last():
+            raise UserError(missing)  # where nothing was signed yet, nothing can be kept elsewhere
+        return anchor
+
+    def _compare_anchor(self, anchor: SignedCheckpoint) -> Text | None:
+        one = anchor.checkpoint
+        [*found] = SqlCheckpoints(self.engine, lambda: 0).since(one.number - 1, 1)
+        return None if found == [anchor] else DATABASE_BEHIND_ANCHOR.format(number=one.number, size=one.size)
+
+
+def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
+    """Raise `Refused` if its signature does not count: whoever can write where it is kept may have added it."""
+    one = anchor.checkpoint
+    if problem := keyring.checkpoint_error(anchor):
+        raise UserError(ANCHOR_UNTRUSTED.format(number=one.number, problem=problem, key=one.key_id))
+
+
+READ_ONLY = Text(
+    en="Nothing can be changed now, only read: {why}",
+    fr="Rien ne peut être changé pour l'instant, seulement lu : {why}",
+)
+DATABASE_BEHIND_ANCHOR = Text(
+    en="the database does not have checkpoint {number} of {size} events, which is kept elsewhere: it was put back from a backup, "
+    "or cut. Find out why; then an owner runs pve-cluster-bot audit recover --config F",
+    fr="la base n'a pas le point de contrôle {number} de {size} événements, gardé ailleurs : elle vient d'une sauvegarde, ou a "
+    "été coupée. Cherchez pourquoi ; puis un responsable lance pve-cluster-bot audit recover --config F",
+)
+ANCHOR_UNTRUSTED = Text(
+    en="checkpoint {number}, kept elsewhere, cannot be relied upon ({problem}: {key}); if that key was in use before, "
+    "add its public key to audit.former_keys; if not, find out who wrote it, and name a copy of the file without that line",
+    fr="le point de contrôle {number}, gardé ailleurs, n'est pas fiable ({problem} : {key}) ; si cette clé servait avant, "
+    "ajoutez sa clé publique à audit.former_keys ; sinon, cherchez qui l'a écrit et indiquez une copie du fichier sans cette ligne",
+)

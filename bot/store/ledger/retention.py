@@ -1,0 +1,200 @@
+"""The oldest events out of the database: into a sealed file that is read back first, and then nothing but those."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Mapping
+from dataclasses import asdict, dataclass
+from pathlib import Path
+from typing import Any
+
+from sqlalchemy import Connection, Engine, and_, delete, func, insert, or_, select, text
+
+from bot.approvals.request import BUSY, OPEN
+from bot.core.events import Event, EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import SignedCheckpoint, Signer
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import (
+    CHAIN,
+    audit_anchor,
+    audit_archive,
+    audit_checkpoint,
+    audit_event,
+    audit_head,
+    feed,
+    request,
+)
+from bot.store.ledger.archives import Archive, ArchiveSeal, load_archives, load_chain_start
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.checkpoints import decode_checkpoint
+from bot.store.ledger.config_history import CARRIED_CONFIG_KEY, parse_config_summary
+from bot.store.ledger.holds import HELD, active_holds
+
+RECEIPTS = "receipts"
+
+
+@dataclass(frozen=True)
+class Segment:
+    """The rows *from_seq* to the end of *signed*, all to be taken out at once."""
+
+    from_seq: int
+    signed: SignedCheckpoint
+
+    @property
+    def to_seq(self) -> int:
+        return self.signed.checkpoint.size
+
+    @property
+    def events(self) -> int:
+        return self.to_seq - self.from_seq + 1
+
+    @property
+    def file_name(self) -> str:
+        return f"audit-{self.from_seq:09}-{self.to_seq:09}.jsonl"
+
+
+@dataclass(frozen=True)
+class SqlPruning:
+    """*signer*: whose seal the archive has. *feeds*: those of the configuration, none of which loses an event."""
+
+    engine: Engine
+    now_us: Callable[[], int]
+    signer: Signer
+    feeds: Collection[str] = ()
+
+    def segment(self, before_us: int) -> Segment:
+        """As much as can go of what happened before that moment. Raise `Refused`, with what keeps it, if nothing can."""
+        with read_tx(self.engine) as connection:
+            first = load_chain_start(connection).frontier.size + 1
+            kept, why = min(self._retention_limits(connection), key=lambda one: one[0])
+            signed = _last_checkpoint(connection, min(kept, _last_seq_before(connection, before_us)), first)
+            if signed is not None:
+                return Segment(first, signed)
+            limited = _last_checkpoint(connection, _last_seq_before(connection, before_us), first) is not None
+        raise UserError(NOTHING_PRUNED.format(why=why if limited else NOTHING_OLD_ENOUGH))
+
+    def seal(self, segment: Segment, path: Path, file_sha256: str, actor: str) -> None:
+        """It is in the file at *path*: say so, take it out, and record that, in one transaction.
+
+        Raise `Refused` if it must stay after all, because of what was said meanwhile.
+        """
+        with write_tx(self.engine) as connection:
+            head = connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update()).one()
+            kept, why = min(self._retention_limits(connection), key=lambda one: one[0])
+            if kept < segment.to_seq or load_chain_start(connection).frontier.size + 1 != segment.from_seq:
+                raise UserError(NOTHING_PRUNED.format(why=why))
+            if connection.dialect.name == "postgresql":
+                connection.execute(text("SET LOCAL statement_timeout = 0"))
+            sealed = _build_archive(connection, segment, path, file_sha256)
+            values = {**asdict(sealed), "carried": json.dumps(sealed.carried)}
+            connection.execute(insert(audit_archive).values(values))
+            connection.execute(delete(audit_event).where(_within(segment)))
+            seal = ArchiveSeal.of(sealed, self.signer, head.hash)
+            append_event(
+                connection, Event(EventType.AUDIT_PRUNED, actor, outcome="pruned", detail=seal.detail), self.now_us()
+            )
+
+    def _retention_limits(self, connection: Connection) -> list[tuple[int, Text]]:
+        """Up to which number each thing lets events go."""
+        found = [(_last_signed_size(connection, self.signer) - 1, UNSIGNED)]
+        found += [(first - 1, HELD.format(what=what)) for what, first in active_holds(connection).items()]
+        found += [(_first_open_seq(connection) - 1, STILL_OPEN)]
+        sent = {row.name: row.kept_seq for row in connection.execute(select(feed.c.name, feed.c.kept_seq))}
+        found += [(sent.get(name, 0), NOT_SENT.format(feed=name)) for name in self.feeds]
+        given = select(audit_anchor.c.number).where(audit_anchor.c.target == RECEIPTS)
+        return found + [(number, NO_RECEIPT) for number in connection.execute(given).scalars()]
+
+
+def _within(segment: Segment) -> Any:
+    return and_(audit_event.c.chain == CHAIN, audit_event.c.seq.between(segment.from_seq, segment.to_seq))
+
+
+def _last_seq_before(connection: Connection, before_us: int) -> int:
+    """The last event before that moment."""
+    own = select(func.max(audit_event.c.seq)).where(audit_event.c.chain == CHAIN, audit_event.c.at_us < before_us)
+    return int(connection.execute(own).scalar_one() or 0)
+
+
+def _last_signed_size(connection: Connection, signer: Signer) -> int:
+    """Of its checkpoints: before the first one the ledger does not name its key."""
+    own = select(func.max(audit_checkpoint.c.size)).where(audit_checkpoint.c.key_id == signer.key_id)
+    return int(connection.execute(own).scalar_one() or 0)
+
+
+def _first_open_seq(connection: Connection) -> int:
+    """The first event of those requests that are not over; past the end if there is none."""
+    live = or_(request.c.state.in_(sorted({*OPEN, *BUSY})), and_(request.c.by_glass, request.c.reviewed_by == ""))
+    own = audit_event.c.request_id.in_(select(request.c.id).where(live))
+    return int(connection.execute(select(func.min(audit_event.c.seq)).where(own)).scalar_one() or 2**62)
+
+
+def _last_checkpoint(connection: Connection, until: int, first: int) -> SignedCheckpoint | None:
+    column = audit_checkpoint.c
+    query = select(audit_checkpoint).where(column.size <= until, column.size >= first)
+    found = connection.execute(query.order_by(column.number.desc()).limit(1)).one_or_none()
+    return decode_checkpoint(found) if found else None
+
+
+def _build_archive(connection: Connection, segment: Segment, path: Path, file_sha256: str) -> Archive:
+    one, first = segment.signed.checkpoint, load_chain_start(connection)
+    last = audit_event.c.at_us
+    at_us = connection.execute(select(last).where(audit_event.c.seq == one.size)).scalar_one()
+    carried = _carried_state(connection, segment)
+    return Archive(
+        one.size, segment.from_seq, first.hash, one.head_hash, at_us, one.root, file_sha256, str(path), carried
+    )
+
+
+def _carried_state(connection: Connection, segment: Segment) -> Mapping[str, Any]:
+    """Keys, what owners took on, which requests began: all that verifying later rows needs of these and those before."""
+    [*before] = load_archives(connection)
+    carried: dict[str, Any] = {**before[-1].carried} if before else {"keys": [], "recovered": [], "requests": []}
+    carried["deployment"] = segment.signed.checkpoint.deployment
+    kinds = (EventType.AUDIT_KEY_CHANGED, EventType.AUDIT_RECOVERED, EventType.REQUEST_CREATED)
+    query = select(audit_event.c.kind, audit_event.c.body).where(_within(segment), audit_event.c.kind.in_(kinds))
+    # In batches, so that the transaction is never idle for long.
+    with connection.execute(query.order_by(audit_event.c.seq), execution_options={"yield_per": 1000}) as rows:
+        for kind, body in rows:
+            name, value = _carried_entry(kind, json.loads(body))
+            carried[name].append(value)
+    return carried | _carried_config(connection, segment)
+
+
+def _carried_config(connection: Connection, segment: Segment) -> dict[str, Any]:
+    """What the configuration was at its end, if it says so: a start compares with that."""
+    query = select(audit_event.c.body).where(_within(segment), audit_event.c.kind == EventType.CONFIG_CHANGED)
+    body = connection.execute(query.order_by(audit_event.c.seq.desc()).limit(1)).scalar_one_or_none()
+    stated = parse_config_summary(body)
+    return {CARRIED_CONFIG_KEY: stated} if stated else {}
+
+
+def _carried_entry(kind: str, body: Mapping[str, Any]) -> tuple[str, Any]:
+    if kind == EventType.REQUEST_CREATED:
+        return "requests", body["request_id"]
+    if kind == EventType.AUDIT_KEY_CHANGED:
+        return "keys", body["detail"]["public"]
+    return "recovered", {**body["detail"], "seq": body["seq"]}
+
+
+NOTHING_PRUNED = Text(en="Nothing is taken out: {why}", fr="Rien n'est retiré : {why}")
+NOTHING_OLD_ENOUGH = Text(
+    en="no checkpoint that is so old has events that are still here",
+    fr="aucun point de contrôle aussi ancien n'a d'événements encore ici",
+)
+UNSIGNED = Text(
+    en="what follows must be in a later checkpoint first: pve-cluster-bot audit checkpoint --config F",
+    fr="la suite doit d'abord être dans un point de contrôle ultérieur : pve-cluster-bot audit checkpoint --config F",
+)
+STILL_OPEN = Text(
+    en="a request that is so old is not over, or waits for its review",
+    fr="une demande aussi ancienne n'est pas finie, ou attend sa revue",
+)
+NOT_SENT = Text(
+    en="{feed} does not have these events yet: see /readyz for what keeps it",
+    fr="{feed} n'a pas encore ces événements : voyez /readyz pour ce qui le retient",
+)
+NO_RECEIPT = Text(
+    en="the receipts of destructive runs are not given yet: a running bot does that",
+    fr="les reçus des opérations destructrices ne sont pas encore donnés : un bot en service s'en charge",
+)

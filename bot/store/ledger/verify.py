@@ -1,0 +1,266 @@
+"""Reads the whole ledger again: each row, the tree over them, what was signed, what lies elsewhere, and the tables."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from functools import partial
+from itertools import islice
+from typing import Any
+
+import structlog
+from sqlalchemy import Connection, Engine, func, select
+from sqlalchemy.exc import NoResultFound, OperationalError
+
+from bot.core.events import EventType
+from bot.core.i18n import Text, UserError
+from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_checkpoint
+from bot.store.db.engine import read_tx
+from bot.store.db.errors import describe_decode_error
+from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head
+from bot.store.ledger.archives import NO_SEAL_EVENT, Archive, ChainStart, load_archives, load_chain_start
+from bot.store.ledger.chain import VerificationResult, check_row, decode_row, select_rows
+from bot.store.ledger.checkpoints import decode_checkpoint, decode_frontier
+from bot.store.ledger.verify_parallel import ParallelReader
+from bot.store.ledger.verify_requests import RequestReplay
+from bot.store.ledger.verify_scan import (
+    DECODE_ERRORS,
+    ExpectedRoot,
+    LedgerScan,
+    TrustSources,
+    VerificationError,
+    expected_roots,
+)
+
+log = structlog.get_logger()
+ProgressCallback = Callable[[int, int], object]
+"""Told now and then how many rows there are, and how many of them are read."""
+BATCH_SIZE = 2_000
+
+
+def verify_database(
+    engine: Engine,
+    trust: TrustSources | None = None,
+    read: ProgressCallback | None = None,
+    others: ParallelReader | None = None,
+) -> VerificationResult:
+    """Stops at the first thing that is wrong, and names it. Raise `Refused` if what is kept elsewhere should be here and is not."""
+    others = others or ParallelReader(engine)
+    with read_tx(engine) as connection:
+        verdict = verify_in_transaction(connection, trust or TrustSources(), others, read)
+        if verdict.is_intact:
+            return verdict
+        # Only this transaction sees one moment, so only what it reads itself can be wrong.
+        alone = verify_in_transaction(connection, trust or TrustSources())
+        if alone.is_intact:
+            log.warning("only one process could verify the ledger", why=verdict.problem)
+        return alone
+
+
+def verify_in_transaction(
+    connection: Connection,
+    trust: TrustSources,
+    others: ParallelReader | None = None,
+    read: ProgressCallback | None = None,
+) -> VerificationResult:
+    """The same, as the caller's transaction sees it. *others*: who may read a long ledger with it."""
+    walk, unread = LedgerScan([]), 0
+    try:
+        with _translate_decode_errors():
+            checkpoints = connection.execute(select(audit_checkpoint).order_by(audit_checkpoint.c.number)).all()
+            if checkpoints and trust.missing:
+                raise UserError(trust.missing)
+            signed = [_parse_checkpoint(row) for row in checkpoints]
+            walk, sealed = _start_scan(connection, expected_roots(signed, trust.anchors))
+            unread = walk.tree.size
+            if read:
+                last = connection.execute(select(func.max(audit_head.c.seq))).scalar()
+                walk.heard = partial(read, last if isinstance(last, int) else 0)  # anything may have been written there
+            for one in filter(lambda one: one.is_readable, sealed):
+                _scan_archive(walk, one, follows=not unread)
+            _check_archive_boundary(walk, sealed)
+            _scan_rows(connection, walk, others)
+            _check_seals(walk, sealed, walk.keyring(trust), reads_all=not unread)
+            _check_head(connection, walk)
+            walk.check_checkpoints(signed, trust)
+            if signed and (odd := _check_unsigned_rows(connection, signed[-1].checkpoint.size)):
+                return VerificationResult(*odd, unread)
+            _check_frontiers(checkpoints)
+            _check_request_tables(connection, walk.fold)
+    except VerificationError as found:
+        return VerificationResult(walk.tree.size, str(found), unread)
+    keys = () if trust.keyring else sorted({one.checkpoint.key_id for one in signed})
+    return VerificationResult(walk.tree.size, unread=unread, excused=tuple(walk.excused), keys=tuple(keys))
+
+
+@contextmanager
+def _translate_decode_errors() -> Iterator[None]:
+    """Whatever cannot even be read, because somebody wrote something else there, is found too."""
+    try:
+        yield
+    except DECODE_ERRORS as error:
+        raise VerificationError(f"something is not of its kind ({type(error).__name__}: {error})") from None
+    except OperationalError as error:
+        if problem := describe_decode_error(error):
+            raise VerificationError(f"something is no text ({problem})") from None
+        raise
+
+
+def _parse_checkpoint(row: Any) -> SignedCheckpoint:
+    """Raise `Found` if something else stands there than a checkpoint."""
+    try:
+        return parse_checkpoint(decode_checkpoint(row).line)
+    except DECODE_ERRORS:
+        raise VerificationError(f"checkpoint {row.number}: it is none") from None
+
+
+def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[LedgerScan, list[Archive]]:
+    """At the first row; after the archives, with what they carry on of their rows, if the file of one is not there."""
+    try:
+        sealed = load_archives(connection)
+        if all(one.is_readable for one in sealed):
+            return LedgerScan(marks), sealed
+        return _scan_after_archives(load_chain_start(connection), sealed[-1].carried, marks), sealed
+    except (*DECODE_ERRORS, NoResultFound):
+        raise VerificationError("archive: what the database says of it is not as it was written") from None
+
+
+def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: list[ExpectedRoot]) -> LedgerScan:
+    return LedgerScan(
+        [mark for mark in marks if mark.size >= first.frontier.size],
+        first.frontier,
+        first.hash,
+        first.at_us,
+        RequestReplay(earlier=frozenset(carried["requests"])),
+        [bytes.fromhex(one) for one in carried["keys"]],
+        [*carried["recovered"]],
+        carried["deployment"],
+    )
+
+
+def _scan_archive(walk: LedgerScan, one: Archive, *, follows: bool) -> None:
+    """Where another file is not there, nothing *follows*: of its rows only those count that say what was sealed.
+
+    Raise `Refused` if the disk does not give all of it: that accuses nobody.
+    """
+    try:
+        _require_intact(one)
+        if follows:
+            for some in _batched(one.rows(), BATCH_SIZE):
+                walk.add_rows(some)
+        else:
+            for row in one.rows():
+                if row[3] == EventType.AUDIT_PRUNED:
+                    walk.interpret(row)
+    except DECODE_ERRORS:
+        raise VerificationError(f"{one.name}: its file {one.location} is no export") from None
+    except OSError as error:
+        raise UserError(ARCHIVE_READ_FAILED.format(file=one.location, why=error.strerror)) from None
+
+
+def _require_intact(one: Archive) -> None:
+    if not one.is_intact():
+        raise VerificationError(f"{one.name}: its file {one.location} is not as it was written")
+
+
+def _check_archive_boundary(walk: LedgerScan, sealed: Sequence[Archive]) -> None:
+    """What is archived ends where the database says that it does, at what was signed."""
+    if not sealed:
+        return
+    last = sealed[-1]
+    if (last.to_seq, last.last_hash, last.last_us) != (walk.tree.size, walk.hash, walk.at_us):
+        raise VerificationError(f"{last.name}: it does not end so at {walk.tree.size}")
+    if last.root != walk.tree.root.hex():
+        raise VerificationError(f"{last.name}: its root is not of its rows")
+    walk.compare_roots()
+
+
+def _check_seals(walk: LedgerScan, sealed: Sequence[Archive], keyring: Keyring, *, reads_all: bool) -> None:
+    """That it was archived is itself in the ledger, after its rows: perhaps in a file that is not there, but for the last one."""
+    earlier: frozenset[str] = frozenset()
+    for one in sealed:
+        problems = [seal.problem(one, keyring, earlier) for seal in walk.seals if seal.detail["to"] == one.to_seq]
+        if not problems and (reads_all or one is sealed[-1]):
+            raise VerificationError(f"{one.name}: {NO_SEAL_EVENT}")
+        if problems and all(problems):  # anybody can append one more, before or after the one that was signed
+            raise VerificationError(f"{one.name}: {problems[0]}")
+        earlier = frozenset(one.carried["requests"])
+
+
+def _batched(rows: Iterable[tuple[Any, ...]], most: int) -> Iterator[list[tuple[Any, ...]]]:
+    """*most* at a time (itertools has it from Python 3.12 on)."""
+    left = iter(rows)
+    while some := list(islice(left, most)):
+        yield some
+
+
+def _check_frontiers(checkpoints: Sequence[Any]) -> None:
+    for row in checkpoints:
+        try:
+            is_its = decode_frontier(row).root.hex() == row.root
+        except DECODE_ERRORS:
+            is_its = False
+        if not is_its:
+            raise VerificationError(f"checkpoint {row.number}: its frontier is not of its root")
+
+
+def _check_request_tables(connection: Connection, fold: RequestReplay) -> None:
+    for problem in fold.problems(connection):
+        raise VerificationError(problem)
+
+
+def _scan_rows(connection: Connection, walk: LedgerScan, others: ParallelReader | None) -> None:
+    many = connection.execute(select(func.count()).select_from(audit_event)).scalar_one()
+    if others and many >= others.long:
+        _scan_in_parallel(walk, others, many)
+        return
+    query = select_rows().order_by(audit_event.c.seq)
+    with connection.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
+        for some in rows.partitions(BATCH_SIZE):
+            walk.add_rows([tuple(row) for row in some])
+    foreign = select(func.count()).select_from(audit_event).where(audit_event.c.chain != CHAIN)
+    if many := connection.execute(foreign).scalar_one():
+        raise VerificationError(f"{many} rows of another chain")
+
+
+def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] | None:
+    """Of the rows after *size*, and how many are good. Many are read quickly, which does not ask how each is
+    written; who signs them does.
+    """
+    query = select_rows().where(audit_event.c.seq > size).order_by(audit_event.c.seq)
+    with connection.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
+        for row in map(decode_row, rows):
+            if problem := check_row(row, row.seq, row.prev_hash, row.at_us):
+                return row.seq - 1, f"{problem} at {row.seq}"
+    return None
+
+
+def _scan_in_parallel(walk: LedgerScan, others: ParallelReader, many: int) -> None:
+    """If as many follow each other from the first one on, there are no others."""
+    first = walk.tree.size + 1
+    try:
+        with others.read(first, first + many - 1) as stretches:
+            is_whole = all(some and walk.add_batch(some) for some in stretches)
+    except OSError as error:
+        raise VerificationError(f"no others can read: {error}") from error
+    if not is_whole or walk.tree.size != first + many - 1:
+        raise VerificationError(f"something after {walk.tree.size}")
+
+
+def _check_head(connection: Connection, walk: LedgerScan) -> None:
+    found = connection.execute(select(audit_head)).all()
+    if len(found) != 1 or found[0].chain != CHAIN:
+        raise VerificationError(
+            f"the head says {'nothing' if not found else 'two things'}, the rows end at {walk.tree.size}"
+        )
+    head = found[0]
+    if (head.seq, head.hash) != (walk.tree.size, walk.hash):
+        raise VerificationError(f"the head says {head.seq}, the rows end at {walk.tree.size}")
+    if head.at_us != walk.at_us:
+        raise VerificationError(f"the head says another time than row {walk.tree.size}")
+
+
+ARCHIVE_READ_FAILED = Text(
+    en="{file} cannot be read to its end ({why}): look at the disk that it is on",
+    fr="{file} ne peut pas être lu jusqu'au bout ({why}) : vérifiez le disque sur lequel il est",
+)

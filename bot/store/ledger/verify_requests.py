@@ -1,0 +1,225 @@
+"""What the events say of each request, against what its rows say. Pure but for the rows."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable, Iterator, Mapping
+from dataclasses import dataclass, field
+from hashlib import sha256
+from typing import Any
+
+from sqlalchemy import Connection, Row, select
+
+from bot.approvals.request import STATE_EVENTS, TRANSITIONS, IllegalTransitionError, State
+from bot.core.events import EventType
+from bot.store.db.tables import audit_blob, request, request_step, request_vote
+from bot.store.ledger import outputs
+
+STATE_BY_EVENT = {str(kind): str(state) for state, kind in STATE_EVENTS.items()}
+ENDED = "its end"  # of whatever is in a sealed file: it was over
+# What a request can become from what it is; "": before its first event.
+NEXT_STATES: dict[str, frozenset[str]] = {"": frozenset({State.PENDING}), ENDED: frozenset()}
+NEXT_STATES |= {state: frozenset(moves.values()) for state, moves in TRANSITIONS.items()}
+STEP_EVENTS = frozenset({EventType.RUN_STARTED, EventType.RUN_FINISHED})
+# What changes a request and not its state.
+UPDATE_EVENTS = (
+    EventType.REQUEST_EXPLAINED,
+    EventType.REQUEST_REMINDED,
+    EventType.REQUEST_ESCALATED,
+    EventType.RUN_STOPPING,
+)
+BREAK_GLASS_EVENTS = (EventType.BREAKGLASS_OPENED, EventType.BREAKGLASS_REVIEWED)
+REPLAYED_EVENTS = frozenset(
+    {
+        *STATE_BY_EVENT,
+        EventType.VOTE_RECORDED,
+        *STEP_EVENTS,
+        *UPDATE_EVENTS,
+        *BREAK_GLASS_EVENTS,
+        EventType.OUTPUT_ERASED,
+    }
+)
+# What a request and a step are before anything happens to them.
+INITIAL_REQUEST = {
+    "approved_us": None,
+    "not_before_us": None,
+    "execute_by_us": None,
+    "fence": 0,
+    "owner": "",
+    "stop_by": "",
+}
+INITIAL_REQUEST |= {"by_glass": False, "reviewed_by": "", "ended_by": "", "why": None, "did": None, "reminded": 0}
+INITIAL_STEP = {"progress": "todo", "fence": 0, "boot_id": "", "exit": None, "started_us": None, "finished_us": None}
+# What of a vote and of a step is in its event; the rest only says how it was shown.
+VOTE_FIELDS = ("person", "name", "via", "typed", "statement", "number", "at_us", "groups", "plan_hash")
+STEP_FIELDS = ("fence", "boot_id", "exit", "started_us", "finished_us")
+
+
+@dataclass
+class ReplayedRequest:
+    """All that the events of one request say it is."""
+
+    state: str = ""
+    created: Mapping[str, Any] = field(default_factory=dict)
+    fields: dict[str, Any] = field(default_factory=dict)
+    votes: list[dict[str, Any]] = field(default_factory=list)
+    steps: dict[int, dict[str, Any]] = field(default_factory=dict)
+    outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # what its steps printed
+    planned: int = 0  # how many steps its plan has
+
+    def apply_transition(self, kind: str) -> None:
+        """Raise `Illegal` if the bot never lets that happen to it."""
+        if STATE_BY_EVENT[kind] not in NEXT_STATES[self.state]:
+            raise IllegalTransitionError(f"{kind} cannot follow on {self.state or 'nothing'}")
+        self.state = STATE_BY_EVENT[kind]
+
+    def apply_step(self, progress: str | None, detail: Mapping[str, Any]) -> None:
+        number, output = detail["step"], detail.get("output") or {}
+        step = {"progress": progress, **_pick(detail, STEP_FIELDS)}
+        if "sha256" in output:  # earlier versions kept what it printed in its own row alone
+            step["said"] = output["sha256"]
+        elif output:
+            self.outputs[number] = {"digest": str(output["digest"]), "bytes": output["bytes"]}
+        self.steps[number] = {**self.steps.get(number, {}), **step}
+
+    def apply_erasure(self, steps: Iterable[int], at_us: int) -> None:
+        """Of what they printed; nothing of it may be left in their rows either."""
+        for number in steps:
+            self.steps.get(number, {})["said"] = _digest("")
+            self.outputs.get(number, {})["erased_us"] = at_us
+
+
+@dataclass
+class RequestReplay:
+    """Grows with the requests, not with the events. *earlier*: requests whose first events are not here."""
+
+    requests: dict[str, ReplayedRequest] = field(default_factory=dict)
+    earlier: frozenset[str] = frozenset()
+
+    def apply(
+        self, id_: str | None, kind: str, actor: str, cluster: str | None, outcome: str | None, body: str
+    ) -> None:
+        """One event, in its turn. Raise `Illegal` if its request cannot have come there."""
+        event = json.loads(body)
+        detail = event["detail"]
+        if id_ is None:  # of a change that a check forbade: there is no request
+            return
+        told = self.requests.setdefault(id_, ReplayedRequest(ENDED if id_ in self.earlier else ""))
+        told.fields.update(detail.get("set") or {})
+        if kind in STATE_BY_EVENT:
+            told.apply_transition(kind)
+            if kind == EventType.REQUEST_CREATED:
+                told.planned = len(json.loads(detail["plan"])["steps"])
+                told.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
+        elif kind == EventType.VOTE_RECORDED:
+            told.votes.append({"verdict": outcome, "account": actor, **_pick(detail, VOTE_FIELDS)})
+        elif kind in STEP_EVENTS:
+            told.apply_step(outcome, detail)
+        elif kind == EventType.OUTPUT_ERASED:
+            told.apply_erasure(detail["steps"], event["at_us"])
+
+    def problems(self, connection: Connection) -> Iterator[str]:
+        """Every row that says otherwise than its events."""
+        seen = set()
+        for row in connection.execute(select(request).order_by(request.c.created_us, request.c.id)):
+            seen.add(row.id)
+            told = self.requests.get(row.id)
+            if row.id in self.earlier:
+                continue
+            if told is None or not told.created:
+                yield f"request {row.id}: no event says that it was created"
+                continue
+            yield from (f"request {row.id}: {problem}" for problem in _compare_request(connection, row, told))
+        yield from (
+            f"request {id_}: its row is missing"
+            for id_, told in self.requests.items()
+            if _is_row_missing(id_, told, seen)
+        )
+        for table in (request_vote, request_step, audit_blob):
+            strays = select(table.c.request_id).where(table.c.request_id.not_in(select(request.c.id)))
+            yield from (f"request {id_}: its row is missing" for id_ in connection.execute(strays).scalars())
+
+
+def _is_row_missing(id_: str, told: ReplayedRequest, seen: set[str]) -> bool:
+    return id_ not in seen and bool(told.created)
+
+
+def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
+    names = ("plan_hash", "demand", "person", "name", "channel", "reason", "ticket", "created_us", "approve_by_us")
+    # Earlier versions told less, and not what is set later on.
+    new = INITIAL_REQUEST if "created_us" in detail else {}
+    return {**new, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
+
+
+def _compare_request(connection: Connection, row: Row[Any], told: ReplayedRequest) -> Iterator[str]:
+    if row.state != told.state:
+        yield f"its state is {row.state}, its events say {told.state}"
+    own = {
+        **row._mapping,
+        "requester": _parse_account(row.requester),
+        "plan_text": _digest(row.plan_text),
+        "why": _english(row.why),
+    }
+    yield from _compare_fields("its", own, {**told.created, **told.fields})
+    votes = select(request_vote).where(request_vote.c.request_id == row.id)
+    cast = sorted((_normalize_vote(vote) for vote in connection.execute(votes)), key=_vote_key)
+    heard = sorted(told.votes, key=_vote_key)
+    yield from _compare_votes(cast, heard)
+    query = select(request_step).where(request_step.c.request_id == row.id).order_by(request_step.c.number)
+    steps = connection.execute(query).all()
+    if [step.number for step in steps] != [*range(told.planned)]:
+        yield "its rows are not of the steps of its plan"
+    yield from outputs.check_outputs(connection, row.id, steps, told.outputs)
+    for step in steps:
+        own = {**step._mapping, "said": _digest(step.said)}
+        known = told.steps.get(step.number, {**INITIAL_STEP, "said": _digest("")})
+        yield from _compare_fields(f"step {step.number + 1}: its", own, known)
+
+
+def _compare_votes(cast: list[dict[str, Any]], heard: list[dict[str, Any]]) -> Iterator[str]:
+    if len(cast) != len(heard):
+        yield f"{len(cast)} votes in its rows, {len(heard)} in its events"
+    for vote, said in zip(cast, heard, strict=False):
+        yield from _compare_fields(f"vote of {said.get('name')}: its", vote, said)
+
+
+def _compare_fields(whose: str, own: Mapping[str, Any], told: Mapping[str, Any]) -> Iterator[str]:
+    """Only what events told when they were written: earlier versions told less."""
+    names = (name for name, value in told.items() if own.get(name) != value)
+    yield from (f"{whose} {name} is not what its events say" for name in names)
+
+
+def _normalize_vote(vote: Row[Any]) -> dict[str, Any]:
+    return {**vote._mapping, "account": _parse_account(vote.account), "groups": _parse_json(vote.groups)}
+
+
+def _vote_key(vote: Mapping[str, Any]) -> tuple[str, str]:
+    return str(vote.get("person")), str(vote.get("number", 0))  # SQLite keeps a word where a number should be
+
+
+def _parse_account(text: str) -> str | None:
+    try:
+        account = json.loads(text)
+        return f"{account['team']}/{account['user']}"
+    except (ValueError, KeyError, TypeError, RecursionError):
+        return None
+
+
+def _english(text: str | None) -> object:
+    told = _parse_json(text)
+    return told.get("en") if isinstance(told, dict) else told
+
+
+def _parse_json(text: str | None) -> object:
+    try:
+        return json.loads(text) if text is not None else None
+    except (ValueError, TypeError, RecursionError):
+        return text
+
+
+def _digest(text: object) -> str:
+    return sha256(str(text).encode(errors="replace")).hexdigest()
+
+
+def _pick(detail: Mapping[str, Any], names: Iterable[str]) -> dict[str, Any]:
+    return {name: detail[name] for name in names if name in detail}

@@ -1,0 +1,230 @@
+"""One walk over all the ledger's rows: what was said of it at each size, and what its own events say of the rest. Pure."""
+
+from __future__ import annotations
+
+import json
+from bisect import bisect_left
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from bot.approvals.request import IllegalTransitionError
+from bot.core.events import GENESIS, EventType
+from bot.core.i18n import Text
+from bot.ledger.batch_verify import VerifiedBatch, verify_batch
+from bot.ledger.checkpoint import Keyring, SignedCheckpoint
+from bot.ledger.merkle import Frontier, leaf
+from bot.store.ledger.archives import ArchiveSeal
+from bot.store.ledger.chain import LedgerRow, check_row
+from bot.store.ledger.verify_requests import REPLAYED_EVENTS, RequestReplay
+
+# Of these kinds one must read more than the hash.
+INTERPRETED_EVENTS = REPLAYED_EVENTS | {
+    EventType.AUDIT_KEY_CHANGED,
+    EventType.AUDIT_RECOVERED,
+    EventType.LEDGER_STARTED,
+}
+INTERPRETED_EVENTS |= {EventType.AUDIT_PRUNED, EventType.AUDIT_HELD, EventType.AUDIT_RELEASED}
+# What comes of reading something that is not of its kind: whoever can write to a database can put anything there.
+DECODE_ERRORS = (ValueError, LookupError, TypeError, AttributeError, ArithmeticError, RecursionError)
+
+
+@dataclass(frozen=True)
+class TrustSources:
+    """*keyring*: whose signatures count; None: of the keys that the ledger itself names. *anchors*: kept elsewhere.
+
+    *missing*: why they are not here, if they should be.
+    """
+
+    keyring: Keyring | None = None
+    anchors: Sequence[SignedCheckpoint] = ()
+    missing: Text | None = None
+
+
+@dataclass(frozen=True)
+class ExpectedRoot:
+    """What the ledger is said to have been at *size* rows."""
+
+    size: int
+    root: str
+    head_hash: str
+    signed: SignedCheckpoint
+    is_anchor: bool
+
+    @property
+    def name(self) -> str:
+        return f"{'anchor' if self.is_anchor else 'checkpoint'} {self.signed.checkpoint.number}"
+
+
+class VerificationError(Exception):
+    """The first thing that is not as it was written."""
+
+
+def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]) -> list[ExpectedRoot]:
+    both = [(one, False) for one in checkpoints] + [(one, True) for one in anchors]
+    made = [
+        ExpectedRoot(one.checkpoint.size, one.checkpoint.root, one.checkpoint.head_hash, one, there)
+        for one, there in both
+    ]
+    return sorted(made, key=lambda mark: mark.size)
+
+
+@dataclass
+class LedgerScan:
+    marks: list[ExpectedRoot]
+    tree: Frontier = field(default_factory=Frontier)
+    hash: str = GENESIS
+    at_us: int = 0
+    fold: RequestReplay = field(default_factory=RequestReplay)
+    keys: list[bytes] = field(default_factory=list)
+    recovered: list[dict[str, Any]] = field(default_factory=list)
+    deployment: str = ""
+    seals: list[ArchiveSeal] = field(default_factory=list)
+    held: frozenset[str] = frozenset()
+    met: list[ExpectedRoot] = field(default_factory=list)
+    unmet: list[ExpectedRoot] = field(default_factory=list)
+    excused: list[int] = field(default_factory=list)
+    heard: Callable[[int], object] = lambda _rows: None
+    _next: int = 0
+
+    def add_rows(self, rows: Sequence[tuple[Any, ...]]) -> None:
+        """Raise `Found` at the first that is not the next one, as it was written."""
+        some = verify_batch(rows, self.tree.size + 1, INTERPRETED_EVENTS)
+        if not (some and self.add_batch(some)):
+            for row in rows:
+                self._add_row(row)
+
+    def _add_row(self, row: tuple[Any, ...]) -> None:
+        """Slowly, but it is said what is wrong."""
+        if problem := check_row(LedgerRow(*row), self.tree.size + 1, self.hash, self.at_us):
+            raise VerificationError(f"{problem} at {row[0]}")
+        kept = [row] if row[3] in INTERPRETED_EVENTS else []
+        self.add_batch(VerifiedBatch(self.hash, row[2], row[2], [bytes.fromhex(row[11])], kept))
+
+    def add_batch(self, some: VerifiedBatch) -> bool:
+        """Whether *some* go on where this ended; then it ends after them."""
+        if some.previous != self.hash or some.first_us < self.at_us:
+            return False
+        for row in some.kept:
+            self.interpret(row)
+        start = 0
+        while start < len(some.hashes):
+            until = len(some.hashes)
+            if self._next < len(self.marks):
+                until = min(until, start + max(self.marks[self._next].size - self.tree.size, 1))
+            self.tree = self.tree.extended([leaf(hash_) for hash_ in some.hashes[start:until]])
+            self.hash, start = some.hashes[until - 1].hex(), until
+            self.compare_roots()
+        self.at_us = some.last_us
+        self.heard(self.tree.size)
+        return True
+
+    def interpret(self, row: tuple[Any, ...]) -> None:
+        """What it says of others. Raise `Found` if that is not what its kind says, or cannot have happened."""
+        try:
+            self._apply_event(row)
+        except DECODE_ERRORS:
+            raise VerificationError(f"body is no event of its kind at {row[0]}") from None
+        except IllegalTransitionError as illegal:
+            raise VerificationError(f"request {row[7]}: {illegal} at {row[0]}") from None
+
+    def _apply_event(self, row: tuple[Any, ...]) -> None:
+        kind, body = row[3], row[9]
+        if kind in REPLAYED_EVENTS:
+            self.fold.apply(row[7], kind, row[4], row[5], row[8], body)
+        elif kind == EventType.AUDIT_KEY_CHANGED:
+            self.keys.append(bytes.fromhex(json.loads(body)["detail"]["public"]))
+        elif kind == EventType.AUDIT_RECOVERED:
+            detail = json.loads(body)["detail"]
+            self.recovered.append({**detail, **_require_ints(detail, "kept_number", "lost_number"), "seq": row[0]})
+        elif kind == EventType.AUDIT_PRUNED:
+            detail = json.loads(body)["detail"]
+            self.seals.append(ArchiveSeal({**detail, **_require_ints(detail, "to")}, row[10], self.held))
+        elif kind == EventType.AUDIT_HELD:
+            self.held |= {str(json.loads(body)["detail"]["what"])}
+        elif kind == EventType.AUDIT_RELEASED:
+            self.held -= {str(json.loads(body)["detail"]["what"])}
+        elif kind == EventType.LEDGER_STARTED and row[0] == 1:  # a later one is not of the bot
+            self.deployment = json.loads(body)["detail"]["deployment"]
+
+    def compare_roots(self) -> None:
+        """What was said of the ledger at as many rows as were read."""
+        while self._next < len(self.marks) and self.marks[self._next].size <= self.tree.size:
+            mark = self.marks[self._next]
+            is_its = (mark.size, mark.root, mark.head_hash) == (self.tree.size, self.tree.root.hex(), self.hash)
+            (self.met if is_its else self.unmet).append(mark)
+            self._next += 1
+
+    def keyring(self, trust: TrustSources) -> Keyring:
+        """Whose signatures count, once all rows are read."""
+        return trust.keyring or Keyring.of(self.keys)
+
+    def check_checkpoints(self, checkpoints: Sequence[SignedCheckpoint], trust: TrustSources) -> None:
+        """Raise `Found` for a checkpoint or an anchor that is wrong."""
+        keyring = self.keyring(trust)
+        for mark in self.unmet:
+            if not mark.is_anchor:
+                raise VerificationError(f"{mark.name} is not of these {mark.size} rows")
+        losses = self._acknowledged_losses(checkpoints)
+        self._check_sequence(checkpoints, keyring, losses)
+        numbers = {one.checkpoint.number: one for one in checkpoints}
+        gone = [mark.signed for mark in self.met if mark.signed.checkpoint.number not in numbers]
+        roots = {one.checkpoint.number: one.checkpoint.root for one in gone if not keyring.checkpoint_error(one)}
+        for anchor in sorted(trust.anchors, key=lambda one: one.checkpoint.number):
+            number, root = anchor.checkpoint.number, anchor.checkpoint.root
+            # Two of one number were signed after a loss that nobody knew of: no loss explains that.
+            is_twice = number in numbers or roots.get(number, root) != root
+            if not is_twice and any(lost["kept_number"] < number <= lost["lost_number"] for lost in losses):
+                self.excused.append(number)
+            else:
+                self._check_anchor(anchor, numbers, keyring)
+
+    def _check_sequence(
+        self, checkpoints: Sequence[SignedCheckpoint], keyring: Keyring, losses: Sequence[dict[str, Any]]
+    ) -> None:
+        number, size, at_us = 0, 0, 0
+        for signed in checkpoints:
+            one = signed.checkpoint
+            if one.size > self.tree.size:
+                raise VerificationError(
+                    f"tail cut: checkpoint {one.number} is of {one.size} rows, the last one is {self.tree.size}"
+                )
+            if problem := keyring.checkpoint_error(signed):
+                raise VerificationError(f"checkpoint {one.number}: {problem}")
+            if one.number != number + 1 and not any(
+                lost["kept_number"] <= number and lost["lost_number"] == one.number - 1 for lost in losses
+            ):
+                raise VerificationError(f"checkpoint {number + 1} is missing")
+            if one.size < size or one.at_us < at_us or one.deployment != self.deployment:
+                raise VerificationError(f"checkpoint {one.number} does not follow the one before")
+            number, size, at_us = one.number, one.size, one.at_us
+
+    def _check_anchor(self, anchor: SignedCheckpoint, numbers: dict[int, SignedCheckpoint], keyring: Keyring) -> None:
+        one = anchor.checkpoint
+        if problem := keyring.checkpoint_error(anchor):
+            raise VerificationError(f"anchor {one.number}: {problem}")
+        if one.size > self.tree.size:
+            raise VerificationError(
+                f"tail cut: anchor {one.number} is of {one.size} rows, the last one is {self.tree.size}"
+            )
+        if any(mark.signed == anchor for mark in self.unmet):
+            raise VerificationError(f"anchor {one.number} is not of these {one.size} rows")
+        if numbers.get(one.number) != anchor:
+            raise VerificationError(f"checkpoint {one.number} is not the one that was anchored")
+
+    def _acknowledged_losses(self, checkpoints: Sequence[SignedCheckpoint]) -> list[dict[str, Any]]:
+        """The losses that owners took responsibility for: who does signs at once, with the number after the lost ones.
+        Others anybody could append, and the bot signs them in its next checkpoint, whatever number that has.
+        """
+        sizes = [one.checkpoint.size for one in checkpoints]
+        signed = [lost for lost in self.recovered if sizes and lost["seq"] <= sizes[-1]]
+        numbers = [checkpoints[bisect_left(sizes, lost["seq"])].checkpoint.number for lost in signed]
+        return [lost for lost, number in zip(signed, numbers, strict=True) if number == lost["lost_number"] + 1]
+
+
+def _require_ints(detail: dict[str, Any], *names: str) -> dict[str, int]:
+    """Raise `LookupError` or `TypeError` unless *detail* has a number by each of those *names*."""
+    found = {name: detail[name] for name in names}
+    if any(type(value) is not int for value in found.values()):
+        raise TypeError(f"no numbers: {found}")
+    return found

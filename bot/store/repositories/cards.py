@@ -1,0 +1,130 @@
+"""Where the cards of requests hang, and which of them must be drawn anew. What they show is never read back."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import dataclass
+
+from sqlalchemy import Connection, Engine, func, insert, select, update
+
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.repository import Card
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.outbox import encode_message
+from bot.store.db.tables import card, outbox, request
+
+MIN_UPDATE_INTERVAL_US = 2_000_000  # at most, for one card
+LEASE_US = 20 * 1_000_000
+
+
+@dataclass(frozen=True)
+class SqlCards:
+    """The `Cards` of the Slack edge."""
+
+    engine: Engine
+
+    def due(self, limit: int, *, now_us: int) -> list[Card]:
+        """Lend them for 20 s: until then nobody else draws the same. Channels come first, then new cards."""
+        order = (func.substr(card.c.place, 1, 1).in_(("U", "W")), card.c.ts != "", card.c.due_us)
+        query = select(card).where(card.c.due_us <= now_us).order_by(*order).limit(limit)
+        with read_tx(self.engine) as connection:
+            if connection.execute(query).first() is None:
+                return []
+        with write_tx(self.engine) as connection:
+            rows = connection.execute(query.with_for_update(skip_locked=True)).all()
+            for row in rows:
+                _update_card(connection, row.request_id, row.place, due_us=now_us + LEASE_US)
+            return [Card(row.request_id, row.place, row.channel, row.ts, row.drawn, row.attempts) for row in rows]
+
+    def drawn(self, drawn: Card, *, now_us: int, again_us: int | None) -> None:
+        """It hangs at its channel and ts now. *again_us*: when to draw it anew even if nothing changes.
+
+        What changed, or was put up anew, while it was being drawn is due soon.
+        """
+        here = (card.c.request_id == drawn.request_id) & (card.c.place == drawn.place)
+        of_request = select(request.c.version).where(request.c.id == drawn.request_id)
+        with write_tx(self.engine) as connection:
+            # First the lock, then the look: a change of the request marks its cards last.
+            was = connection.execute(select(card).where(here).with_for_update()).one()
+            is_past = connection.execute(of_request).scalar_one() > drawn.drawn
+            hangs = {"channel": drawn.channel, "ts": drawn.ts, "drawn": drawn.drawn, "drawn_us": now_us, "attempts": 0}
+            if was.drawn < 0 and was.ts == drawn.ts:
+                hangs, is_past = {**hangs, "drawn": was.drawn}, True
+            due_us = now_us + MIN_UPDATE_INTERVAL_US if is_past else again_us
+            _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, **hangs)
+
+    def later(self, drawn: Card, *, due_us: int | None) -> None:
+        """It could not be drawn; None: it never can be."""
+        with write_tx(self.engine) as connection:
+            _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, attempts=drawn.attempts + 1)
+
+    def postpone(self, waiting: Card, *, due_us: int) -> None:
+        """Return a lent card without counting an attempt."""
+        with write_tx(self.engine) as connection:
+            _update_card(connection, waiting.request_id, waiting.place, due_us=due_us)
+
+    def notify_once(self, letter: OutboundMessage) -> None:
+        """Queue a message about a card, unless the outbox already has it. Sent messages stay there for a day."""
+        row = encode_message(letter)
+        same = select(outbox.c.id).where(outbox.c.to == letter.to, outbox.c.payload == row["payload"])
+        with write_tx(self.engine) as connection:
+            if connection.execute(same).first() is None:
+                connection.execute(insert(outbox), row)
+
+    def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
+        """Hang it there anew: as a new message, also where one hung before."""
+        with write_tx(self.engine) as connection:
+            if _update_card(connection, request_id, place, drawn=-1, due_us=now_us, attempts=0) == 0:
+                insert_cards(connection, request_id, (place,), now_us)
+
+    def places(self, request_id: str) -> list[str]:
+        """The channels, and the people directly, who have its card."""
+        with read_tx(self.engine) as connection:
+            return card_destinations(connection, request_id)
+
+    def hung(self, request_id: str, channel: str) -> str:
+        """The ts of its message in *channel*, or ""."""
+        where = (card.c.request_id == request_id) & ((card.c.channel == channel) | (card.c.place == channel))
+        with read_tx(self.engine) as connection:
+            return connection.execute(select(card.c.ts).where(where).limit(1)).scalar_one_or_none() or ""
+
+
+def card_destinations(connection: Connection, request_id: str) -> list[str]:
+    """Where its cards hang, or are to hang."""
+    query = select(card.c.place).where(card.c.request_id == request_id).order_by(card.c.place)
+    return list(connection.execute(query).scalars())
+
+
+def insert_cards(connection: Connection, request_id: str, places: Collection[str], at_us: int) -> None:
+    rows = [
+        {"request_id": request_id, "place": place, "channel": "", "ts": "", "drawn": 0, "drawn_us": 0}
+        | {"due_us": at_us, "attempts": 0}
+        for place in dict.fromkeys(places)
+    ]
+    if rows:
+        connection.execute(insert(card), rows)
+
+
+def add_missing_cards(connection: Connection, request_id: str, wanted: Collection[str], at_us: int) -> None:
+    """Where it does not hang yet."""
+    insert_cards(
+        connection, request_id, set(wanted) - set(card_destinations(connection, request_id)) if wanted else (), at_us
+    )
+
+
+def mark_cards_stale(connection: Connection, request_id: str, at_us: int) -> None:
+    """Its cards show the past: draw them, each at most every two seconds."""
+    soonest = card.c.drawn_us + MIN_UPDATE_INTERVAL_US
+    due_us = func.max(soonest, at_us) if connection.dialect.name == "sqlite" else func.greatest(soonest, at_us)
+    connection.execute(update(card).where(card.c.request_id == request_id).values(due_us=due_us))
+
+
+def release_card_leases(connection: Connection) -> None:
+    """Draw all that wait for anything now: who was drawing is dead. Each still at most every two seconds."""
+    soonest = card.c.drawn_us + MIN_UPDATE_INTERVAL_US
+    connection.execute(update(card).where(card.c.due_us > soonest).values(due_us=soonest))
+
+
+def _update_card(connection: Connection, request_id: str, place: str, **values: object) -> int:
+    here = (card.c.request_id == request_id) & (card.c.place == place)
+    return connection.execute(update(card).where(here).values(**values)).rowcount

@@ -1,0 +1,377 @@
+"""MERGED
+
+Requests as rows and back.
+
+The requests in the database: each change under the row's lock, with its events and messages, or not at all.
+"""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from dataclasses import asdict, dataclass, field, fields, replace
+from itertools import count
+from typing import Any
+
+import structlog
+from sqlalchemy import ColumnElement, Connection, Engine, Row, Select, insert, select, true, union_all, update
+from sqlalchemy.exc import IntegrityError
+
+from bot.approvals import requirements, timers
+from bot.approvals.integrity import RequestEvent
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.repository import (
+    ClusterBusyError,
+    CorruptRequestError,
+    QueueEntry,
+    RequestNotFoundError,
+    RequestUpdate,
+    UnreviewedBreakGlassError,
+    events_for_update,
+    waive_review_if_unstarted,
+)
+from bot.approvals.request import BUSY, OPEN, Progress, Request, State, StepRun, Trigger, Verdict, Vote, next_state
+from bot.commands.submission import Submission, creation_event
+from bot.core import plan
+from bot.core.events import Event
+from bot.core.i18n import Text, literal
+from bot.core.identity import Account
+from bot.ledger.mac import NO_MAC, RowMac
+from bot.store.db.clock import DatabaseClock
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.outbox import encode_message
+from bot.store.db.tables import CHAIN, audit_event, outbox, request_step, request_vote
+from bot.store.db.tables import request as table
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.outputs import TAIL_CHARS, store_output
+from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
+
+_CHILD_FIELDS = frozenset({"votes", "steps"})  # in tables of their own
+
+
+def encode_request(request: Request) -> dict[str, Any]:
+    """All columns of *request*; its votes and steps have tables of their own."""
+    return encode_fields(
+        {field.name: getattr(request, field.name) for field in fields(request) if field.name not in _CHILD_FIELDS}
+    )
+
+
+def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
+    """Fields of a request as columns."""
+    return {name: _encode_value(value) for name, value in values.items()}
+
+
+def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
+    made = {"account": _encode_account(vote.account), "groups": json.dumps(sorted(vote.groups))}
+    return {**vars(vote), **made, "request_id": request_id}
+
+
+def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
+    """All of what it printed is in `audit_blob`."""
+    return {**vars(step), "said": step.said[-TAIL_CHARS:], "request_id": request_id}
+
+
+def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
+    """Raise whatever comes of it if it cannot be read: nobody finds out only later, in the middle of something."""
+    plan.parse_plan(row.plan_text)
+    values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
+    made = {
+        "state": State(row.state),
+        "requester": Account(**json.loads(row.requester)),
+        "demand": requirements.parse_requirements(row.demand),
+        "why": literal(**json.loads(row.why)) if row.why else None,
+        "votes": tuple(_decode_vote(vote) for vote in votes),
+        "steps": tuple(_decode_step(step) for step in steps),
+    }
+    return Request(**{**values, **made})
+
+
+def _encode_value(value: object) -> Any:
+    match value:
+        case Text():
+            return json.dumps({"en": value.render("en"), "fr": value.render("fr")})
+        case Account():
+            return _encode_account(value)
+        case requirements.ApprovalRequirements():
+            return value.text
+    return value
+
+
+def _encode_account(account: Account) -> str:
+    return json.dumps(asdict(account))
+
+
+def _decode_vote(row: Row[Any]) -> Vote:
+    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
+    made = {"verdict": Verdict(row.verdict), "account": Account(**json.loads(row.account))}
+    return Vote(**{**values, **made, "groups": frozenset(json.loads(row.groups))})
+
+
+def _decode_step(row: Row[Any]) -> StepRun:
+    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
+    return StepRun(**{**values, "progress": Progress(row.progress)})
+
+
+log = structlog.get_logger()
+MAX_REASON_LENGTH = 200
+
+ApprovalHook = Callable[[Connection, Request], None]
+"""Hands an approved request to a dispatcher, in the same transaction."""
+
+NoticeBuilder = Callable[[Request, Sequence[str]], Sequence[OutboundMessage]]
+"""The messages that say where a request has moved to, given the places where its cards hang."""
+
+
+@dataclass(frozen=True)
+class SqlRequestRepository:
+    """The `Docket`. *now_us*: this process's clock; PostgreSQL has its own, which all replicas share. *require* raises `Refused` while
+    nothing may be changed. *moved* is told of each request that is in another state, once that is written.
+    """
+
+    engine: Engine
+    now_us: Callable[[], int]
+    approved: ApprovalHook = lambda _connection, _request: None
+    tidings: NoticeBuilder = lambda _request, _places: ()
+    require: Callable[[], None] = lambda: None
+    moved: Callable[[Request], object] = lambda _request: None
+    stamp: RowMac = NO_MAC
+    _clock: DatabaseClock = field(init=False, repr=False, compare=False)
+    _named: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of those that cannot be read
+
+    def __post_init__(self) -> None:
+        object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
+
+    def clock_us(self) -> int:
+        """The database's clock, never behind the ledger: by it a request is made, voted on, expired and run."""
+        with read_tx(self.engine) as connection:
+            return self._clock.read(connection)
+
+    def require_open(self) -> None:
+        self.require()
+
+    def get(self, id_: str) -> Request | None:
+        with read_tx(self.engine) as connection:
+            return self._load(connection, id_)
+
+    def find(
+        self,
+        states: Collection[State],
+        *,
+        person: str | None = None,
+        cluster: str | None = None,
+        but: Collection[str] = (),
+        limit: int = 50,
+    ) -> list[Request]:
+        """The newest first."""
+        own = true() if person is None else table.c.person == person
+        there = true() if cluster is None else table.c.cluster == cluster
+        wanted = table.c.cluster.not_in(sorted(but)) & own & there
+        # An index has somebody's in order, and those of one state; of several states they would all be sorted.
+        groups = [[state] for state in sorted({*states})] or [[]] if person is None else [sorted(states)]
+        with read_tx(self.engine) as connection:
+            return self._load_readable(connection, lambda most: _select_newest(groups, wanted, most), limit)
+
+    def due(self, now_us: int, limit: int = 100) -> list[Request]:
+        """Those whose timer has come."""
+        query = select(table.c.id).where(table.c.timer_us <= now_us).order_by(table.c.timer_us, table.c.id)
+        with read_tx(self.engine) as connection:
+            return self._load_readable(connection, lambda _most: query, limit)
+
+    def line(self) -> list[QueueEntry]:
+        """All that are approved, running, or of unknown outcome."""
+        with read_tx(self.engine) as connection:
+            return load_queue(connection)
+
+    def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
+        """Raise what the port says, `NotRecorded` if it cannot be written; whatever *edit* raises."""
+        self.require()
+        with write_tx(self.engine) as connection:
+            request = self._load(connection, id_, locked=True)
+            if request is None:
+                raise RequestNotFoundError(id_)
+            at_us = self._clock.read(connection)
+            wanted = edit(request, at_us)
+            if wanted is None:
+                return request
+            changed = self._apply_update(connection, request, wanted, at_us)
+            if wanted.moved is not None:
+                self._after_transition(connection, changed, wanted.moved.move)
+        if wanted.moved is not None:
+            self.moved(changed)
+        return changed
+
+    def file(self, filing: Submission, event: Event) -> None:
+        """A new request, together with what the ledger says of the command that asked for it."""
+        self.require()
+        with write_tx(self.engine) as connection:
+            append_event(connection, event, self.now_us())
+            insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
+
+    def story(self, id_: str) -> list[RequestEvent]:
+        """All that the ledger says of it, in order."""
+        of_it = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
+        query = select(audit_event.c.body).where(of_it).order_by(audit_event.c.seq)
+        with read_tx(self.engine) as connection:
+            bodies = [json.loads(body) for body in connection.execute(query).scalars()]
+        return [
+            RequestEvent(
+                body["kind"], body["actor"], body["outcome"], body["detail"], self.stamp.verify_event(body, id_)
+            )
+            for body in bodies
+        ]
+
+    def unreviewed(self) -> str:
+        waiting = table.c.by_glass & (table.c.reviewed_by == "")
+        query = select(table.c.id).where(waiting).order_by(table.c.created_us.desc()).limit(1)
+        with read_tx(self.engine) as connection:
+            return connection.execute(query).scalar_one_or_none() or ""
+
+    def _load_readable(self, connection: Connection, ids: Callable[[int], Select[Any]], limit: int) -> list[Request]:
+        """The first *limit* that can be read: the others must not take their places. *ids*: in order, at least so many."""
+        found: list[Request] = []
+        for start in count(0, limit):
+            some = connection.execute(ids(start + limit).limit(limit).offset(start)).scalars().all()
+            found += filter(None, (self._load_or_skip(connection, id_) for id_ in some))
+            if len(found) >= limit or len(some) < limit:
+                break
+        return found[:limit]
+
+    def _load_or_skip(self, connection: Connection, id_: str) -> Request | None:
+        try:
+            return self._load(connection, id_)
+        except CorruptRequestError:
+            return None
+
+    def _load(self, connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
+        try:
+            return load_request(connection, id_, locked=locked)
+        except CorruptRequestError as illegible:
+            if id_ not in self._named:
+                self._named.add(id_)
+                log.error("a request cannot be read", request=id_, why=illegible.why)  # noqa: TRY400 - no mistake of this code
+            raise
+
+    def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:
+        if move is Trigger.APPROVE:
+            self.approved(connection, request)
+        _enqueue_messages(connection, self.tidings(request, card_destinations(connection, request.id)))
+
+    def _apply_update(self, connection: Connection, request: Request, wanted: RequestUpdate, at_us: int) -> Request:
+        wanted = waive_review_if_unstarted(request, wanted)
+        _compare_and_set(connection, request, _updated_fields(request, wanted, at_us))
+        if wanted.vote is not None:
+            connection.execute(insert(request_vote).values(encode_vote(request.id, wanted.vote)))
+        if wanted.step is not None:
+            _update_step(connection, request.id, wanted.step.number, encode_step(request.id, wanted.step))
+        if wanted.heard is not None:
+            _update_step(connection, request.id, wanted.heard[0], {"said": wanted.heard[1]})
+        has_ended = wanted.step is not None and wanted.step.progress is not Progress.STARTED
+        output = store_output(connection, request.id, wanted.step.said) if wanted.step and has_ended else None
+        for event in events_for_update(request, wanted, output):
+            append_event(connection, self.stamp.sign_event(event), at_us)
+        _enqueue_messages(connection, wanted.letters)
+        # Cards are drawn by this machine's clock, however far it is behind.
+        add_missing_cards(connection, request.id, wanted.places, self.now_us())
+        mark_cards_stale(connection, request.id, self.now_us())
+        changed = load_request(connection, request.id)
+        assert changed is not None  # noqa: S101 - it was there a moment ago, under this lock
+        return changed
+
+
+def _enqueue_messages(connection: Connection, letters: Sequence[OutboundMessage]) -> None:
+    if letters:
+        connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+
+
+def insert_request(
+    connection: Connection, request: Request, places: Collection[str], at_us: int, stamp: RowMac = NO_MAC
+) -> None:
+    """A new request, its first event, and where its card is to be put up, within the caller's transaction."""
+    connection.execute(insert(table).values(**encode_request(request), timer_us=timers.next_timer_us(request)))
+    if request.steps:
+        connection.execute(insert(request_step), [encode_step(request.id, step) for step in request.steps])
+    append_event(connection, stamp.sign_event(creation_event(request)), at_us)
+    insert_cards(connection, request.id, places, at_us)
+
+
+def load_request(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
+    """Raise `Illegible` if it is there and cannot be read."""
+    try:
+        return _read_request(connection, id_, locked=locked)
+    except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
+        raise CorruptRequestError(id_, f"{type(error).__name__}: {error}"[:MAX_REASON_LENGTH]) from None
+
+
+def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request | None:
+    query = select(table).where(table.c.id == id_)
+    row = connection.execute(query.with_for_update() if locked else query).one_or_none()
+    if row is None:
+        return None
+    votes = (
+        select(request_vote)
+        .where(request_vote.c.request_id == id_)
+        .order_by(request_vote.c.at_us, request_vote.c.number)
+    )
+    steps = select(request_step).where(request_step.c.request_id == id_).order_by(request_step.c.number)
+    return decode_request(row, connection.execute(votes).all(), connection.execute(steps).all())
+
+
+def _select_newest(groups: Sequence[Sequence[State]], wanted: ColumnElement[bool], most: int) -> Select[Any]:
+    """Ids: the first *most* of all groups, which are among the first of each, and some more."""
+    newest = table.c.created_us.desc(), table.c.id
+    of_one = select(table.c.id, table.c.created_us).where(wanted).order_by(*newest).limit(most)
+    found = union_all(*(select(of_one.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
+    return select(found.c.id).order_by(found.c.created_us.desc(), found.c.id)
+
+
+def load_queue(connection: Connection) -> list[QueueEntry]:
+    """The same, within the caller's transaction."""
+    names = ("id", "cluster", "state", "approved_us", "not_before_us")
+    query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
+    found = [QueueEntry(row.id, row.cluster, State(row.state), *row[3:]) for row in connection.execute(query)]
+    return [one for one in found if one.state in BUSY or not _load_error(connection, one.id)]
+
+
+def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
+    """All that cannot be read, each with what stands there as its state; the newest first."""
+    query = select(table.c.id, table.c.state).order_by(table.c.created_us.desc())
+    with read_tx(engine) as connection:
+        found = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
+    return [(one, state) for one, state in found if one is not None]
+
+
+def _load_error(connection: Connection, id_: str) -> CorruptRequestError | None:
+    try:
+        load_request(connection, id_)
+    except CorruptRequestError as illegible:
+        return illegible
+    return None
+
+
+def _updated_fields(request: Request, wanted: RequestUpdate, at_us: int) -> dict[str, Any]:
+    fields: dict[str, Any] = {"version": request.version + 1, **wanted.fields}
+    if wanted.moved is not None:
+        state = next_state(request.state, wanted.moved.move)
+        fields |= {"state": state, "why": wanted.moved.why, **wanted.moved.fields}
+        fields |= {} if state in OPEN else {"ended_us": at_us}
+    return {**fields, "timer_us": timers.next_timer_us(replace(request, **fields))}
+
+
+def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:
+    """Compare and set. Raise `Busy` if another request has the cluster, `Unreviewed` as the port says."""
+    same = (table.c.id == request.id) & (table.c.version == request.version)
+    try:
+        done = connection.execute(update(table).where(same).values(encode_fields(fields)))
+    except IntegrityError:
+        if fields.get("state") in BUSY:
+            raise ClusterBusyError(request.cluster) from None
+        if fields.get("by_glass"):
+            raise UnreviewedBreakGlassError(request.id) from None
+        raise
+    if done.rowcount != 1:
+        raise ClusterBusyError(request.id)
+
+
+def _update_step(connection: Connection, request_id: str, number: int, values: dict[str, object]) -> None:
+    same = (request_step.c.request_id == request_id) & (request_step.c.number == number)
+    connection.execute(update(request_step).where(same).values(values))

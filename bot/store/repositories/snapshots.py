@@ -1,0 +1,72 @@
+"""How each cluster was last seen, and whose turn it is to look: one bot at a time, however many run."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from dataclasses import dataclass
+
+from sqlalchemy import ColumnElement, Connection, Engine, insert, select, update
+
+from bot.core.events import Event
+from bot.services.monitoring import incidents, snapshot
+from bot.services.monitoring.repository import MonitorLease
+from bot.services.monitoring.snapshot import HealthSnapshot
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import CHAIN, audit_head
+from bot.store.db.tables import sight as table
+from bot.store.ledger.chain import append_event
+
+LEASE_US = 120 * 1_000_000  # longer than the slowest look
+
+
+@dataclass(frozen=True)
+class SqlSnapshotRepository:
+    """The `Sights`."""
+
+    engine: Engine
+    now_us: Callable[[], int]
+
+    def last(self) -> dict[str, HealthSnapshot]:
+        with read_tx(self.engine) as connection:
+            rows = connection.execute(select(table.c.cluster, table.c.seen).where(table.c.seen != "")).all()
+        return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
+
+    def changed(self) -> tuple[int, ...]:
+        """Another value whenever something was recorded or seen."""
+        head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
+        with read_tx(self.engine) as connection:
+            looks = connection.execute(select(table.c.looked_us).order_by(table.c.cluster)).scalars()
+            return (int(connection.execute(head).scalar_one()), *looks)
+
+    def take(self, cluster: str, every_us: int) -> MonitorLease | None:
+        now_us = self.now_us()
+        is_due = (table.c.lent_us <= now_us) & (table.c.looked_us <= now_us - every_us)
+        with write_tx(self.engine) as connection:
+            _ensure_row(connection, cluster)
+            here = update(table).where(table.c.cluster == cluster, is_due)
+            if connection.execute(here.values(lent_us=now_us + LEASE_US)).rowcount == 0:
+                return None
+            memory = connection.execute(select(table.c.memory).where(table.c.cluster == cluster)).scalar_one()
+            return MonitorLease(cluster, now_us + LEASE_US, incidents.decode_state(memory))
+
+    def keep(self, turn: MonitorLease, sight: HealthSnapshot | None = None, events: Collection[Event] = ()) -> bool:
+        seen = {"seen": sight.text, "looked_us": sight.at_us} if sight else {}
+        with write_tx(self.engine) as connection:
+            kept = connection.execute(update(table).where(_holds_lease(turn)).values(memory=turn.memory.text, **seen))
+            for event in events if kept.rowcount else ():
+                append_event(connection, event, self.now_us())
+            return kept.rowcount == 1
+
+    def give_back(self, turn: MonitorLease) -> None:
+        with write_tx(self.engine) as connection:
+            connection.execute(update(table).where(_holds_lease(turn)).values(lent_us=0))
+
+
+def _ensure_row(connection: Connection, cluster: str) -> None:
+    """Two bots that do so at the same moment: one is refused, and looks next time."""
+    if connection.execute(select(table.c.cluster).where(table.c.cluster == cluster)).first() is None:
+        connection.execute(insert(table).values(cluster=cluster, looked_us=0, lent_us=0, seen="", memory=""))
+
+
+def _holds_lease(turn: MonitorLease) -> ColumnElement[bool]:
+    return (table.c.cluster == turn.cluster) & (table.c.lent_us == turn.until_us)

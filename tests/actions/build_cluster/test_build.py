@@ -1,0 +1,279 @@
+"""/pve-cluster build NAME: what forbids it, what is approved, and how it goes on where a step did not succeed."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bot.actions import load_actions
+from bot.actions.build.report import failure_report, report
+from bot.cluster.host.leftovers import KEY
+from bot.cluster.links.node_args import NodeLinks
+from bot.commands.suggestions import add_suggestions
+from bot.core.action import Report, Severity
+from bot.core.i18n import UserError, verbatim
+from bot.core.names import NodeName
+from tests.actions.build_cluster.helpers import (
+    CONF,
+    HOSTS,
+    LINE,
+    OVER_SSH,
+    Answers,
+    args,
+    blocker_texts,
+    cluster_answers,
+    finding_texts,
+    gather_facts,
+    make_plan,
+)
+from tests.actions.create import helpers as create_helpers
+from tests.actions.join import helpers
+
+OFF = verbatim("timed out")
+AGAIN = f"/pve-cluster {LINE}"
+
+
+def steps(line: str = LINE, more: Answers | None = None) -> list[str]:
+    """`NODE: the first three words`, of each step."""
+    return [
+        f"{step.on}: {' '.join(step.argv[:3]) if step.argv[0] != 'sh' else step.argv[3]}"
+        for step in make_plan(line, more).steps
+    ]
+
+
+# What is typed
+
+
+@pytest.mark.parametrize(
+    "word",
+    ["pve01", "pve01=", "=10.0.0.1", "pve01=pve01", "pve01=10.0.0.1,", "p_1=10.0.0.1", "p=" + ",".join(["::1"] * 9)],
+)
+def test_a_host_is_typed_with_an_address_on_each_link(word: str) -> None:
+    with pytest.raises(UserError):
+        NodeLinks(word)
+
+
+def test_addresses_are_links_in_their_order() -> None:
+    typed = NodeLinks("pve01=10.0.1.11,2001:DB8::0b")
+    assert (typed.node, typed.links) == ("pve01", {0: "10.0.1.11", 1: "2001:db8::b"})
+
+
+# What forbids it
+
+
+def test_three_empty_hosts_with_nothing_in_the_way() -> None:
+    assert blocker_texts() == []
+    assert blocker_texts(line=OVER_SSH) == []
+    assert finding_texts()[-1] == "note: 3 votes afterwards: 2 needed, 1 may fail"
+
+
+def test_all_that_is_wrong_with_every_host_is_said_at_once_and_each_with_its_fix() -> None:
+    wrong: Answers = {
+        ("pve01", create_helpers.LEFTOVERS): create_helpers.leftovers(KEY),
+        ("pve02", create_helpers.NAME): "127.0.1.1\n",
+        ("pve03", helpers.GUESTS): "/etc/pve/nodes/pve03/qemu-server/100.conf\n",
+        ("pve03", create_helpers.CLOCK): create_helpers.clock(5),
+    }
+    found = "\n".join(blocker_texts(wrong))
+    for part in (
+        f"pve01 is in no cluster, but has left of one: {KEY}",
+        "pve02 resolves its own name to 127.0.1.1",
+        "pve03 has guests: 100",
+        "The clocks of pve03 and pve01 are 5 s apart",
+    ):
+        assert part in found
+
+
+@pytest.mark.parametrize("node", HOSTS)
+def test_a_host_that_does_not_answer_forbids_it_and_hides_nothing_of_the_others(node: str) -> None:
+    others = [other for other in HOSTS if other != node]
+    wrong = {(other, create_helpers.LEFTOVERS): create_helpers.leftovers(KEY) for other in others}
+    found = blocker_texts({(node, "*"): OFF, **wrong})
+    assert f"{node} does not answer: timed out" in found
+    assert all(any(text.startswith(f"{other} ") for text in found) for other in others)
+    assert not [text for text in found if text.startswith(f"{node} does not say")]
+
+
+def test_a_host_of_another_cluster_is_named_and_nothing_is_taken_for_the_new_one() -> None:
+    found = blocker_texts(cluster_answers("pve03", name="old"))
+    assert any("pve03 has a corosync.conf already" in text for text in found)
+    assert not [text for text in found if "pve02" in text]
+
+
+@pytest.mark.parametrize(
+    ("line", "why"),
+    [
+        ("build p pve01=10.0.1.11 pve01=10.0.1.11", "pve01 is named twice"),
+        ("build p pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12", "pve02 is given 1 address, pve01 2 addresses"),
+        ("build p pve01=10.0.1.11 pve09=10.0.1.12", "has no node “pve09”"),
+        ("build p pve01=10.0.1.11 pve02=10.0.1.99", "10.0.1.99, which is no address of pve02"),
+        ("build pve-test pve01=10.0.1.11", "another cluster of the name pve-test"),
+    ],
+)
+def test_what_is_typed_wrong_is_refused(line: str, why: str) -> None:
+    assert any(why in text for text in blocker_texts(line=line)), blocker_texts(line=line)
+
+
+def test_an_even_count_is_told_with_what_a_qdevice_would_add() -> None:
+    two = " ".join(LINE.split()[:4])
+    assert finding_texts(line=two)[-1] == (
+        "warning: 2 votes are an even number: 2 needed, 0 may fail. With a QDevice it is 1: one is recommended"
+    )
+
+
+# What is approved
+
+
+def test_the_plan_is_create_then_each_join_as_soon_as_the_cluster_stands() -> None:
+    assert steps() == [
+        "pve01: pvecm create pve-prod",
+        "pve01: stand",
+        "pve02: pvecm add 10.0.0.11",
+        "pve01: stand",
+        "pve03: pvecm add 10.0.0.11",
+    ]
+    assert [step.argv[-1] for step in make_plan().steps if step.argv[0] == "sh"] == ["1", "2"]
+
+
+def test_over_ssh_the_trust_of_each_join_is_taken_back_before_the_next() -> None:
+    one = ["pve01: stand", "{0}: know", "pve01: admit", "{0}: pvecm add 10.0.0.11", "pve01: dismiss", "{0}: forget"]
+    joins = [step.format(node) for node in ("pve02", "pve03") for step in one]
+    assert steps(OVER_SSH) == ["pve01: pvecm create pve-prod", *joins]
+
+
+def test_who_is_in_the_cluster_already_stays_as_it_is() -> None:
+    there = cluster_answers("pve01", "pve02")
+    assert steps(more=there) == ["pve01: stand", "pve03: pvecm add 10.0.0.11"]
+    plan = make_plan(more=there)
+    assert plan.words.render("en").startswith("Join pve03 to the cluster pve-prod, which pve01 is in already")
+    assert (plan.rests_on["cluster"], plan.rests_on["config_version"]) == ("pve-prod", 2)
+
+
+def test_a_cluster_that_is_whole_or_has_other_addresses_is_not_built_again() -> None:
+    assert blocker_texts(cluster_answers(*HOSTS)) == [
+        "All of these are in the cluster pve-prod already: pve01, pve02, pve03"
+    ]
+    other = LINE.replace("10.0.1.11,", "10.0.0.11,")
+    assert (
+        "pve01 is in the cluster pve-prod already, with 10.0.1.11,10.0.2.11 and not with 10.0.0.11,10.0.2.11"
+        in blocker_texts(cluster_answers("pve01"), other)
+    )
+
+
+def alone_of(*nodes: str) -> Answers:
+    """pve01 alone is there of these, which the cluster lists, and `expected 1` was set."""
+    return {
+        **cluster_answers(*nodes),
+        ("pve01", create_helpers.QUORUM): cluster_answers("pve01")["pve01", create_helpers.QUORUM],
+    }
+
+
+def test_lowered_votes_count_again_with_the_first_that_joins() -> None:
+    (found,) = blocker_texts(alone_of("pve01", "pve08", "pve09"))
+    assert found.endswith("With pve02 that is 2 of 4, and 3 are needed")
+
+
+@pytest.mark.parametrize("expected", [1, 2])
+def test_each_join_waits_for_the_votes_of_those_that_are_there(expected: int) -> None:
+    """Not for that of pve09, which is off, whatever is expected."""
+    ring = str(cluster_answers("pve01")["pve01", create_helpers.QUORUM]).replace("votes:   1", f"votes:   {expected}")
+    there = {**cluster_answers("pve01", "pve09"), ("pve01", create_helpers.QUORUM): ring}
+    waits = [step for step in make_plan(more=there).steps if step.argv[0] == "sh"]
+    assert [step.argv[-1] for step in waits] == ["1", "2"]
+
+
+# What the guards on the nodes prove, for nobody could know it before
+
+
+@pytest.mark.parametrize(
+    ("nodes", "why"),
+    [
+        (("pve01", "pve02"), ""),
+        (("pve01",), "nodes of the cluster: pve01; approved: pve01 pve02"),
+        (("pve02", "pve01", "pve03"), "nodes of the cluster: pve01 pve02 pve03; approved: pve01 pve02"),
+    ],
+)
+def test_nobody_joins_a_cluster_that_is_not_as_the_steps_before_were_to_leave_it(
+    tmp_path: Path, nodes: tuple[str, ...], why: str
+) -> None:
+    conf = cluster_answers(*nodes)["pve01", CONF]
+    (tmp_path / "corosync.conf").write_text(str(conf))
+    script = make_plan().steps[3].guard.replace("/etc/pve", str(tmp_path)).replace("$(hostname", "$(echo pve01")
+    ran = subprocess.run(["/bin/sh", "-s"], input=script, capture_output=True, text=True, check=False)
+    assert (ran.returncode, ran.stderr.strip()) == (int(bool(why)), why)
+
+
+# What is told afterwards
+
+
+def reported(more: Answers) -> Report:
+    return report(args(), gather_facts(), gather_facts(more))
+
+
+def test_it_stands_when_every_node_is_in_it() -> None:
+    # corosync's own numbers of the links are asked too, and an end that says nothing says nothing against it
+    whole = reported(with_all_keys(cluster_answers(*HOSTS)))
+    assert whole.level is Severity.GOOD, whole
+    assert whole.headline.render("en").startswith(
+        "The cluster pve-prod stands: 3 nodes (pve01, pve02, pve03), 3 of 3 votes"
+    )
+
+
+def with_all_keys(said: Answers) -> Answers:
+    keys = helpers.logins(f"{helpers.BOT} bot", *map(helpers.key, HOSTS))
+    return {**said, **{(node, helpers.LOGINS): keys for node in HOSTS}}
+
+
+def test_an_even_cluster_is_told_what_comes_next() -> None:
+    two = " ".join(LINE.split()[:4])
+    found = report(
+        args(two), gather_facts(line=two), gather_facts(with_all_keys(cluster_answers("pve01", "pve02")), two)
+    )
+    assert found.level is Severity.GOOD
+    assert "/pve-cluster qdevice setup IP" in [one.render("en") for one in found.next]
+    assert [one.ask for one in add_suggestions(found, load_actions()).findings] == ["wizard"], (
+        "a button that asks for the address"
+    )
+
+
+def test_one_that_is_missing_is_named() -> None:
+    found = reported(cluster_answers("pve01", "pve02"))
+    assert found.level is Severity.BAD
+    assert found.headline.render("en").startswith("The cluster pve-prod has 2 of 3 nodes (pve01, pve02)")
+    assert "pve-prod does not list pve03" in [one.text.render("en") for one in found.findings]
+
+
+# What is left where a step did not succeed
+
+
+@pytest.mark.parametrize("is_lost", [False, True], ids=["", "the look before was lost"])
+@pytest.mark.parametrize(
+    ("number", "there", "says"),
+    [
+        (0, (), "0 of 3 nodes are in the cluster pve-prod: —. Nothing is left on pve01"),
+        (
+            1,
+            ("pve01",),
+            "1 of 3 nodes are in the cluster pve-prod: pve01. pve02 did not join pve-prod, and nothing changed",
+        ),
+        (4, ("pve01", "pve02"), "2 of 3 nodes are in the cluster pve-prod: pve01, pve02. pve03 did not join pve-prod"),
+    ],
+)
+def test_the_same_line_goes_on_from_wherever_it_stopped(
+    number: int, there: tuple[str, ...], says: str, *, is_lost: bool
+) -> None:
+    now = gather_facts(cluster_answers(*there))
+    found = failure_report(args(), now if is_lost else gather_facts(), now, number)
+    assert found.headline.render("en").startswith(says)
+    assert AGAIN in [one.render("en") for one in found.next]
+    assert NodeName("pve01") in now.nodes
+
+
+def test_a_step_after_the_last_join_says_that_all_are_there() -> None:
+    found = failure_report(
+        args(OVER_SSH), gather_facts(line=OVER_SSH), gather_facts(cluster_answers(*HOSTS), OVER_SSH), 12
+    )
+    assert found.headline.render("en").startswith("3 of 3 nodes are in the cluster pve-prod")
+    assert AGAIN not in [one.render("en") for one in found.next]

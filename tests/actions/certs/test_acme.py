@@ -1,0 +1,266 @@
+"""certs acme: what it reads, everything that forbids it, the commands it runs, and that no token shows anywhere."""
+
+from __future__ import annotations
+
+import subprocess
+from dataclasses import replace
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.actions import load_actions
+from bot.actions.certs import checks as of_any
+from bot.actions.certs.acme import account, checks, domain
+from bot.actions.certs.acme import args as acme_args
+from bot.actions.certs.acme.facts import Facts
+from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
+from bot.cluster.certs.facts import CUSTOM, NODE
+from bot.cluster.host.identity import Identity
+from bot.commands.parser import parse
+from bot.core.action import CommandResult, Finding, ParseError, PerNode, Step
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+from tests.support.healthy_cluster import (
+    ADD_PLUGIN,
+    DOMAIN,
+    ORDER,
+    REGISTER,
+    THREE,
+    HealthyNodes,
+    gather_facts,
+    with_acme,
+)
+
+A, C = NodeName("pve01"), NodeName("pve03")
+ACTIONS = load_actions()
+
+
+def said(stdout: str, exit_: int = 0, stderr: str = "") -> CommandResult:
+    return CommandResult(A, exit_, stdout, stderr)
+
+
+def found(line: str, seen: Any) -> list[Finding]:
+    command = parse(line, ACTIONS)
+    assert command.verb.change is not None
+    return command.verb.change.check(command.args, seen)
+
+
+def refused(line: str, seen: Any = None, **without: str) -> list[str]:
+    facts = seen if seen is not None else with_acme(line, **without)
+    return [one.code for one in found(line, facts) if one.blocks]
+
+
+def steps(line: str) -> tuple[Step, ...]:
+    command = parse(line, ACTIONS)
+    assert command.verb.change is not None
+    made: tuple[Step, ...] = command.verb.change.plan(command.args, with_acme(line))
+    return made
+
+
+def having_custom(line: str) -> Facts:
+    facts: Facts = with_acme(line)
+    read = facts.certificates.by_node[C]
+    files = {**read.by_file, CUSTOM: replace(read.by_file[NODE], file=CUSTOM, fingerprint="CC:CC")}
+    return replace(facts, certificates=PerNode({C: replace(read, by_file=files)}, {}))
+
+
+SEVEN = " ".join(f"n{number}.example.com" for number in range(7))
+CASES = {
+    "ACCOUNT_THERE": refused("certs acme account register default ops@example.com"),
+    "PLUGIN_THERE": refused("certs acme plugin add cloudflare --api cf"),
+    "NO_ACCOUNT": refused(ORDER, without="priv/acme/default"),
+    "NO_PLUGIN": refused(DOMAIN, without="priv/acme/plugins.cfg"),
+    "NO_DOMAINS": refused(ORDER, without="nodes/pve03/config"),
+    "TOO_MANY": refused(f"certs acme domain {SEVEN} --node pve01 --plugin cloudflare"),
+    "TWICE": refused("certs acme domain a.example.com A.example.com --node pve01 --plugin cloudflare"),
+    "NOTHING_CHANGES": refused("certs acme domain pve03.example.com --node pve03 --plugin cloudflare"),
+    "CERTIFICATE_THERE": refused(ORDER, having_custom(ORDER)),
+}
+CONSTANTS = {name: value for name, value in vars(checks).items() if isinstance(value, Text)}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_refusal_has_a_situation_in_which_it_alone_forbids_it(name: str) -> None:
+    assert CASES[name] == [CONSTANTS[name].code]
+
+
+def test_no_refusal_is_without_a_situation() -> None:
+    assert CASES.keys() == CONSTANTS.keys()
+
+
+@pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
+def test_where_no_node_answers_that_is_what_forbids_it(line: str) -> None:
+    seen = gather_facts(line, HealthyNodes(silent=frozenset(THREE.nodes)))
+    assert of_any.SILENT.code in refused(line, seen)
+
+
+@pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
+def test_a_host_of_its_own_is_not_asked_to_do_what_is_the_clusters(line: str) -> None:
+    seen = with_acme(line)
+    alone = Identity(host="alone", conf=None)
+    seen = replace(seen, identity=PerNode({**seen.identity.by_node, NodeName("alone"): alone}, {}))
+    assert (seen.one, refused(line, seen)) == (A, [])
+
+
+# What runs
+
+
+def test_the_commands_are_those_that_pvenode_has() -> None:
+    assert steps(ADD_PLUGIN)[0].argv == (
+        "pvenode",
+        "acme",
+        "plugin",
+        "add",
+        "dns",
+        "second",
+        "--api",
+        "cf",
+        "--data",
+        "/dev/stdin",
+    )
+    first, second = "domain=pve01.example.com,plugin=cloudflare", "domain=pve.example.com,plugin=cloudflare"
+    assert steps(DOMAIN)[0].argv == (
+        *("pvenode", "config", "set", "--acme", "account=default"),
+        *("--acmedomain0", first, "--acmedomain1", second),
+    )
+    assert steps(ORDER)[0].argv == ("pvenode", "acme", "cert", "order")
+    assert steps(f"{ORDER} --force")[0].argv[-2:] == ("--force", "1")
+    assert steps(REGISTER)[0].argv[3:] == ("register-acme", "second", "ops@example.com", account.LETS_ENCRYPT)
+
+
+def test_an_order_and_a_registration_must_print_that_the_task_is_ok() -> None:
+    assert [steps(line)[0].marker for line in (REGISTER, ADD_PLUGIN, DOMAIN, ORDER)] == ["Task OK", "", "", "Task OK"]
+
+
+def test_a_plugins_secrets_are_read_from_the_standard_input_by_their_name_in_the_configuration() -> None:
+    assert [steps(line)[0].secret for line in (REGISTER, ADD_PLUGIN, DOMAIN, ORDER)] == ["", "acme.second", "", ""]
+
+
+MIXED = (
+    "acme: account=le,domains=old.example.com\n"
+    "acmedomain0: domain=a.example.com,plugin=cloudflare,alias=proof.example.net\n"
+    "acmedomain3: b.example.com\n"
+)
+
+
+def having(text: str) -> Facts:
+    facts: Facts = with_acme("certs acme domain one.example.com --node pve03")
+    return replace(facts, acme=PerNode({C: NodeAcme.parse(said(text))}, {}))
+
+
+def of(*domains: str, plugin: str = "cloudflare") -> domain.Args:
+    return domain.Args(tuple(map(acme_args.Domain, domains)), node=C, plugin=acme_args.AcmeId(plugin))
+
+
+def test_the_alias_that_proves_a_domain_is_kept_with_it() -> None:
+    (step,) = domain.plan(of("b.example.com", "A.example.com"), having(MIXED))
+    assert "domain=b.example.com,plugin=cloudflare" in step.argv
+    assert "domain=a.example.com,plugin=cloudflare,alias=proof.example.net" in step.argv
+
+
+@pytest.mark.parametrize("args", [of("b.example.com"), of("a.example.com", plugin="standalone")])
+def test_an_alias_that_goes_is_told(args: domain.Args) -> None:
+    told = [one.text.render("en") for one in domain.check(args, having(MIXED))]
+    assert "No longer proved by DNS at another domain: a.example.com (alias proof.example.net)" in told
+    (step,) = domain.plan(args, having(MIXED))
+    assert "alias" not in " ".join(step.argv)
+    assert not any(
+        "No longer proved" in one.text.render("en") for one in domain.check(of("a.example.com"), having(MIXED))
+    )
+
+
+def test_what_undoes_it_writes_every_setting_as_it_stood_there() -> None:
+    """Of several plugins, of an alias, of the old form: no line of ours could."""
+    undone = domain.describe_undo(of("b.example.com", "c.example.com"), having(MIXED)).render("en")
+    assert undone == (
+        "On pve03: pvenode config set --acme account=le,domains=old.example.com "
+        "--acmedomain0 domain=a.example.com,plugin=cloudflare,alias=proof.example.net "
+        "--acmedomain3 b.example.com --delete acmedomain1"
+    )
+    assert domain.describe_undo(of("b.example.com"), having("")).render("en") == (
+        "On pve03: pvenode config set --delete acme,acmedomain0"
+    )
+    assert "'account=le,domains=a.example.com;b.example.com'" in domain.describe_undo(
+        of("c.example.com"), having("acme: account=le,domains=a.example.com;b.example.com\n")
+    ).render("en")
+
+
+def test_domains_that_are_no_longer_wanted_leave_their_slots() -> None:
+    facts: Facts = with_acme("certs acme domain one.example.com --node pve03")
+    had = replace(facts.acme.by_node[C], slots=("acmedomain0", "acmedomain1", "acmedomain4"))
+    args = domain.Args((acme_args.Domain("one.example.com"),), node=C)
+    (step,) = domain.plan(args, replace(facts, acme=PerNode({C: had}, {})))
+    assert step.argv[-2:] == ("--delete", "acmedomain1,acmedomain4")
+
+
+@given(st.text(max_size=40))
+def test_a_word_that_is_taken_cannot_be_an_option_or_another_setting(word: str) -> None:
+    for kind in (
+        acme_args.Domain,
+        acme_args.AcmeId,
+        acme_args.DnsProvider,
+        acme_args.EmailAddress,
+        acme_args.DirectoryUrl,
+    ):
+        try:
+            taken = kind(word)
+        except UserError:
+            continue
+        assert not taken.startswith("-")
+        assert not set(taken) & set(" ,;=\n\t'\"$`|&<>")
+
+
+@pytest.mark.parametrize(
+    "word", ["localhost", "-a.b", "a..b", "a b.c", "a.b,plugin=x", "*.example.com", "a.example.com."]
+)
+def test_what_is_no_domain_is_refused(word: str) -> None:
+    with pytest.raises(UserError):
+        acme_args.Domain(word)
+
+
+def test_an_account_on_another_directory_takes_its_address() -> None:
+    staging = "https://acme-staging-v02.api.letsencrypt.org/directory"
+    assert steps(f"{REGISTER} --directory {staging}")[0].argv[-1] == staging
+    for other in ("http://acme.example.com/d", "https://a b", "file:///etc/passwd"):
+        with pytest.raises(UserError):
+            acme_args.DirectoryUrl(other)
+
+
+# What is read
+
+
+def test_accounts_are_known_by_their_names_and_those_that_ended_are_none() -> None:
+    folder = "/etc/pve/priv/acme"
+    lines = "".join(f"{folder}/{name}\n" for name in ("staging", "plugins.cfg", "_deactivated_old_0", "default"))
+    assert AcmeAccounts.parse(said(lines)).names == ("default", "staging")
+    assert AcmeAccounts.parse(said("", 1, f"find: '{folder}': No such file or directory\n")).names == ()
+    with pytest.raises(ParseError):
+        AcmeAccounts.parse(said("", 1, "find: Permission denied\n"))
+
+
+def test_plugins_are_known_by_id_and_provider_and_the_question_leaves_out_what_they_know() -> None:
+    assert AcmePlugins.parse(said("dns: cf1\n\tapi cf\n\nstandalone: standalone\n\n")).api_of == {
+        "standalone": "",
+        "cf1": "cf",
+    }
+    assert AcmePlugins.parse(said("", 2, "grep: x: No such file or directory\n")).api_of == {"standalone": ""}
+    text = "dns: my-data\n\tapi data-dns\n\tdata c2VjcmV0\n\ndns: data\n  api cf\n  data c2VjcmV0\n"
+    *asked, _ = AcmePlugins.ARGV
+    shown = subprocess.run(asked, input=text, capture_output=True, text=True, check=True).stdout
+    assert "c2VjcmV0" not in shown
+    assert AcmePlugins.parse(said(shown)).api_of == {"standalone": "", "my-data": "data-dns", "data": "cf"}
+    with pytest.raises(ParseError):
+        AcmePlugins.parse(said("<html>\n"))
+
+
+def test_a_nodes_domains_are_read_in_the_old_and_the_new_form() -> None:
+    text = "#notes: of ours\nacme: account=le,domains=a.example.com;b.example.com\nacmedomain2: C.example.com,plugin=cf1\nwakeonlan: 1\n"
+    read = NodeAcme.parse(said(text))
+    assert (read.account, read.slots) == ("le", ("acmedomain2",))
+    assert read.plugin_of == {"a.example.com": "standalone", "b.example.com": "standalone", "c.example.com": "cf1"}
+    none = NodeAcme.parse(said("", 1, "cat: /etc/pve/local/config: No such file or directory\n"))
+    assert (none.account, dict(none.plugin_of)) == ("default", {})
+    with pytest.raises(ParseError):
+        NodeAcme.parse(said("what is this\n"))

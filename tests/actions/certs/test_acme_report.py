@@ -1,0 +1,104 @@
+"""certs acme: what approvers, and those who asked, are told."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.certs.acme import account, args, domain, listing, order, plugin
+from bot.actions.certs.acme.facts import Facts
+from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins
+from bot.cluster.certs.facts import ServedCertificate
+from bot.commands.parser import parse
+from bot.core.action import NoArgs, PerNode, Severity
+from bot.core.i18n import UserError, verbatim
+from tests.actions.certs.test_acme import ACTIONS, A, C, found, having_custom
+from tests.support.healthy_cluster import DOMAIN, ORDER, REGISTER, with_acme
+
+# What is told
+
+
+def test_who_confirms_an_account_is_told_that_terms_are_agreed_to() -> None:
+    assert account.TERMS.code in [
+        one.code for one in found(REGISTER, with_acme(REGISTER)) if one.level is Severity.WARNING
+    ]
+
+
+def test_an_order_over_a_certificate_says_which_one_goes() -> None:
+    line = f"{ORDER} --force"
+    told = {one.code: one.level for one in found(line, having_custom(line))}
+    assert told[order.REPLACED.code] is Severity.WARNING
+
+
+def test_domains_without_a_plugin_warn_of_port_80() -> None:
+    line = "certs acme domain one.example.com --node pve01"
+    assert domain.PORT_80.code in [one.code for one in found(line, with_acme(line))]
+    assert domain.PORT_80.code not in [one.code for one in found(DOMAIN, with_acme(DOMAIN))]
+
+
+def test_an_order_is_done_when_port_8006_shows_the_new_certificate() -> None:
+    args, before = order.Args(node=C), with_acme(ORDER)
+    new = having_custom(ORDER)
+    shown = replace(new, served=PerNode({C: ServedCertificate("CC:CC")}, {}))
+    assert order.report(args, before, shown).headline.en == order.ORDERED.en
+    assert order.report(args, before, new).headline.en == order.NOT_SERVED.en
+    assert order.failure_report(args, before, before, 0).headline.en == order.NOT_ORDERED.en
+    silent = replace(before, served=PerNode({}, {C: verbatim("no")}))
+    assert order.report(args, before, silent).level is Severity.UNKNOWN
+
+
+def test_what_was_asked_for_must_be_seen() -> None:
+    before: Facts = with_acme(REGISTER)
+    registered = account.Args(args.AcmeId("second"), args.EmailAddress("ops@example.com"))
+    there = replace(before, accounts=PerNode({A: AcmeAccounts(("default", "second"))}, {}))
+    assert account.report(registered, before, there).level is Severity.GOOD
+    assert account.report(registered, before, before).level is Severity.BAD
+    added = plugin.Args(args.AcmeId("second"), api=args.DnsProvider("cf"))
+    plugins = {"standalone": "", "second": "cf"}
+    assert (
+        plugin.report(added, before, replace(before, plugins=PerNode({A: AcmePlugins(plugins)}, {}))).level
+        is Severity.GOOD
+    )
+    assert plugin.report(added, before, before).level is Severity.BAD
+    wanted = domain.Args((args.Domain("pve03.example.com"),), node=C, plugin=args.AcmeId("cloudflare"))
+    assert domain.report(wanted, before, before).level is Severity.GOOD
+    assert domain.report(replace(wanted, node=A), before, before).level is Severity.BAD
+    assert domain.report(wanted, before, replace(before, acme=PerNode({}, {}))).level is Severity.UNKNOWN
+
+
+def test_the_list_shows_no_token_and_says_what_the_next_renewal_would_fail_on() -> None:
+    told = listing.report(NoArgs(), with_acme("certs acme list"), with_acme("certs acme list"))
+    assert told.level is Severity.GOOD
+    assert "c2VjcmV0" not in str(told)
+    assert told.data["plugins"] == {"standalone": "", "cloudflare": "cf"}
+    broken = with_acme("certs acme list", without="priv/acme/plugins.cfg")
+    assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_PLUGIN.code]
+    broken = with_acme("certs acme list", without="priv/acme/default")
+    assert [one.code for one in listing.report(NoArgs(), broken, broken).findings] == [listing.NO_ACCOUNT.code]
+
+
+def test_what_people_know_from_the_shell_leads_to_what_there_is() -> None:
+    for typed_, verb in {
+        "pvenode acme cert list": "status",
+        "pvenode acme cert order --node pve01": "acme order",
+        "pvenode acme account list": "acme list",
+        "pvenode acme plugin add ab --api cf": "acme plugin add",
+        "certs acme list": "acme list",
+    }.items():
+        assert parse(typed_, ACTIONS).verb.name == verb
+
+
+def test_the_first_word_of_a_verb_alone_gets_those_that_begin_with_it() -> None:
+    with pytest.raises(UserError) as why:
+        parse("certs acme", ACTIONS)
+    assert "acme" in why.value.text.render("en")
+
+
+def test_the_eab_limit_is_stated_for_other_cas_before_approval_and_after_a_failure() -> None:
+    facts = with_acme(REGISTER)
+    default = account.Args(args.AcmeId("second"), args.EmailAddress("ops@example.com"))
+    other = replace(default, directory=args.DirectoryUrl("https://acme.example.com/directory"))
+    assert "acme.eab-unsupported" not in [each.code for each in account.check(default, facts)]
+    assert "acme.eab-unsupported" in [each.code for each in account.check(other, facts)]
+    assert [each.code for each in account.failure_report(other, facts, facts, 0).findings] == ["acme.eab-unsupported"]

@@ -1,0 +1,72 @@
+"""certs backup: what is shown to be kept, and that nothing of it is a key."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.actions import load_actions
+from bot.actions.certs import backup
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, CertificateTexts
+from bot.core.action import CodeBlock, CommandResult, NoArgs, ParseError, PerNode, Severity
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+
+A, B, C = map(NodeName, THREE.nodes)
+NOW: Any = gather_facts("certs backup")
+VERB = next(verb for verb in load_actions()["certs"].verbs if verb.name == "backup")
+
+
+def shown(facts: Any = NOW) -> list[CodeBlock]:
+    return list(backup.report(NoArgs(), facts, facts).code)
+
+
+def test_the_ca_is_shown_once_and_each_nodes_own_beside_it() -> None:
+    titles = [code.title.render("en") for code in shown()]
+    assert titles[:2] == [f"{CA} of the cluster", f"{NODE} of {A}"]
+    assert [title for title in titles if title.startswith(CA)] == [f"{CA} of the cluster"]
+    assert f"{CUSTOM} of {B}" in titles
+
+
+def test_whatever_stands_beside_a_certificate_in_its_file_is_left_out() -> None:
+    said = HealthyNodes().cluster.run(A, CertificateTexts.ARGV).stdout
+    certificate = "-----END CERTIFICATE-----\n"
+    key = "-----BEGIN PRIVATE KEY-----\nc2VjcmV0\n-----END PRIVATE KEY-----\n"
+    read = CertificateTexts.parse(CommandResult(A, 1, said.replace(certificate, certificate + key), "No such file"))
+    assert read == CertificateTexts.parse(CommandResult(A, 1, said, "No such file"))
+    assert all(text.startswith("-----BEGIN CERTIFICATE-----") for text in read.by_file.values())
+
+
+def test_a_chain_is_kept_whole() -> None:
+    one = HealthyNodes().cluster.run(A, ("cat", "/etc/pve/local/pve-ssl.pem")).stdout
+    read = CertificateTexts.parse(CommandResult(A, 0, f"==> /etc/pve/local/pveproxy-ssl.pem <==\n{one}{one}"))
+    assert read.by_file == {CUSTOM: one + one}
+
+
+def test_what_holds_no_certificate_is_not_understood() -> None:
+    with pytest.raises(ParseError):
+        CertificateTexts.parse(CommandResult(A, 0, "==> /etc/pve/local/pve-ssl.pem <==\nnone\n"))
+
+
+def test_no_command_of_it_touches_a_key_and_none_writes() -> None:
+    asked = {CertificateTexts.ARGV}
+    assert {hint.ARGV for hint in (CertificateTexts,)} == asked
+    assert VERB.change is None
+    assert not any(".key" in word or "priv" in word for argv in asked for word in argv)
+
+
+def test_how_to_copy_the_keys_is_text_to_type() -> None:
+    by_hand = shown()[-1]
+    assert by_hand.title.en == backup.MANUAL_FIX.en
+    assert "umask 077" in str(by_hand.lines)
+    assert "etc/pve/priv/pve-root-ca.key" in str(by_hand.lines)
+
+
+def test_a_silent_node_is_said_and_none_at_all_is_unknown() -> None:
+    less = PerNode({n: c for n, c in NOW.certificates.by_node.items() if n != C}, {C: verbatim("no")})
+    assert backup.report(NoArgs(), replace(NOW, certificates=less), NOW).level is Severity.WARNING
+    nobody: PerNode[Any] = PerNode({}, dict.fromkeys((A, B, C), verbatim("no")))
+    assert backup.report(NoArgs(), replace(NOW, certificates=nobody, texts=nobody), NOW).level is Severity.UNKNOWN

@@ -1,0 +1,174 @@
+"""certs renew-ca: the plan over all nodes, what it is held to, what is told before and after."""
+
+from __future__ import annotations
+
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.actions.certs import messages, renew, renew_ca, update
+from bot.actions.certs.facts import Facts
+from bot.actions.certs.scripts import CA_FILES, restore_commands
+from bot.cluster.certs.ca import CERTIFICATE, DIGEST_COMMAND, EMPTY_DIGEST, FILES, AuthorityDigest, AuthorityFiles
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, ServedCertificate
+from bot.cluster.host.identity import Identity
+from bot.core.action import NoArgs, PerNode, Severity
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from tests.support.healthy_cluster import THREE, gather_facts
+
+ARGS = NoArgs()
+NODES = tuple(map(NodeName, THREE.nodes))
+FIRST, STRANGER = NODES[0], NodeName("alone")
+NOW: Facts = gather_facts("certs renew-ca")
+
+
+def every(answer: Any) -> PerNode[Any]:
+    return PerNode(dict.fromkeys(NODES, answer), {})
+
+
+def renewed(*nodes: NodeName, seen: Facts = NOW) -> Facts:
+    """A new CA, of which these nodes have and show a certificate."""
+    certificates, served = {}, dict(NOW.served.by_node)
+    for node, found in seen.certificates.by_node.items():
+        files = {**found.by_file, CA: replace(found.by_file[CA], fingerprint="CA:02")}
+        if node in nodes:
+            files[NODE] = replace(found.by_file[NODE], fingerprint=f"{node}:02")
+            shown = files[CUSTOM] if CUSTOM in files else files[NODE]
+            served[node] = ServedCertificate(shown.fingerprint)
+        certificates[node] = replace(found, by_file=files, signed=node in nodes)
+    digest = every(AuthorityDigest("2" * 64))
+    return replace(seen, certificates=PerNode(certificates, {}), served=PerNode(served, {}), digest=digest)
+
+
+def test_the_first_node_makes_the_ca_and_each_is_whole_before_the_next() -> None:
+    steps = [(step.on, step.argv[0], step.argv[-1]) for step in renew_ca.plan(ARGS, NOW)]
+    each = [(node, *words_) for node in NODES for words_ in (("pvecm", "--force"), ("systemctl", "pveproxy"))]
+    assert steps == [(FIRST, "sh", "remove-ca"), *each]
+
+
+def test_a_host_of_config_toml_that_is_no_member_does_not_begin_it() -> None:
+    """It may be silent, or a host of its own, which says no id."""
+    silent = replace(NOW.identity, silent={STRANGER: verbatim("no route")})
+    alone = Identity(host=STRANGER, conf=None)
+    there = replace(NOW.identity, by_node={**NOW.identity.by_node, STRANGER: alone})
+    for identity in (silent, there):
+        seen = replace(NOW, identity=identity)
+        assert [step.on for step in renew_ca.plan(ARGS, seen)][:2] == [FIRST, FIRST]
+        assert renew_ca.preconditions(ARGS, seen) == renew_ca.preconditions(ARGS, NOW)
+
+
+def test_a_ca_that_is_gone_already_is_not_removed() -> None:
+    gone = replace(NOW, authority=every(AuthorityFiles(())), digest=every(AuthorityDigest(EMPTY_DIGEST)))
+    assert [step.argv[0] for step in renew_ca.plan(ARGS, gone)][:1] == ["pvecm"]
+
+
+def test_what_is_removed_is_the_ca_that_was_approved_byte_for_byte() -> None:
+    removal = renew_ca.plan(ARGS, NOW)[0]
+    assert f'"$({DIGEST_COMMAND})" {NOW.digest.by_node[FIRST].sha256}' in removal.guard
+    assert renew_ca.preconditions(ARGS, NOW)["ca"] == NOW.digest.by_node[FIRST].sha256
+
+
+def test_an_ending_or_broken_ca_is_what_it_is_for() -> None:
+    half = replace(NOW, authority=every(AuthorityFiles((CERTIFICATE,))))
+    assert [found for found in renew_ca.check(ARGS, half) if found.blocks] == []
+    broken = PerNode(
+        {
+            node: replace(found, by_file={NODE: found.by_file[NODE]}, broken_ca="none")
+            for node, found in NOW.certificates.by_node.items()
+        },
+        {},
+    )
+    assert [found for found in renew_ca.check(ARGS, replace(NOW, certificates=broken)) if found.blocks] == []
+
+
+def test_approvers_are_told_who_must_learn_the_new_fingerprints_and_what_is_kept() -> None:
+    told = {found.code for found in renew_ca.check(ARGS, NOW)}
+    assert {
+        renew_ca.FINGERPRINTS_CHANGE.code,
+        renew_ca.TRUST_NEW_CA.code,
+        renew_ca.MIXED_CAS.code,
+        renew_ca.OLD_CA_ARCHIVED.code,
+        renew.CUSTOM_UNCHANGED.code,
+    } <= told
+    assert renew_ca.confirmation_word(ARGS, NOW) == "pve-lab"
+    assert "tar -xOf ARCHIVE priv/pve-root-ca.key" in renew_ca.describe_undo(ARGS, NOW).render("en")
+
+
+def test_it_is_done_when_every_node_shows_a_certificate_of_the_new_ca() -> None:
+    assert renew_ca.report(ARGS, NOW, renewed(*NODES)).headline.en == renew_ca.ALL_RENEWED.en
+    some = renew_ca.report(ARGS, NOW, renewed(*NODES[:2]))
+    assert (some.headline.en, some.data["left"]) == (renew_ca.PARTLY_RENEWED.en, [NODES[2]])
+    assert verbatim(f"/pve-cluster certs renew --node {NODES[2]}") in some.next
+    silent = replace(renewed(*NODES), served=PerNode({}, dict.fromkeys(NODES, verbatim("no"))))
+    assert renew_ca.report(ARGS, NOW, silent).level is Severity.UNKNOWN
+
+
+def test_a_new_certificate_that_is_not_shown_says_how_to_have_it_shown() -> None:
+    hidden = renewed(*NODES)
+    served = {**hidden.served.by_node, FIRST: ServedCertificate("0F:0F")}
+    report = renew_ca.report(ARGS, NOW, replace(hidden, served=PerNode(served, {})))
+    assert [(f.code, f.fix and f.fix.en) for f in report.findings] == [(renew_ca.OLD_SERVED.code, messages.RESTART.en)]
+
+
+@pytest.mark.parametrize("files", [(), (CERTIFICATE,)])
+def test_a_ca_that_was_removed_and_not_made_can_be_put_back(files: tuple[str, ...]) -> None:
+    digest = AuthorityDigest(EMPTY_DIGEST)
+    gone = replace(NOW, authority=every(AuthorityFiles(files)), digest=every(digest))
+    left = renew_ca.failure_report(ARGS, NOW, gone, 1)
+    assert left.headline.en == renew_ca.CA_MISSING.en
+    assert [code.title.en for code in left.code] == [renew_ca.RESTORE.en]
+    assert left.next[0].render("en") == "/pve-cluster certs renew-ca"
+
+
+def test_a_wrong_name_for_the_archive_changes_nothing_and_the_right_one_puts_it_back(tmp_path: Path) -> None:
+    (tmp_path / "pve" / "priv").mkdir(parents=True)
+    for file in FILES:
+        Path(str(tmp_path / "pve") + file.removeprefix("/etc/pve")).write_text(file)
+    subprocess.run(["tar", "-cf", "kept.tar", "-C", "pve", *CA_FILES], check=True, cwd=tmp_path)
+    lines = "\n".join(restore_commands(FILES)).replace("/etc/pve", f"{tmp_path}/pve").replace("/root/", f"{tmp_path}/")
+    for file in CA_FILES:
+        (tmp_path / "pve" / file).unlink()
+    subprocess.run(["sh", "-c", lines.replace("ARCHIVE", "other.tar")], check=False, cwd=tmp_path)
+    assert [file for file in CA_FILES if (tmp_path / "pve" / file).exists()] == []
+    subprocess.run(["sh", "-c", lines.replace("ARCHIVE", "kept.tar")], check=True, cwd=tmp_path)
+    assert [(tmp_path / "pve" / file).read_text() for file in CA_FILES] == [*FILES]
+    assert [*tmp_path.glob("*.back")] == []
+
+
+def test_only_what_was_archived_is_put_back() -> None:
+    half = replace(NOW, authority=every(AuthorityFiles((CERTIFICATE,))))
+    assert "priv/pve-root-ca.key" not in renew_ca.describe_undo(ARGS, half).render("en")
+    (code,) = renew_ca.failure_report(
+        ARGS, half, replace(half, authority=every(AuthorityFiles(())), digest=every(AuthorityDigest(EMPTY_DIGEST))), 1
+    ).code
+    assert "priv/pve-root-ca.key" not in str(code.lines)
+    assert "pve-root-ca.pem" in str(code.lines)
+
+
+def test_where_there_is_no_ca_nothing_is_said_of_an_old_one() -> None:
+    none = replace(NOW, authority=every(AuthorityFiles(())), digest=every(AuthorityDigest(EMPTY_DIGEST)))
+    assert renew_ca.describe_undo(ARGS, none) == renew_ca.NO_UNDO
+    assert renew_ca.OLD_CA_ARCHIVED.code not in [found.code for found in renew_ca.check(ARGS, none)]
+    assert renew_ca.OLD_CA_ARCHIVED.code in [found.code for found in renew_ca.check(ARGS, NOW)]
+    assert renew_ca.failure_report(ARGS, none, none, 0).headline.en == renew_ca.STILL_NO_CA.en
+
+
+def test_what_is_left_is_told_apart() -> None:
+    assert renew_ca.failure_report(ARGS, NOW, NOW, 0).headline.en == renew_ca.CA_UNCHANGED.en
+    assert renew_ca.failure_report(ARGS, NOW, renewed(*NODES[:1]), 3).headline.en == renew_ca.PARTLY_RENEWED.en
+    assert renew_ca.failure_report(ARGS, NOW, renewed(*NODES), 6).headline.en == renew_ca.DONE_DESPITE_ERROR.en
+    unknown = replace(NOW, digest=PerNode({}, {FIRST: verbatim("no")}))
+    assert renew_ca.failure_report(ARGS, NOW, unknown, 1).headline.en == renew_ca.CA_UNKNOWN.en
+
+
+def test_a_half_of_a_ca_that_nobody_touched_is_not_said_to_be_removed() -> None:
+    half = replace(NOW, authority=every(AuthorityFiles((CERTIFICATE,))))
+    assert renew_ca.failure_report(ARGS, half, half, 0).headline.en == renew_ca.CA_UNCHANGED.en
+
+
+def test_an_update_goes_on_being_possible_afterwards() -> None:
+    assert [found for found in update.check(update.Args(), renewed(*NODES)) if found.blocks] == []

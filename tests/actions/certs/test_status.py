@@ -1,0 +1,166 @@
+"""/pve-cluster certs: what is told of certificates of every age."""
+
+import json
+from collections.abc import Mapping
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.certs.status import Facts, report
+from bot.cluster.certs import checks
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
+from bot.cluster.pve.members import MemberEntry, Members
+from bot.core.action import NoArgs, PerNode, Report, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+
+NOW_US = 1_767_268_800_000_000
+DAY_US = 86_400_000_000
+A, B = NodeName("pve01"), NodeName("pve02")
+
+
+def certificate(file: str, days: int, fingerprint: str = "AA:BB") -> Certificate:
+    return Certificate(
+        file=file,
+        subject="pve01",
+        issuer="PVE Cluster CA",
+        not_before_us=NOW_US - DAY_US,
+        not_after_us=NOW_US + days * DAY_US,
+        fingerprint=fingerprint,
+        names=(),
+    )
+
+
+def node(days: int = 700, ca: str = "CA:CA", **more: int) -> Certificates:
+    files = [certificate(CA, 3000, ca), certificate(NODE, days, "0A:0B")]
+    files += [certificate(CUSTOM, more["custom"], "0C:0D")] if "custom" in more else []
+    return Certificates({each.file: each for each in files}, NOW_US)
+
+
+def seen(by_node: Mapping[NodeName, Certificates], silent: Mapping[NodeName, Text] | None = None) -> Report:
+    facts = Facts(PerNode(by_node, silent or {}))
+    found = report(NoArgs(), facts, facts)
+    texts = [found.headline, *(f.text for f in found.findings), *(f.fix for f in found.findings if f.fix)]
+    assert all(text.render("en") and text.render("fr") for text in texts)
+    assert found.headline.render("en") != found.headline.render("fr")
+    assert json.loads(json.dumps(found.data)) == found.data
+    return found
+
+
+@pytest.mark.parametrize(
+    ("days", "level"),
+    [(30, Severity.GOOD), (29, Severity.WARNING), (12, Severity.WARNING), (11, Severity.BAD), (-1, Severity.BAD)],
+)
+def test_the_nearer_the_end_the_worse_the_news(days: int, level: Severity) -> None:
+    assert seen({A: node(days)}).level is level
+
+
+def cells(found: Report) -> list[str]:
+    return [
+        cell.render("en") if isinstance(cell, Text) else cell for t in found.tables for row in t.rows for cell in row
+    ]
+
+
+def test_the_fingerprint_of_a_join_is_that_of_the_served_certificate_and_not_the_authoritys() -> None:
+    own, custom = seen({A: node()}).tables[-1], seen({A: node(custom=60)}).tables[-1]
+    assert own.rows == ((A, "0A:0B"),)
+    assert custom.rows == ((A, "0C:0D"),)
+
+
+def test_a_custom_certificate_is_not_renewed_as_the_nodes_own() -> None:
+    own, custom = seen({A: node(5)}).findings[0].fix, seen({A: node(custom=5)}).findings[0].fix
+    assert own is not None
+    assert custom is not None
+    assert own.render("en") != custom.render("en")
+
+
+def test_two_authorities_in_one_cluster_are_bad_news() -> None:
+    assert seen({A: node(), B: node(ca="DA:DA")}).level is Severity.BAD
+
+
+def test_a_node_that_serves_nothing_is_bad_news() -> None:
+    assert seen({A: Certificates({CA: certificate(CA, 3000)}, NOW_US)}).level is Severity.BAD
+
+
+def test_an_ending_authority_is_not_passed_over() -> None:
+    ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
+    assert seen({A: ending}).level is Severity.BAD
+
+
+def test_the_clusters_authority_is_not_said_to_be_renewed_by_updatecerts_or_by_itself() -> None:
+    ending = Certificates({CA: certificate(CA, 10), NODE: certificate(NODE, 700)}, NOW_US)
+    (finding,) = seen({A: ending, B: ending}).findings
+    assert finding.text.render("en") == "The cluster's CA (pve-root-ca.pem) ends in 10 days"
+    assert finding.fix is not None
+    assert "Nothing renews it by itself" in finding.fix.render("en")
+    assert "/pve-cluster certs renew-ca" in finding.fix.render("en")
+
+
+def test_an_authority_that_is_no_certificate_and_one_that_signed_nothing_are_bad_news() -> None:
+    broken = Certificates({NODE: certificate(NODE, 700)}, NOW_US, broken_ca="pve-root-ca.pem holds no certificate")
+    assert [f.code for f in seen({A: broken, B: broken}).findings] == [checks.CA_BROKEN.code]
+    assert [f.code for f in seen({A: replace(node(), signed=False)}).findings] == [checks.UNSIGNED.code]
+
+
+@pytest.mark.parametrize(("days", "said"), [(1, "ends in 1 day"), (-1, "expired 1 day ago"), (2, "ends in 2 days")])
+def test_one_day_is_no_plural(days: int, said: str) -> None:
+    assert seen({A: node(days)}).findings[0].text.render("en").endswith(said)
+
+
+def test_a_silent_node_is_shown_and_nobody_at_all_is_unknown() -> None:
+    found = seen({A: node()}, {B: verbatim("timed out")})
+    assert found.level is Severity.WARNING
+    assert "pve02" in found.findings[-1].text.render("en")
+    assert seen({}, {A: verbatim("timed out"), B: verbatim("timed out")}).level is Severity.UNKNOWN
+    assert CA in cells(found)
+
+
+MEMBER = Members(mounted=True, cluster="prod", quorate=True)
+STANDALONE = Members(mounted=True)
+WITHOUT_CA = Certificates({NODE: certificate(NODE, 700)}, NOW_US)
+
+
+def of_hosts(*hosts: tuple[Certificates, Members]) -> Report:
+    certificates, members = (PerNode(dict(zip((A, B), each, strict=False)), {}) for each in zip(*hosts, strict=True))
+    facts = Facts(certificates, members=members)
+    return report(NoArgs(), facts, facts)
+
+
+def test_a_missing_ca_is_one_problem_that_names_the_file() -> None:
+    (finding,) = of_hosts((WITHOUT_CA, MEMBER), (WITHOUT_CA, MEMBER)).findings
+    assert (finding.code, finding.level, finding.text.values["file"]) == ("cert.ca-missing", Severity.BAD, CA)
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "codes"),
+    [
+        (MEMBER, MEMBER, ["cert.ca-mismatch"]),
+        (STANDALONE, STANDALONE, []),
+        (MEMBER, STANDALONE, []),
+        (MEMBER, replace(MEMBER, cluster="test"), []),
+    ],
+)
+def test_cas_are_compared_only_within_a_cluster(first: Members, second: Members, codes: list[str]) -> None:
+    assert [each.code for each in of_hosts((node(), first), (node(ca="00:11"), second)).findings] == codes
+
+
+def test_an_unmounted_etc_pve_is_not_a_missing_certificate() -> None:
+    found = of_hosts((node(), MEMBER), (Certificates({}, NOW_US), Members(mounted=False)))
+    assert [(each.code, each.text.values["node"]) for each in found.findings] == [("cert.pmxcfs-not-mounted", B)]
+
+
+@pytest.mark.parametrize(
+    ("certificates", "state", "code"),
+    [
+        (node(5), STANDALONE, "cert.expiring"),
+        (node(custom=5), STANDALONE, "cert.expiring"),
+        (node(5), replace(MEMBER, quorate=False), "cert.expiring"),
+        (Certificates({NODE: certificate(NODE, 5)}, NOW_US), MEMBER, "cert.expiring"),
+        (WITHOUT_CA, STANDALONE, "cert.ca-missing"),
+        (WITHOUT_CA, replace(MEMBER, nodes={B: MemberEntry(2, online=False)}), "cert.ca-missing"),
+    ],
+)
+def test_no_renewal_is_suggested_that_would_be_refused(certificates: Certificates, state: Members, code: str) -> None:
+    finding = of_hosts((certificates, state)).findings[0]
+    assert (finding.code, finding.ask) == (code, "")
+    assert "/pve-cluster" not in finding.fix.render("en")

@@ -1,0 +1,191 @@
+"""corosync reload: everything that forbids it, what people are told, and what is said of how it ended."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import time
+from dataclasses import replace
+from pathlib import Path
+from types import ModuleType
+from typing import Any
+
+import pytest
+
+from bot.actions import load_actions
+from bot.actions.corosync import reload
+from bot.actions.corosync.reload import NODES_BEHIND, NOTHING_NEW, Facts, check, plan, preconditions, predict_votes
+from bot.cluster.changes.conf_lock import LOCK, ConfChange
+from bot.cluster.conf.files import LocalConf, SharedConf
+from bot.cluster.conf.lint.totem import CONSENSUS
+from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.commands.parser import parse
+from bot.core.action import Finding, NoArgs, PerNode, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.model.votes import force
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+
+LINE = "corosync reload"
+PVE01, PVE02, PVE03 = map(NodeName, THREE.nodes)
+
+
+def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
+    found: Facts = gather_facts(LINE, nodes)
+    return replace(found, **other)
+
+
+def on(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
+    return PerNode({**others.by_node, node: answer}, {})
+
+
+def silent(node: NodeName, asked: PerNode[Any]) -> PerNode[Any]:
+    return PerNode({name: one for name, one in asked.by_node.items() if name != node}, {node: verbatim("no route")})
+
+
+def refused(seen: Facts) -> list[str]:
+    return [finding.code for finding in check(NoArgs(), seen) if finding.blocks]
+
+
+def constants(module: ModuleType) -> dict[str, Text]:
+    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+
+
+def off(*nodes: str) -> Facts:
+    live = HealthyNodes()
+    for node in nodes:
+        live.cluster.power(node, Power.OFF)
+    return facts(live)
+
+
+def saying(text: str) -> Facts:
+    """All nodes have that file in both places."""
+    return facts(
+        shared=PerNode(dict.fromkeys(NOW.shared.by_node, SharedConf(text)), {}),
+        local=PerNode(dict.fromkeys(NOW.local.by_node, LocalConf(text)), {}),
+    )
+
+
+def running(version: int, **settings: str) -> PerNode[LoadedTotem]:
+    """PVE02 goes by that."""
+    own = NOW.loaded.by_node[PVE02]
+    return on(PVE02, LoadedTotem(version, {**own.settings, **settings}), NOW.loaded)
+
+
+NOW = facts()
+CASES: dict[str, list[str]] = {
+    "NO_CLUSTER": refused(facts(shared=PerNode({}, {}))),
+    "SILENT": refused(facts(quorum=silent(PVE03, NOW.quorum))),
+    "NOT_CONFIGURED": refused(facts(HealthyNodes(names=(PVE01, PVE02)))),
+    "NOT_ALL_THERE": refused(off("pve03")),
+    "NO_QUORUM": refused(off("pve02", "pve03")),
+    "COPIES_DIFFER": refused(facts(local=on(PVE03, LocalConf(NOW.text + "# mine\n"), NOW.local))),
+    "CHANGING": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
+    "MIXED_COROSYNC": refused(facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))),
+    "FLAWED": refused(saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  token: 20\n"))),
+    "BROKEN": refused(facts(tried=on(PVE02, ConfTest("no authkey"), NOW.tried))),
+    "NOT_KNOWN": refused(facts(tried=silent(PVE02, NOW.tried))),
+    "OLDER": refused(facts(loaded=running(4))),
+    "APART": refused(facts(loaded=running(3, cluster_name="other"))),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
+    assert constants(reload)[name].code in CASES[name]
+
+
+def test_no_refusal_is_without_a_situation() -> None:
+    assert CASES.keys() == constants(reload).keys()
+
+
+def test_a_file_that_cannot_be_read_is_refused_and_never_a_bug() -> None:
+    for text in ("totem {\n", NOW.text.replace("nodeid: 2", "nodeid: two")):
+        assert refused(saying(text)) == [reload.FLAWED.code]
+
+
+def test_a_flaw_with_which_the_cluster_runs_is_told_and_forbids_nothing() -> None:
+    found = told(saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  consensus: 3700\n")))
+    assert CONSENSUS.code in [one.code for one in found if one.level is Severity.WARNING]
+
+
+@pytest.mark.parametrize("line", ["consensus: 3700", "token: 40000"])
+def test_a_flaw_that_is_in_force_nowhere_yet_is_refused(line: str) -> None:
+    """With such a token the next node that fails has the watchdog reset all others that HA has armed."""
+    flawed = saying(NOW.text.replace("link_mode: passive\n", f"link_mode: passive\n  {line}\n"))
+    nowhere = PerNode({node: replace(one, version=2) for node, one in NOW.loaded.by_node.items()}, {})
+    assert {*refused(replace(flawed, loaded=nowhere))} == {reload.FLAWED.code}
+    assert refused(replace(flawed, loaded=running(2))) == [], "it only brings one node up to the others"
+
+
+def told(seen: Facts) -> list[Finding]:
+    found = check(NoArgs(), seen)
+    assert not [one for one in found if one.blocks]
+    return found
+
+
+def test_a_node_that_did_not_load_the_file_is_what_it_is_for() -> None:
+    found = told(facts(loaded=running(2)))
+    assert [one.text.render("en") for one in found if one.code == NODES_BEHIND.code] == ["Version 3 is new to pve02"]
+    assert NOTHING_NEW.code not in [one.code for one in found]
+    assert NOTHING_NEW.code in [one.code for one in told(NOW)]
+
+
+def test_what_people_type_of_the_shell_asks_for_it_and_is_told_what_it_is_not() -> None:
+    command = parse("corosync-cfgtool -R", load_actions())
+    assert (command.action.name, command.verb.name) == ("corosync", "reload")
+    assert any("it shows no rings" in one.text.render("en") for one in told(NOW))
+
+
+def test_one_step_on_one_node_has_all_of_them_load_the_file() -> None:
+    (step,) = plan(NoArgs(), NOW)
+    assert step.on == PVE01
+    assert step.argv[3:] == ("reload", "3", "3", "-")
+    assert "/etc/pve/corosync.conf" in step.guard
+    assert "/etc/corosync/corosync.conf" in step.guard
+    assert preconditions(NoArgs(), NOW)["loaded"] == {"pve01": 3, "pve02": 3, "pve03": 3}
+
+
+def test_votes_that_were_lowered_are_counted_anew() -> None:
+    live = HealthyNodes()
+    live.cluster.change(lambda now: force(now, "pve01", 5))
+    now, after = predict_votes(NoArgs(), facts(live))
+    assert (now.expected, after.expected) == (5, 3)
+    assert after.quorate
+
+
+def test_the_report_is_good_when_every_node_runs_the_version_of_the_file() -> None:
+    report = reload.report(NoArgs(), NOW, facts())
+    assert report.level is Severity.GOOD
+    assert reload.report(NoArgs(), NOW, NOW).level is Severity.WARNING, "nobody saw what was before"
+    assert report.data["loaded"] == {"pve01": 3, "pve02": 3, "pve03": 3}
+    assert reload.report(NoArgs(), NOW, facts(loaded=running(2))).level is Severity.WARNING
+    assert reload.report(NoArgs(), NOW, facts(quorum=PerNode({}, {}))).level is Severity.UNKNOWN
+
+
+def test_timers_that_are_still_of_an_older_token_are_told() -> None:
+    totem = {**(NOW.running.by_node[PVE02].totem or {}), "interface.1.knet_ping_timeout": 3125}
+    report = reload.report(NoArgs(), NOW, facts(running=on(PVE02, RunningConfig(totem), NOW.running)))
+    assert report.level is Severity.WARNING
+    assert [one.text.render("en").split(" for")[0] for one in report.findings] == ["pve02 takes link 1"]
+
+
+def test_what_is_left_says_whether_every_node_runs_it() -> None:
+    said = [reload.failure_report(NoArgs(), NOW, seen, 0).headline.en for seen in (NOW, facts(loaded=running(2)))]
+    assert said == [reload.DONE_DESPITE_ERROR.en, reload.STILL_BEHIND.en]
+    assert reload.failure_report(NoArgs(), NOW, facts(quorum=PerNode({}, {})), 0).level is Severity.UNKNOWN
+
+
+@pytest.mark.parametrize(("age_s", "code"), [(0, 1), (100, 1), (400, 0)])
+def test_only_a_lock_that_is_held_stops_it(tmp_path: Path, age_s: int, code: int) -> None:
+    """One that a dead `pvecm` left lies there until somebody takes it over, which a reload does not."""
+    (step,) = plan(NoArgs(), facts())
+    line = next(line for line in step.guard.splitlines() if LOCK in line)
+    lock = tmp_path / "lock"
+    lock.mkdir()
+    os.utime(lock, (time.time() - age_s,) * 2)
+    assert subprocess.run(["/bin/sh", "-c", line.replace(LOCK, str(lock))], check=False).returncode == code
+    assert subprocess.run(["/bin/sh", "-c", line.replace(LOCK, f"{lock}/none")], check=False).returncode == 0

@@ -1,0 +1,268 @@
+"""corosync restart, stop and start: everything that forbids them."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from types import ModuleType
+
+import pytest
+
+from bot.actions.corosync.service import restart as service_restart
+from bot.actions.corosync.service import start as service_start
+from bot.actions.corosync.service import stop
+from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.conf.files import LocalConf, SharedConf
+from bot.cluster.conf.lint.totem import CONSENSUS
+from bot.cluster.corosync.cmap import LoadedTotem
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.corosync.service import CorosyncUnit
+from bot.cluster.ha.status import Ha
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.pve.writable import Writable
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text
+from bot.core.names import NodeName
+from tests.actions.corosync.service_helpers import (
+    ALL,
+    ARMED,
+    HEALTHY,
+    PVE01,
+    PVE02,
+    PVE03,
+    STOPPED,
+    THIRD,
+    WATCHDOG_HELD,
+    facts,
+    isolated,
+    powered_off,
+    with_answer,
+    with_expected_votes,
+    with_unconfigured_node,
+    without_answer,
+)
+from tests.support.healthy_cluster import without_corosync
+
+
+def constants(module: ModuleType) -> dict[str, Text]:
+    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+
+
+def blocking(found: list[Finding]) -> set[str]:
+    return {finding.code for finding in found if finding.blocks}
+
+
+def flawed(seen: Facts, node: NodeName, line: str = "token: 20") -> Facts:
+    text = seen.local.by_node[node].text
+    assert text is not None
+    broken = text.replace("link_mode: passive\n", f"link_mode: passive\n  {line}\n")
+    return replace(
+        seen,
+        local=with_answer(node, LocalConf(broken), seen.local),
+        shared=PerNode({name: SharedConf(broken) for name in seen.shared.by_node}, {}),
+    )
+
+
+def loaded(seen: Facts, node: NodeName, version: int | None = None, **settings: str) -> Facts:
+    """*node* runs with another version of the file, or with other settings."""
+    own = seen.loaded.by_node[node]
+    other = LoadedTotem(own.version if version is None else version, {**own.settings, **settings})
+    return replace(seen, loaded=with_answer(node, other, seen.loaded))
+
+
+def listening(seen: Facts, node: NodeName, link: int, port: int) -> Facts:
+    """corosync of *node* has its socket of *link* at another port."""
+    conf = seen.conf.by_node[PVE01]
+    ends = {(address, 5405 + number) for number, address in conf.nodes[node].addresses.items()}
+    moved = {(address, port) if usual == 5405 + link else (address, usual) for address, usual in ends}
+    return replace(seen, sockets=with_answer(node, UdpSockets(frozenset(moved)), seen.sockets))
+
+
+LOCKED = ConfChange(prepared=False, locked=True)
+BROKEN, MASKED = ConfTest("no authkey"), CorosyncUnit("masked", "active", "a")
+OTHER = Identity("pve07", HEALTHY.identity.by_node[PVE03].conf)
+NO_HOST = facts(identity=without_answer(PVE03, HEALTHY.identity))
+RESTARTS: dict[str, Facts] = {
+    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
+    "SILENT": NO_HOST,
+    "NOT_CONFIGURED": with_unconfigured_node(),
+    "OTHER_HOST": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
+    "NOT_RUNNING": STOPPED,
+    "NOT_ALL_THERE": isolated("pve03"),
+    "NO_QUORUM": powered_off("pve02", "pve03"),
+    "TOO_FEW": with_expected_votes(5),
+    "COPIES_DIFFER": facts(local=with_answer(PVE02, LocalConf("totem {\n}\n"), HEALTHY.local)),
+    "BROKEN": facts(tried=with_answer(PVE02, BROKEN, HEALTHY.tried)),
+    "FLAWED": flawed(HEALTHY, PVE01),
+    "MASKED": facts(unit=with_answer(PVE02, MASKED, HEALTHY.unit)),
+    "READ_ONLY": facts(writable=with_answer(PVE02, Writable(writable=False), HEALTHY.writable)),
+    "CHANGING": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
+    "OTHER_LOADED": loaded(HEALTHY, PVE02, version=2),
+    "APART": loaded(HEALTHY, PVE02, cluster_name="other"),
+    "OTHER_SOCKET": listening(HEALTHY, PVE02, 1, 5600),
+    "NOT_KNOWN": facts(unit=without_answer(PVE02, HEALTHY.unit)),
+}
+STOPS: dict[str, Facts] = {
+    "SILENT": NO_HOST,
+    "NOT_CONFIGURED": with_unconfigured_node(),
+    "OTHER_HOST": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
+    "ALREADY_STOPPED": STOPPED,
+    "LOSES_QUORUM": powered_off("pve02"),
+    "SERVICES": facts(ha=with_answer(PVE01, ARMED, HEALTHY.ha)),
+    "CHANGING": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
+    "WATCHDOG": facts(lrm=with_answer(PVE01, WATCHDOG_HELD, HEALTHY.lrm)),
+    "NOT_KNOWN": facts(ha=without_answer(PVE03, HEALTHY.ha)),
+}
+STARTS: dict[str, Facts] = {
+    "SILENT": replace(STOPPED, identity=without_answer(PVE03, STOPPED.identity)),
+    "NOT_CONFIGURED": with_unconfigured_node(),
+    "OTHER_HOST": replace(STOPPED, identity=with_answer(PVE03, OTHER, STOPPED.identity)),
+    "RUNS": HEALTHY,
+    "MASKED": replace(STOPPED, unit=with_answer(PVE03, CorosyncUnit("masked", "inactive"), STOPPED.unit)),
+    "BROKEN": replace(STOPPED, tried=with_answer(PVE03, BROKEN, STOPPED.tried)),
+    "FLAWED": flawed(STOPPED, PVE03),
+    "NO_CONF": replace(STOPPED, identity=with_answer(PVE03, Identity("pve03"), STOPPED.identity)),
+    "OTHER_FILE": replace(
+        STOPPED, local=with_answer(PVE03, LocalConf(f"# mine\n{STOPPED.local.by_node[PVE01].text}"), STOPPED.local)
+    ),
+    "CHANGING": replace(STOPPED, change=with_answer(PVE02, LOCKED, STOPPED.change)),
+    "OTHER_LOADED": loaded(STOPPED, PVE02, version=2),
+    "APART": loaded(STOPPED, PVE02, transport="udpu"),
+    "OTHER_SOCKET": listening(STOPPED, PVE02, 0, 5600),
+    "NOT_KNOWN": replace(STOPPED, tried=without_answer(PVE03, STOPPED.tried)),
+}
+
+
+@pytest.mark.parametrize("name", RESTARTS)
+def test_a_restart_is_refused(name: str) -> None:
+    assert constants(service_restart)[name].code in blocking(service_restart.check(ALL, RESTARTS[name]))
+
+
+@pytest.mark.parametrize("name", STOPS)
+def test_a_stop_is_refused(name: str) -> None:
+    assert blocking(stop.check(THIRD, STOPS[name])) == {constants(stop)[name].code}
+
+
+@pytest.mark.parametrize("name", STARTS)
+def test_a_start_is_refused(name: str) -> None:
+    assert constants(service_start)[name].code in blocking(service_start.check(THIRD, STARTS[name]))
+
+
+@pytest.mark.parametrize(
+    "check",
+    [
+        lambda one: service_restart.check(RestartArgs(node=one), HEALTHY),
+        lambda one: stop.check(Args(node=one), HEALTHY),
+    ],
+)
+def test_a_node_that_the_cluster_does_not_have_is_all_that_is_said(check: Callable[[NodeName], list[Finding]]) -> None:
+    assert blocking(check(NodeName("pve09"))) == {stop.NO_SUCH_NODE.code}
+
+
+def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> None:
+    line = "consensus: 3700"
+    start, restart = (
+        service_start.check(THIRD, flawed(STOPPED, PVE03, line)),
+        service_restart.check(ALL, flawed(HEALTHY, PVE01, line)),
+    )
+    for found in (start, restart):
+        assert service_start.FLAWED.code not in blocking(found)
+        assert CONSENSUS.code in [one.code for one in found if one.level is Severity.WARNING]
+
+
+def test_another_clusters_file_is_refused_by_its_name() -> None:
+    conf = STOPPED.identity.by_node[PVE03].conf
+    assert conf is not None
+    other = replace(
+        STOPPED, identity=with_answer(PVE03, Identity("pve03", replace(conf, name="other")), STOPPED.identity)
+    )
+    assert blocking(service_start.check(THIRD, other)) == {service_start.OTHER_CLUSTER.code}
+
+
+def test_the_margin_is_told_with_its_numbers() -> None:
+    told = [found.text.render("en") for found in service_restart.check(ALL, HEALTHY)]
+    assert "3 votes are present, 2 needed; while a node restarts, 2 are left at least" in told
+    (refused,) = [f for f in stop.check(THIRD, powered_off("pve02")) if f.blocks]
+    assert refused.text.render("en").startswith("Without pve03 the others lose the quorum: 1 vote would be left, and 2")
+
+
+def test_of_two_nodes_none_may_restart_and_it_is_said_what_to_do_by_hand() -> None:
+    found = [one for one in service_restart.check(ALL, with_expected_votes(5)) if one.blocks]
+    assert len(found) == 3
+    assert all(one.fix and "systemctl restart corosync" in one.fix.render("en") for one in found)
+
+
+@pytest.mark.parametrize("disarmed", ["", "disarmed"])
+def test_services_of_ha_forbid_a_stop_also_while_it_is_disarmed(disarmed: str) -> None:
+    seen = facts(ha=PerNode(dict.fromkeys(HEALTHY.ha.by_node, replace(ARMED, disarm=disarmed)), {}))
+    assert blocking(stop.check(THIRD, seen)) == {stop.SERVICES.code}
+    assert not blocking(stop.check(Args(node=PVE02), seen))
+
+
+def test_services_that_no_watchdog_guards_forbid_no_stop() -> None:
+    resting = Ha({"vm:100": ("pve03", "ignored"), "vm:101": ("pve03", "stopped")})
+    assert not blocking(stop.check(THIRD, facts(ha=PerNode(dict.fromkeys(HEALTHY.ha.by_node, resting), {}))))
+
+
+@pytest.mark.parametrize("asked", ["loaded", "sockets"])
+def test_what_a_node_runs_with_is_not_guessed(asked: str) -> None:
+    seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
+    assert blocking(service_restart.check(ALL, seen)) == {service_restart.NOT_KNOWN.code}
+
+
+@pytest.mark.parametrize("asked", ["shared", "local", "conf", "change"])
+def test_a_node_that_does_not_say_which_file_it_has_or_who_is_at_it_is_not_restarted(asked: str) -> None:
+    seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
+    assert blocking(service_restart.check(RestartArgs(node=PVE02), seen)) == {service_restart.NOT_KNOWN.code}
+    assert not blocking(service_restart.check(RestartArgs(node=PVE01), seen)), "it is another's answer"
+
+
+def test_where_nobody_says_who_is_at_the_file_corosync_is_neither_stopped_nor_started() -> None:
+    assert blocking(stop.check(THIRD, facts(change=without_answer(PVE03, HEALTHY.change)))) == {stop.NOT_KNOWN.code}
+    stopped = replace(STOPPED, change=without_answer(PVE03, STOPPED.change))
+    assert blocking(service_start.check(THIRD, stopped)) == {service_start.NOT_KNOWN.code}
+
+
+@pytest.mark.parametrize("asked", ["quorum", "local"])
+def test_a_start_wants_to_know_with_which_file_the_others_run(asked: str) -> None:
+    """One that answers and does not say: a node with an older file can hang /etc/pve on all."""
+    stopped = replace(STOPPED, **{asked: without_answer(PVE02, getattr(STOPPED, asked))})
+    assert blocking(service_start.check(THIRD, stopped)) == {service_start.NOT_KNOWN.code}
+
+
+def test_of_a_node_that_is_stopped_nothing_is_said_that_it_ran_with() -> None:
+    assert not blocking(service_start.check(THIRD, loaded(STOPPED, PVE03, cluster_name="other")))
+
+
+def test_the_restart_of_one_node_looks_at_what_the_others_run_with() -> None:
+    for seen in (
+        loaded(HEALTHY, PVE03, secauth="off"),
+        listening(HEALTHY, PVE03, 0, 5400),
+        loaded(HEALTHY, PVE03, version=4),
+    ):
+        assert blocking(service_restart.check(RestartArgs(node=PVE01), seen))
+
+
+def test_a_key_that_only_says_the_default_parts_nobody() -> None:
+    seen = loaded(
+        HEALTHY, PVE02, transport="knet", crypto_cipher="aes256", crypto_hash="sha256", crypto_model="nss", version=None
+    )
+    assert not blocking(service_restart.check(ALL, seen))
+
+
+def test_what_a_restart_brings_into_force_is_told() -> None:
+    found = service_restart.check(ALL, loaded(HEALTHY, PVE02, netmtu="1400"))
+    assert not blocking(found)
+    told = [one.text.render("en") for one in found]
+    assert "With the start totem.netmtu comes into force as the file says it: 1400 → (none)" in told
+
+
+def test_a_node_that_does_not_answer_says_not_with_what_it_runs_and_another_may_restart() -> None:
+    mute = replace(
+        NO_HOST, loaded=without_answer(PVE03, HEALTHY.loaded), sockets=without_answer(PVE03, HEALTHY.sockets)
+    )
+    found = service_restart.check(RestartArgs(node=PVE01), mute)
+    assert not blocking(found)
+    assert "With what pve03 runs is not known: it does not answer" in [one.text.render("en") for one in found]

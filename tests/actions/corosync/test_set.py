@@ -1,0 +1,296 @@
+"""corosync set: everything that forbids it, what people are told, and what is said of how it ended."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from types import ModuleType
+from typing import Any
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from bot.actions import load_actions
+from bot.actions.corosync import conf_change
+from bot.actions.corosync.conf_change import ConfChangeArgs, SetArgs, check, describe_undo, plan, preconditions
+from bot.cluster.changes import conf_refusals
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.changes.conf_outcome import OTHER_FILE, ROLLED_BACK, UNCHANGED, UNVERIFIED
+from bot.cluster.changes.conf_update import ConfUpdateFacts
+from bot.cluster.conf.edit import KeyValue, edit_text
+from bot.cluster.conf.files import SharedConf
+from bot.cluster.conf.model import digest
+from bot.cluster.conf.packed import Digest, PackedConf
+from bot.cluster.conf.parser import parse, render, with_version_bumped
+from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
+from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.commands.parser import parse as parse_line
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import Power
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+
+LINE = "corosync set totem.token=5000"
+PVE02, PVE03 = NodeName("pve02"), NodeName("pve03")
+TOKEN = SetArgs((KeyValue("totem.token=5000"),))
+
+
+def facts(line: str = LINE, **other: Any) -> ConfUpdateFacts:
+    found: ConfUpdateFacts = gather_facts(line)
+    return replace(found, **other)
+
+
+def on(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
+    return PerNode({**others.by_node, node: answer}, {})
+
+
+def refused(seen: ConfUpdateFacts, *words: str) -> list[str]:
+    return blocking(check(SetArgs(tuple(map(KeyValue, words))) if words else TOKEN, seen))
+
+
+def blocking(found: list[Finding]) -> list[str]:
+    return [finding.code for finding in found if finding.blocks]
+
+
+def constants(module: ModuleType) -> dict[str, Text]:
+    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+
+
+def gone() -> ConfUpdateFacts:
+    nodes = HealthyNodes()
+    nodes.cluster.power("pve03", Power.OFF)
+    found: ConfUpdateFacts = gather_facts(LINE, nodes)
+    return found
+
+
+def without_quorum() -> ConfUpdateFacts:
+    nodes = HealthyNodes()
+    nodes.cluster.power("pve02", Power.OFF)
+    nodes.cluster.power("pve03", Power.OFF)
+    found: ConfUpdateFacts = gather_facts(LINE, nodes)
+    return found
+
+
+def unlisted() -> ConfUpdateFacts:
+    nodes = HealthyNodes(names=tuple(map(NodeName, THREE.nodes[:2])))
+    found: ConfUpdateFacts = gather_facts(LINE, nodes)
+    return found
+
+
+NOW = facts()
+OTHERS = SharedConf(NOW.text.replace("link_mode: passive", "link_mode: active"))
+EDITED = PackedConf.pack(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  token: 5000\n"))
+UNCLOSED = PackedConf.pack(NOW.text.rstrip().removesuffix("}"))
+SINCE, OTHER_DIGEST = Digest(digest(NOW.text)), Digest("0" * 40)
+CASES: dict[str, list[str]] = {
+    "NO_CLUSTER": refused(facts(shared=PerNode({}, {}))),
+    "SILENT": refused(
+        facts(quorum=PerNode({n: q for n, q in NOW.quorum.by_node.items() if n != PVE03}, {PVE03: verbatim("no")}))
+    ),
+    "NOT_CONFIGURED": refused(unlisted()),
+    "NOT_ALL_THERE": refused(gone()),
+    "NO_QUORUM": refused(without_quorum()),
+    "COPIES_DIFFER": refused(facts(shared=on(PVE03, OTHERS, NOW.shared))),
+    "OTHER_LOADED": refused(facts(loaded=on(PVE02, LoadedTotem(2), NOW.loaded))),
+    "CHANGING": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
+    "MIXED_COROSYNC": refused(facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))),
+    "FLAWED": refused(NOW, "totem.token=20"),
+    "REJECTED": refused(facts(candidate=on(PVE02, Candidate("it is broken"), NOW.candidate))),
+    "NOT_TRIED": refused(facts(candidate=PerNode({}, {PVE02: verbatim("no route")}))),
+    "NOTHING_CHANGES": refused(NOW, "totem.link_mode=passive"),
+    "NO_SECTION": refused(NOW, "nowhere.token=5"),
+    "NO_VERSION": refused(facts(shared=PerNode({PVE02: SharedConf("totem {\n  token: 1\n}\n")}, {}))),
+    "FOR_GOOD": refused(NOW, "totem.transport=udpu"),
+    "NOT_HERE": refused(NOW, "quorum.provider=x"),
+    "NEEDS_RESTART": refused(NOW, "totem.netmtu=1400"),
+    "STALE": blocking(check(conf_change.ReplaceArgs(EDITED, since=OTHER_DIGEST), NOW)),
+    "HAS_KEY": refused(NOW, "totem.key=deadbeef"),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
+    assert constants(conf_change)[name].code in CASES[name]
+
+
+def test_no_refusal_is_without_a_situation() -> None:
+    assert CASES.keys() == constants(conf_change).keys()
+    assert constants(conf_refusals).keys() <= CASES.keys()
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("nodeid: 2", "nodeid: two"),
+        ("linknumber: 1", "linknumber: one"),
+        ("linknumber: 1", "linknumber: 1\n    mcastport: many"),
+    ],
+)
+def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old: str, new: str) -> None:
+    broken = SharedConf(NOW.text.replace(old, new))
+    assert broken.text != NOW.text
+    assert refused(facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [conf_change.INVALID.code]
+
+
+@pytest.mark.parametrize(
+    ("args", "own"),
+    [
+        (SetArgs((KeyValue("nowhere.token=5"),)), [conf_change.NO_SECTION]),
+        (SetArgs((KeyValue("totem.key=deadbeef"),)), [conf_change.HAS_KEY]),
+        (conf_change.ReplaceArgs(UNCLOSED, since=OTHER_DIGEST), [conf_change.STALE, conf_change.INVALID]),
+    ],
+)
+def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: ConfChangeArgs, own: list[Text]) -> None:
+    held = facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))
+    assert blocking(check(args, held)) == [text.code for text in (*own, conf_change.LOCKED)]
+
+
+def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
+    [found] = check(conf_change.ReplaceArgs(UNCLOSED, since=SINCE), NOW)
+    assert found.text.render("en").startswith("The new file would be broken: unreadable, line ")
+    assert "totem" in found.text.render("fr")
+
+
+def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said() -> None:
+    found = check(TOKEN, NOW)
+    assert [finding for finding in found if finding.blocks] == []
+    told = "\n".join(finding.text.render("en") for finding in found)
+    assert "+  token: 5000" in told
+    assert "-  config_version: 3\n+  config_version: 4" in told
+    assert "token 3125 → 5125 ms, consensus 3750 → 6150 ms" in told
+    assert "It is loaded twice" in told
+
+
+@pytest.mark.parametrize("word", ["totem.link_mode=active", "totem.netmtu=1400", "totem.ip_version=ipv6"])
+def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) -> None:
+    found = check(SetArgs((KeyValue(word),), at_restart=True), NOW)
+    assert blocking(found) == []
+    assert any("takes effect at the next restart of corosync" in finding.text.render("en") for finding in found)
+    assert refused(NOW, word) == [conf_change.NEEDS_RESTART.code]
+
+
+@pytest.mark.parametrize(
+    "word", ["totem.cluster_name=b", "totem.version=3", "totem.transport=udpu", "totem.secauth=off"]
+)
+def test_what_parts_the_nodes_is_refused_whatever_they_say(word: str) -> None:
+    found = check(SetArgs((KeyValue(word),), at_restart=True), NOW)
+    assert conf_change.FOR_GOOD.code in blocking(found)
+
+
+@pytest.mark.parametrize("key", ["join=60", "max_messages=20", "token_retransmits_before_loss_const=10"])
+def test_what_old_examples_have_is_told_to_be_needless(key: str) -> None:
+    """Row 30: nobody needs it."""
+    assert [
+        finding for finding in check(SetArgs((KeyValue(f"totem.{key}"),)), NOW) if finding.level is Severity.WARNING
+    ]
+
+
+def test_a_consensus_below_what_the_effective_token_needs_is_refused() -> None:
+    """Rows 29 and 30: token 5000 with consensus 6000, as notes have it, on three nodes and their coefficient."""
+    assert conf_change.INVALID.code in refused(NOW, "totem.token=5000", "totem.consensus=6000")
+
+
+def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
+    once = edit_text(NOW.text, (KeyValue("totem.token=4000"), KeyValue("logging.debug=off")))
+    text = PerNode({node: SharedConf(once) for node in NOW.shared.by_node}, {})
+    seen, args = facts(shared=text), SetArgs((KeyValue("totem.token=5000"), KeyValue("logging.debug=on")))
+    told_ = describe_undo(args, seen).render("en")
+    assert told_.startswith("/pve-cluster corosync set totem.token=4000 logging.debug=off; ")
+    typed = parse_line(told_.partition("; ")[0].removeprefix("/pve-cluster "), load_actions()).args
+    there, back = args.candidate(once), typed.candidate(args.candidate(once))
+    assert back == render(with_version_bumped(with_version_bumped(parse(once)))) != there
+
+
+def test_what_was_not_there_before_is_taken_out_again_in_the_form() -> None:
+    assert describe_undo(TOKEN, NOW).render("en").startswith("/pve-cluster corosync edit, ")
+
+
+def test_what_the_form_sends_goes_the_same_way_under_the_next_version() -> None:
+    args = conf_change.ReplaceArgs(EDITED, since=SINCE)
+    assert blocking(check(args, NOW)) == []
+    (step,) = plan(args, NOW)
+    assert step.argv[4] == EDITED.text.replace("config_version: 3", "config_version: 4")
+    assert step.argv[5] == NOW.text.replace("config_version: 3", "config_version: 5")
+
+
+def test_one_step_carries_the_whole_file_and_rests_on_its_digest() -> None:
+    (step,) = plan(TOKEN, NOW)
+    assert step.argv[4] == edit_text(NOW.text, TOKEN.settings)
+    assert step.argv[7:9] == ("4", "3")
+    assert parse(step.argv[5]).last("totem", "config_version").value == "5"  # type: ignore[union-attr]  # it has one
+    assert preconditions(TOKEN, NOW)["config_version"] == 3
+
+
+def after(line: str = LINE, *, nodes: HealthyNodes | None = None) -> ConfUpdateFacts:
+    """As it is when the step has run."""
+    live = nodes or HealthyNodes()
+    (step,) = plan(TOKEN, gather_facts(LINE, live))
+    live.cluster._run_stage(step.on, live.cluster._units[step.on].act(step.argv, "").stages[0])
+    found: ConfUpdateFacts = gather_facts(line, live)
+    return found
+
+
+def test_the_report_is_good_when_every_node_runs_the_new_version() -> None:
+    report = conf_change.report(TOKEN, NOW, after())
+    assert report.level is Severity.GOOD
+    assert report.data["loaded"] == {"pve01": 4, "pve02": 4, "pve03": 4}
+
+
+def test_a_file_that_is_not_the_wanted_one_or_not_in_force_is_not_good() -> None:
+    done = after()
+    late = replace(done, loaded=on(PVE02, LoadedTotem(3), done.loaded))
+    assert conf_change.report(TOKEN, NOW, late).level is Severity.WARNING
+    assert conf_change.report(TOKEN, NOW, NOW).level is Severity.BAD
+    assert conf_change.report(TOKEN, NOW, without_quorum()).level is Severity.BAD
+    assert conf_change.report(TOKEN, NOW, facts(quorum=PerNode({}, {}))).level is Severity.UNKNOWN
+
+
+def test_what_is_left_says_which_file_is_in_its_place() -> None:
+    went_back = facts(
+        shared=PerNode(
+            {n: SharedConf(NOW.text.replace("config_version: 3", "config_version: 5")) for n in NOW.shared.by_node}, {}
+        )
+    )
+    bumped = NOW.text.replace("config_version: 3", "config_version: 4")
+    nobodys = facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, SharedConf(bumped)), {}))
+    somebodys = facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, OTHERS), {}))
+    said = [
+        conf_change.failure_report(TOKEN, NOW, seen, 0).headline.en
+        for seen in (replace(NOW), went_back, somebodys, nobodys, after())
+    ]
+    assert said == [text.en for text in (UNCHANGED, ROLLED_BACK, OTHER_FILE, OTHER_FILE, UNVERIFIED)]
+    assert conf_change.failure_report(TOKEN, NOW, facts(shared=PerNode({}, {})), 0).level is Severity.UNKNOWN
+
+
+def test_timers_of_another_token_are_told_whether_it_held_or_not() -> None:
+    late = RunningConfig({"token": 3125, "interface.0.knet_ping_timeout": 5000})
+    done = after()
+    for report, level in (
+        (conf_change.report(TOKEN, NOW, replace(done, running=on(PVE02, late, done.running))), Severity.WARNING),
+        (conf_change.failure_report(TOKEN, NOW, facts(running=on(PVE02, late, NOW.running)), 0), Severity.WARNING),
+    ):
+        assert report.level is level
+        [found] = [one for one in report.findings if one.code == conf_change.LATE_TIMERS.code]
+        assert (found.text.values["node"], found.fix) == ("pve02", conf_change.RELOAD)
+
+
+@settings(deadline=None)
+@given(st.text(max_size=40))
+def test_any_word_is_refused_or_arrives_as_it_was_typed(word: str) -> None:
+    with suppress(UserError):
+        setting = KeyValue(f"totem.{word}")
+        found = parse(edit_text(NOW.text, (setting,))).last(*setting.path)
+        assert found is not None
+        assert found.value == setting.value
+
+
+@pytest.mark.parametrize("asked", ["quorum", "shared", "local", "loaded", "change", "corosync"])
+def test_what_a_node_does_not_say_of_its_file_or_its_corosync_is_not_taken_for_alike(asked: str) -> None:
+    seen = facts()
+    said = getattr(seen, asked)
+    known = {node: one for node, one in said.by_node.items() if node != PVE02}
+    partly = replace(seen, **{asked: PerNode(known, {PVE02: verbatim("no route")})})
+    assert [one.code for one in check(TOKEN, partly) if one.blocks] == [conf_refusals.NODE_UNREACHABLE.code]

@@ -1,0 +1,94 @@
+"""corosync set: HA is disarmed around it, or approvers answer for it."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bot.actions.corosync import conf_change
+from bot.actions.corosync.conf_change import attestation, check, plan
+from bot.cluster.changes.conf_outcome import NOT_APPLIED, UNVERIFIED
+from bot.cluster.changes.conf_update import ConfUpdateFacts
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.core.action import PerNode, Severity
+from bot.core.i18n import verbatim
+from tests.actions.corosync.test_set import NOW, PVE02, TOKEN, after, facts
+
+ARMED = {"vm:100": ("pve01", "started")}
+
+
+def with_ha(ha: Ha, *versions: str) -> ConfUpdateFacts:
+    """*versions*: of pve-ha-manager, one a node."""
+    packages = {
+        node: HaPackage(version, tuple(map(int, version.split("."))))  # type: ignore[arg-type]  # three numbers
+        for node, version in zip(NOW.ha.by_node, versions, strict=True)
+    }
+    return facts(ha=PerNode(dict.fromkeys(NOW.ha.by_node, ha), {}), ha_package=PerNode(packages, {}))
+
+
+def test_ha_that_is_armed_is_disarmed_around_it_where_every_node_can() -> None:
+    able = with_ha(Ha(ARMED), "5.1.3", "5.2.0", "6.0.0")
+    assert plan(TOKEN, able)[0].argv[9] == "freeze"
+    assert attestation(TOKEN, able) is None
+    assert any("it is disarmed before the file changes" in found.text.render("en") for found in check(TOKEN, able))
+
+
+def test_a_watchdog_that_ha_holds_without_services_is_disarmed_too() -> None:
+    """As for ten minutes after the last service has gone."""
+    held = Lrms({"pve01": Lrm("active", "active", at_s=1_000)}, asked_at_s=1_005)
+    seen = replace(with_ha(Ha(), "5.2.0", "5.2.0", "5.2.0"), lrm=PerNode({PVE02: held}, {}))
+    assert plan(TOKEN, seen)[0].argv[9] == "freeze"
+
+
+def test_ha_that_cannot_be_disarmed_is_a_risk_that_approvers_answer_for() -> None:
+    unable = with_ha(Ha(ARMED), "5.1.3", "5.1.2", "6.0.0")
+    assert plan(TOKEN, unable)[0].argv[9] == "-"
+    asked = attestation(TOKEN, unable)
+    assert asked is not None
+    assert "HA stays armed on pve01" in asked.render("en")
+    assert any(
+        found.level is Severity.WARNING and "HA is armed" in found.text.render("en") for found in check(TOKEN, unable)
+    )
+
+
+def test_ha_that_somebody_else_is_disarming_is_theirs_to_arm() -> None:
+    begun = with_ha(Ha(ARMED, disarm="disarming"), "5.2.0", "5.2.0", "5.2.0")
+    assert plan(TOKEN, begun)[0].argv[9] == "-"
+    assert attestation(TOKEN, begun) is not None
+
+
+def test_ha_of_which_nobody_knows_is_a_warning_that_approvers_answer_for() -> None:
+    mute = facts(ha=PerNode({}, {PVE02: verbatim("no")}))
+    assert any("No node says whether HA is armed" in found.text.render("en") for found in check(TOKEN, mute))
+    asked = attestation(TOKEN, mute)
+    assert asked is not None
+    assert "Nobody says whether HA is armed" in asked.render("en")
+
+
+@pytest.mark.parametrize("ha", [Ha(), Ha(ARMED, disarm="disarmed"), Ha({"vm:100": ("pve01", "ignored")})])
+def test_ha_that_resets_nobody_is_left_as_it_is(ha: Ha) -> None:
+    seen = with_ha(ha, "5.2.0", "5.2.0", "5.2.0")
+    assert (plan(TOKEN, seen)[0].argv[9], attestation(TOKEN, seen)) == ("-", None)
+
+
+def test_ha_that_nobody_armed_again_is_told() -> None:
+    done = after()
+    still = replace(done, ha=PerNode(dict.fromkeys(done.ha.by_node, Ha(ARMED, disarm="disarmed")), {}))
+    for report in (conf_change.report(TOKEN, NOW, still), conf_change.failure_report(TOKEN, NOW, still, 0)):
+        assert any("HA is disarmed now" in found.text.render("en") for found in report.findings)
+    assert conf_change.report(TOKEN, NOW, still).level is Severity.WARNING
+    assert conf_change.report(TOKEN, replace(still), still).level is Severity.GOOD, "it was so before"
+
+
+def test_when_the_look_before_was_lost_nothing_is_claimed_of_it() -> None:
+    """Whoever takes over a run has only what is seen now, and gives it as both."""
+    assert conf_change.failure_report(TOKEN, NOW, NOW, 0).headline.en == NOT_APPLIED.en
+    done = after()
+    assert conf_change.failure_report(TOKEN, done, done, 0).headline.en == UNVERIFIED.en
+    disarmed = replace(NOW, ha=PerNode(dict.fromkeys(NOW.ha.by_node, Ha(ARMED, disarm="disarmed")), {}))
+    assert any(
+        "HA is disarmed now" in found.text.render("en")
+        for found in conf_change.failure_report(TOKEN, disarmed, disarmed, 0).findings
+    )

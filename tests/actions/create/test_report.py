@@ -1,0 +1,156 @@
+"""/pve-cluster create NAME: what is told afterwards, and what is left where it failed."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from bot.actions.create import plan
+from bot.cluster.changes.create.report import failure_report
+from bot.core.action import CommandResult, Report, Severity
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from tests.actions.create import helpers
+from tests.actions.create.helpers import LINE, Answers, args, gather_facts
+
+NEW = NodeName("pve01")
+
+
+# What is told afterwards
+
+
+def reported(more: Answers) -> Report:
+    return plan.report(args(), gather_facts(), gather_facts(more))
+
+
+def test_it_is_there_when_it_has_quorum_writes_and_the_links() -> None:
+    report = reported(helpers.created())
+    assert report.level is Severity.GOOD
+    assert report.data == {"created": True, "cluster": "pve-prod"}
+    assert report.next[0].render("en") == "/pve-cluster join 10.0.0.11 --node …"
+
+
+def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
+    """pvecm writes it as it was typed, corosync shows it as the library does."""
+    typed = args("create pve-prod --node pve01 --link0 FD00::0:11 --link1 address=10.0.2.11,priority=2")
+    seen = gather_facts(
+        {**helpers.created("pve-prod", "FD00::0:11", "10.0.2.11"), ("pve01", helpers.QUORUM): helpers.ring("fd00::11")}
+    )
+    assert plan.report(typed, gather_facts(), seen).level is Severity.GOOD
+
+
+@pytest.mark.parametrize(
+    ("more", "what"),
+    [
+        ({}, "Nothing is left on pve01, it stands alone as before"),
+        (helpers.created("other"), "pve01 is in the cluster other, which this request did not make"),
+        (
+            {**helpers.created(), ("pve01", helpers.MEMBERS): json.dumps({"nodename": "pve01", "version": 0})},
+            "Half a cluster is left: pve01 has the corosync.conf of pve-prod, but its /etc/pve does not go by it",
+        ),
+        (
+            {**helpers.created(), ("pve01", helpers.MEMBERS): helpers.members("pve01", "pve-prod", quorate=False)},
+            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+        ),
+        (
+            {**helpers.created(), ("pve01", helpers.QUORUM): helpers.ring("10.0.1.11", quorate=False)},
+            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+        ),
+        (
+            helpers.created("pve-prod", "10.0.9.9", "10.0.2.11"),
+            "Half a cluster is left: The cluster pve-prod has not the links that were wanted: 10.0.9.9, 10.0.2.11",
+        ),
+        (
+            {**helpers.created(), ("pve01", helpers.QUORUM): helpers.ring("10.0.9.9")},
+            "Half a cluster is left: The cluster pve-prod has not the links that were wanted: 10.0.1.11, 10.0.2.11",
+        ),
+        (
+            {**helpers.created(), ("pve01", helpers.WRITABLE): ""},
+            "Half a cluster is left: The cluster pve-prod has quorum, but /etc/pve of pve01 takes no writes",
+        ),
+    ],
+)
+def test_it_is_not_there_before_all_of_that_is_seen(more: Answers, what: str) -> None:
+    """A foreign address ends with exit code 0, the marker and quorum all the same (seen)."""
+    report = reported(more)
+    assert report.level is Severity.BAD
+    assert report.headline.render("en").startswith(what)
+    assert report.data["created"] is False
+
+
+def test_no_answer_is_not_a_failure() -> None:
+    assert reported({("pve01", "*"): verbatim("timed out")}).level is Severity.UNKNOWN
+
+
+# What is left where it failed
+
+
+def left_with(more: Answers, line: str = LINE) -> Report:
+    return failure_report(args(line), gather_facts(), gather_facts(more), 0)
+
+
+def shown(report: Report) -> list[str]:
+    return [*(str(one.lines) for one in report.code), *(one.render("en") for one in report.next)]
+
+
+HALF: Answers = {
+    **helpers.created(),
+    ("pve01", helpers.QUORUM): CommandResult(NEW, 1, "", "Cannot initialize CMAP service\n"),
+}
+
+
+@pytest.mark.parametrize(
+    ("more", "headline", "next_"),
+    [
+        ({}, "Nothing is left on pve01", [f"/pve-cluster {LINE}"]),
+        (
+            {("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY)},
+            "pve01 has a key of corosync's, and no cluster",
+            [f"mv {helpers.KEY} {helpers.KEY}.old", f"/pve-cluster {LINE}"],
+        ),
+        (
+            helpers.created("old"),
+            "pve01 is in the cluster old, which this request did not make",
+            ["/pve-cluster status"],
+        ),
+        (
+            HALF,
+            "Half a cluster is left: pve01 is in the cluster pve-prod, but has no quorum",
+            ["/pve-cluster reset pve01", f"/pve-cluster {LINE}"],
+        ),
+        (
+            {
+                **helpers.created(),
+                ("pve01", helpers.MEMBERS): CommandResult(
+                    NEW, 1, "", "cat: /etc/pve/.members: No such file or directory"
+                ),
+                ("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY, helpers.CONF),
+            },
+            f"/etc/pve is not mounted on pve01; there is: {helpers.KEY}, {helpers.CONF}",
+            ["systemctl start pve-cluster", "/pve-cluster status"],
+        ),
+        (
+            helpers.created(),
+            "The step did not end as it should, but the cluster pve-prod is there",
+            ["/pve-cluster status"],
+        ),
+    ],
+)
+def test_each_half_finished_state_is_named_with_the_next_safe_command(
+    more: Answers, headline: str, next_: list[str]
+) -> None:
+    report = left_with(more)
+    assert report.headline.render("en").startswith(headline)
+    assert report.level in {Severity.BAD, Severity.WARNING}
+    assert shown(report) == next_
+
+
+def test_of_a_node_that_says_nothing_nothing_is_guessed() -> None:
+    assert left_with({("pve01", "*"): verbatim("timed out")}).level is Severity.UNKNOWN
+
+
+def test_what_is_to_be_asked_again_is_what_was_asked() -> None:
+    line = "create p --node pve01 --link0 10.0.1.11,priority=3 --votes 2 --nodeid 4"
+    assert shown(left_with({}, line)) == [f"/pve-cluster {line}"]
+    assert args(shown(left_with({}, line))[0]) == args(line)

@@ -1,0 +1,95 @@
+"""Links over bonds: which are told, where, and that nobody is asked who has none. Put together by hand, as `ip` and the kernel write."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from bot.cluster.health.evidence import without_evidence
+from bot.core.action import Finding, Severity
+from bot.demo.cluster.model.defects import NONE
+from tests.actions.diagnose.helpers import en, run_diagnosis
+from tests.support.healthy_cluster import THREE
+
+BRIDGE, CARD = "vmbr0", "ens20"  # of link 0, and of link 1
+
+
+def interface(name: str, ip: str = "", **more: str) -> dict[str, Any]:
+    info = [{"family": "inet", "local": ip, "prefixlen": 24, "scope": "global"}] if ip else []
+    return {"ifname": name, "mtu": 1500, "operstate": "UP", "addr_info": info, **more}
+
+
+def interfaces(node: str) -> str:
+    """The first link on a bridge above a VLAN of a bond, the second on a card of its own."""
+    return json.dumps(
+        [
+            interface("lo", "127.0.0.1"),
+            *(interface(f"ens{18 + number}", master="bond0") for number in (0, 1)),
+            interface("bond0"),
+            interface("bond0.50", link="bond0", master=BRIDGE),
+            interface("tap100i0", master=BRIDGE),
+            interface(BRIDGE, THREE.address(node, 0)),
+            interface(CARD, THREE.address(node, 1)),
+            interface("ens30", master="bond9"),
+            interface("bond9", THREE.management(node)),
+        ]
+    )
+
+
+def told(*modes: str, rate: str = "slow 0") -> list[Finding]:
+    """What is told of the bonds where the first nodes have one in that mode."""
+    said: dict[tuple[str, str], tuple[int, str]] = {}
+    for node, mode in zip(THREE.nodes, modes, strict=False):
+        said |= {(node, "ip -j addr"): (0, interfaces(node))}
+        said[node, ASKED.replace("/mode", "/lacp_rate")] = (0, f"/sys/class/net/bond0/bonding/lacp_rate:{rate}\n")
+        said |= {
+            (node, ASKED): (
+                0,
+                f"/sys/class/net/bond0/bonding/mode:{mode}\n/sys/class/net/bond9/bonding/mode:balance-rr 0\n",
+            )
+        }
+    report = run_diagnosis("diagnose", said=said, blemishes=NONE)
+    assert [one for one in report.findings if one.level is Severity.UNKNOWN] == []
+    return [one for one in report.findings if one.code.startswith("network.bond-")]
+
+
+# Of the interfaces below the links only those that others are part of.
+ASKED = "grep -H . /sys/class/net/bond0/bonding/mode /sys/class/net/vmbr0/bonding/mode"
+
+
+@pytest.mark.parametrize("mode", ["balance-rr 0", "balance-xor 2", "balance-tlb 5", "balance-alb 6"])
+def test_a_bond_that_spreads_its_packets_is_told_once_for_its_link_with_every_node(mode: str) -> None:
+    [found] = told(mode, mode)
+    name = mode.split(maxsplit=1)[0]
+    assert found.level is Severity.WARNING
+    assert "Link 0 goes over a bond that spreads its packets on pve01, pve02:" in en(found.text)
+    assert f"mode: pve01 bond0 {name}, pve02 bond0 {name}" in en(found.text)
+    assert "bond-mode active-backup" in en(found.fix)
+
+
+@pytest.mark.parametrize(("mode", "rate"), [("active-backup 1", "slow 0"), ("802.3ad 4", "fast 1")])
+def test_a_bond_that_is_made_for_it_is_not_told(mode: str, rate: str) -> None:
+    assert told(mode, rate=rate) == []
+
+
+def test_lacp_at_the_default_rate_warns_once():
+    [found] = told("802.3ad 4", "active-backup 1", "802.3ad 4")
+    assert (found.code, found.level) == ("network.bond-lacp-slow", Severity.WARNING)
+    assert without_evidence(found.text).values == {"link": 0, "nodes": "pve01, pve03"}
+
+
+def test_it_is_told_of_the_node_where_it_is_so() -> None:
+    [found] = told("active-backup 1", "balance-rr 0")
+    assert "on pve02:" in en(found.text)
+
+
+def test_a_bond_in_the_way_of_one_node_is_told_in_the_chapter_of_that_node_only() -> None:
+    said = {
+        ("pve02", "ip -j addr"): (0, interfaces("pve02")),
+        ("pve02", ASKED): (0, "/sys/class/net/bond0/bonding/mode:balance-alb 6\n"),
+    }
+    for node, count in (("pve02", 1), ("pve01", 0)):
+        found = run_diagnosis(f"diagnose corosync {node}", said=said, blemishes=NONE).findings
+        assert sum(one.code.startswith("network.bond-") for one in found) == count

@@ -1,0 +1,122 @@
+"""/pve-cluster diagnose corosync on simulated nodes: why corosync or pmxcfs does not run, and what starts it."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.host.resolver import OwnName
+from bot.cluster.host.services import Services
+from bot.core.action import CommandResult
+from bot.core.names import NodeName
+from tests.actions.corosync.test_reads import file
+from tests.actions.diagnose.helpers import STOPPED, en, findings_text, first_finding, run_diagnosis
+from tests.actions.join import helpers
+from tests.support.healthy_cluster import THREE
+
+# Corosync
+
+
+def test_a_stopped_corosync_is_told_with_what_systemd_says_of_it() -> None:
+    for line in ("diagnose", "diagnose corosync pve03"):
+        found = first_finding(run_diagnosis(line, STOPPED))
+        assert "corosync does not run on pve03" in en(found.text)
+        assert "systemd says of corosync loaded, inactive (result success, last exit 0)" in en(found.text)
+        assert "systemctl start corosync" in en(found.fix)
+        assert found.ask == "corosync start --node pve03"
+
+
+def log(*lines: str) -> str:
+    return "".join(
+        json.dumps({"__REALTIME_TIMESTAMP": str(1_795_000_000_000_000 + n), "MESSAGE": line}) + "\n"
+        for n, line in enumerate(lines)
+    )
+
+
+def test_why_it_ended_is_taken_from_the_last_lines_of_its_log() -> None:
+    lines = log(
+        "[TOTEM ] config version (7) is different than my config version (3)! Exiting", "[MAIN  ] exiting with status 8"
+    )
+    found = first_finding(
+        run_diagnosis("diagnose corosync pve03", STOPPED, said={("pve03", "journalctl --unit=corosync"): (0, lines)})
+    )
+    assert "“[TOTEM ] config version (7) is different" in en(found.text)
+    assert "this node has another config_version than the cluster" in en(found.text)
+    assert "corosync show" in en(found.fix)
+
+
+def test_a_broken_file_is_the_reason_before_all_else() -> None:
+    said = {("pve03", "cat /etc/corosync/corosync.conf"): (0, "totem {\n  version: 2\n")}
+    report = run_diagnosis("diagnose corosync pve03", STOPPED, said=said)
+    assert "Correct /etc/corosync/corosync.conf on pve03 first, line" in en(first_finding(report).fix)
+    assert {one.ask for one in report.findings if "corosync.conf on pve03, line" in en(one.text)} == {"corosync lint"}
+
+
+def test_a_flaw_with_which_corosync_runs_does_not_keep_it_from_being_started() -> None:
+    flawed = file().replace("secauth: on", "secauth: on\n  consensus: 3700")
+    found = first_finding(
+        run_diagnosis("diagnose corosync pve03", STOPPED, said={("pve03", "cat /etc/corosync/"): (0, flawed)})
+    )
+    assert found.ask == "corosync start --node pve03"
+
+
+def test_a_flaw_of_the_file_that_all_share_gets_the_button_that_opens_it() -> None:
+    flawed = "totem {\n  version: 2\n  config_version: 1\n"
+    said = {(node, f"cat /etc/{place}"): (0, flawed) for node in THREE.nodes for place in ("pve/corosync", "corosync/")}
+    report = run_diagnosis("diagnose", said=said)
+    asked = {one.ask for one in report.findings if "corosync.conf on pve01, pve02, pve03, line" in en(one.text)}
+    assert asked == {"corosync edit"}
+
+
+def test_a_masked_corosync_is_unmasked() -> None:
+    said = {("pve03", "systemctl show"): (0, SYSTEMD.replace("LoadState=loaded", "LoadState=masked", 1))}
+    found = first_finding(run_diagnosis("diagnose corosync pve03", STOPPED, said=said))
+    assert "systemctl unmask --runtime corosync; systemctl start corosync" in en(found.fix)
+
+
+SYSTEMD = (
+    "Result=exit-code\nExecMainStatus=8\nId=corosync.service\nLoadState=loaded\nActiveState=failed\n\n"
+    "Result=success\nExecMainStatus=0\nId=pve-cluster.service\nLoadState=loaded\nActiveState=active\n"
+)
+
+
+def test_a_file_system_that_does_not_run_says_why() -> None:
+    lines = log(
+        "[main] crit: Unable to resolve node name 'pve02' to a non-loopback IP address - missing entry in '/etc/hosts'?"
+    )
+    gone = (1, "cat: /etc/pve/.members: No such file or directory")
+    said = {("pve02", "cat /etc/pve/.members"): gone, ("pve02", "journalctl --unit=pve-cluster"): (0, lines)}
+    found = first_finding(run_diagnosis("diagnose", said=said))
+    assert "pmxcfs) does not run on pve02" in en(found.text)
+    assert "the node's own name stands for no address but a loopback one" in en(found.text)
+    assert "127.0.1.1" in en(found.fix)
+
+
+def test_of_one_node_only_what_concerns_it_is_told() -> None:
+    report = run_diagnosis("diagnose corosync pve01", STOPPED)
+    assert "pve03" not in en(report.headline)
+    assert "corosync does not run on pve03" not in findings_text(report)
+
+
+def test_a_node_that_is_not_configured_is_said_to_be_so() -> None:
+    assert "has no node “pve09”: it has pve01, pve02, pve03" in en(run_diagnosis("diagnose corosync pve09").headline)
+
+
+# What systemd says of the units
+
+
+def read(kind: type[Services | PmxcfsLog | OwnName], exit_: int, text: str) -> object:
+    return kind.parse(CommandResult(NodeName(helpers.NEW), exit_, text, ""))
+
+
+def test_systemd_names_both_units_or_nothing_is_believed() -> None:
+    found = read(Services, 0, SYSTEMD)
+    assert isinstance(found, Services)
+    corosync = found.by_name["corosync"]
+    assert (corosync.is_running, corosync.failed, corosync.status) == (False, True, 8)
+    assert found.by_name["pve-cluster"].is_running
+    for text in ("", SYSTEMD.split("\n\n", maxsplit=1)[0], SYSTEMD.replace("ExecMainStatus=8", "ExecMainStatus=x")):
+        with pytest.raises(ValueError, match=r"not the two|line 1"):
+            read(Services, 0, text)

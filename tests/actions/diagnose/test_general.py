@@ -1,0 +1,136 @@
+"""What people meet most and forget: HA disarmed, a node in maintenance, the folder of a node that was removed, an old corosync."""
+
+from __future__ import annotations
+
+import json
+from typing import Any
+
+import pytest
+
+from bot.cluster.ha import checks
+from bot.cluster.health.evidence import symptom_codes
+from bot.cluster.quorum.checks import NO_MARGIN
+from bot.core.action import Finding, Report, Severity
+from bot.core.names import NodeName
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.clock import now_us
+from tests.actions.diagnose.helpers import Fault, en, findings_text, first_finding, run_diagnosis, validated_report
+from tests.support.healthy_cluster import HealthyNodes, gather_facts
+
+STATUS = ("cat /etc/pve/ha/manager_status", "find /etc/pve/nodes", "dpkg-query --status corosync")
+SERVICE = {"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {"pve01": "online"}}
+OTHERS_OFF: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value of a table
+FOLDERS = "\n".join(f"/etc/pve/nodes/{name}" for name in ("pve01", "pve02", "pve03"))
+
+
+def told(command: str, answer: str, **also: str) -> Report:
+    said = {(node, command): (0, answer) for node in ("pve01", "pve02", "pve03")}
+    said |= {(node, "cat /etc/pve/ha/manager_status"): (0, also["ha"]) for node in ("pve01",) if "ha" in also}
+    return run_diagnosis("diagnose", blemishes=NONE, said=said)
+
+
+def ha(**more: Any) -> Report:
+    return told(STATUS[0], json.dumps(SERVICE | more))
+
+
+@pytest.mark.parametrize("state", ["disarming", "disarmed"])
+def test_ha_that_is_disarmed_gets_the_button_that_arms_it(state: str) -> None:
+    report = ha(disarm={"state": state, "mode": "freeze"})
+    found = next(one for one in report.findings if one.ask == "ha arm")
+    assert (found.level, en(found.text).startswith(f"HA is {state}: ")) == (Severity.WARNING, True)
+
+
+def test_a_node_that_was_left_in_maintenance_gets_the_button_that_ends_it() -> None:
+    report = ha(node_request={"pve02": {"maintenance": 1}, "pve09": {"maintenance": 1}})
+    assert [one.ask for one in report.findings if "in maintenance" in en(one.text)] == ["maintenance leave pve02"]
+
+
+def test_a_service_that_ha_gave_up_is_the_worst_and_told_how_to_clear() -> None:
+    found = first_finding(ha(service_status={"vm:100": {"node": "pve02", "state": "error"}}))
+    assert (found.level, en(found.text)) == (Severity.BAD, en(checks.IN_ERROR.format(sid="vm:100", node="pve02")))
+    assert "ha-manager set vm:100 --state disabled" in en(found.fix)
+
+
+def lrm_status(*ages_s: int) -> str:
+    """As grep tells of the files of the first nodes, each written so many seconds ago."""
+    now = now_us() // 1_000_000
+    said = [json.dumps({"mode": "active", "state": "active", "timestamp": now - age}) for age in ages_s]
+    return "".join(f"/etc/pve/nodes/pve{n:02}/lrm_status:{text}\n" for n, text in enumerate(said, 1))
+
+
+def mute(lrms: str, *changes: Fault, **manager: Any) -> list[str]:
+    """What is told of HA's part on the first node, which runs a service."""
+    said = {
+        (node, "cat /etc/pve/ha/manager_status"): (0, json.dumps(SERVICE | manager))
+        for node in ("pve01", "pve02", "pve03")
+    }
+    said |= {(node, "cat /etc/pve/ha/resources.cfg"): (0, "vm: 100\n") for node in ("pve01", "pve02", "pve03")}
+    said |= {(node, "grep -r --include=lrm_status"): (0, lrms) for node in ("pve01", "pve02", "pve03")}
+    report = run_diagnosis("diagnose", *changes, blemishes=NONE, said=said)
+    return [en(one.text) for one in report.findings if one.code == checks.LRM_STALE.code]
+
+
+def test_a_node_whose_watchdog_is_armed_and_whose_part_of_ha_no_longer_writes() -> None:
+    [told] = mute(lrm_status(200, 200))
+    assert "HA's part on pve01 has written nothing for over a minute, and its watchdog is armed" in told
+    assert "s ago; HA runs vm:100 there" in told
+    assert "no lrm_status at all" in mute("")[0]
+
+
+def test_a_part_of_ha_that_writes_guards_nothing_or_cannot_write_is_no_fault_of_its_own() -> None:
+    assert mute(lrm_status(5)) == []
+    assert mute(lrm_status(200), service_status={"vm:100": {"node": "pve01", "state": "stopped"}}) == []
+    assert mute(lrm_status(200), OTHERS_OFF) == []
+
+
+def test_the_folder_of_a_removed_node_gets_the_button_that_cleans_it_up() -> None:
+    found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/pve07\n/etc/pve/nodes/pve07/qemu-server\n"))
+    assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
+    assert "/etc/pve/nodes/pve07 is of no node of this cluster" in en(found.text)
+
+
+def test_replication_to_a_removed_node_gets_that_button_also_where_its_folder_is_gone() -> None:
+    jobs = "".join(f"local: {id_}\n\ttarget {target}\n\n" for id_, target in JOBS.items())
+    found = first_finding(told("cat /etc/pve/replication.cfg", jobs))
+    assert (found.level, found.ask) == (Severity.WARNING, "remove pve07 --cleanup")
+    assert "Replication goes to pve07, which is no node of this cluster: 100-0, 102-1." in en(found.text)
+
+
+JOBS = {"100-0": "pve07", "101-0": "pve02", "102-1": "pve07"}
+
+
+def test_what_is_no_name_of_a_node_is_told_and_never_becomes_a_command() -> None:
+    found = first_finding(told(STATUS[1], f"{FOLDERS}\n/etc/pve/nodes/--force x\n"))
+    assert (found.ask, "--force x" in en(found.text)) == ("", True)
+
+
+def test_an_old_corosync_is_told_only_where_ha_is_armed() -> None:
+    old = "Package: corosync\nVersion: 3.1.9-pve1\n"
+    assert "pve01 3.1.9-pve1" in findings_text(told(STATUS[2], old, ha=json.dumps(SERVICE)))
+    assert "3.1.9-pve1" not in findings_text(told(STATUS[2], old))
+
+
+def margin_of(*nodes: str, off: tuple[str, ...] = ()) -> str:
+    """What is told to do about a quorum that survives nothing."""
+    live = HealthyNodes(
+        SimulatedCluster(ClusterState(Layout("two", nodes, has_qdevice=False))), names=tuple(map(NodeName, nodes))
+    )
+    for node in off:
+        live.cluster.power(node, Power.OFF)
+    found = next(
+        one
+        for one in validated_report("diagnose quorum", gather_facts("diagnose quorum", live)).findings
+        if is_margin(one)
+    )
+    return en(found.fix)
+
+
+def is_margin(found: Finding) -> bool:
+    return NO_MARGIN.code in {found.code, *symptom_codes(found)}
+
+
+def test_two_nodes_that_are_both_there_need_another_vote_and_no_repair() -> None:
+    assert "/pve-cluster help qdevice" in margin_of("pve01", "pve02")
+    assert "bring missing ones back" in margin_of("pve01", "pve02", "pve03", off=("pve03",))

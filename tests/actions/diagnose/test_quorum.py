@@ -1,0 +1,155 @@
+"""/pve-cluster diagnose on simulated nodes: a quorum that is lost, and links that do not carry."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.actions import load_actions
+from bot.cluster.quorum.views import SPLIT_BRAIN, STOP_GUESTS
+from bot.commands.suggestions import add_suggestions
+from bot.core.action import Report, Severity
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState, Layout, Power, Service
+from bot.demo.cluster.model.votes import force
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.diagnose.helpers import (
+    STOPPED,
+    TWO_LINKS_OUT,
+    Fault,
+    OverriddenNodes,
+    en,
+    findings_text,
+    first_finding,
+    run_diagnosis,
+    validated_report,
+)
+from tests.support.healthy_cluster import THREE, gather_facts
+
+# Quorum
+
+
+def test_a_minority_is_told_with_its_votes_and_offers_expected_only_once_the_others_are_known_to_be_off() -> None:
+    off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
+    for line in ("diagnose", "diagnose quorum"):
+        found = first_finding(run_diagnosis(line, off, silent=("pve02", "pve03")))
+        assert "No quorum on pve01: 1 of 3 votes, 2 needed" in en(found.text)
+        assert "pve01: 1/3 (pve01)" in en(found.text)
+        assert "find out, at their console, how pve02, pve03 are" in en(found.fix)
+        assert found.ask == "expected 1"
+
+
+def test_where_the_missing_ones_answer_they_are_repaired_and_nobody_forces_the_quorum() -> None:
+    two: Fault = lambda now: STOPPED(now.with_service("pve02", Service.COROSYNC, runs=False))  # noqa: E731 - a value
+    found = first_finding(run_diagnosis("diagnose quorum", two))
+    assert "No quorum on pve01" in en(found.text)
+    assert "pve02, pve03 can be reached: bring their corosync back" in en(found.fix)
+    assert found.ask == ""
+
+
+def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
+    status = '{"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {}}'
+    off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
+    said = {("pve01", "cat /etc/pve/ha/manager_status"): (0, status)}
+    report = run_diagnosis("diagnose quorum", off, silent=("pve02", "pve03"), said=said)
+    assert "HA is armed on pve01: 60 s without quorum" in en(report.headline)
+
+
+def test_a_qdevice_without_a_vote_is_told() -> None:
+    layout = Layout("pve-lab", ("pve01", "pve02"), links=1)
+    report = run_diagnosis(
+        "diagnose quorum", lambda now: now.with_power("qnetd", Power.OFF), layout=layout, silent=("pve03",)
+    )
+    assert "pve01 has no connection to qnetd on 10.0.1.100:5403 (Connect failed)" in findings_text(report)
+
+
+def test_expected_is_offered_when_the_qdevice_host_is_down_too() -> None:
+    layout = Layout("pve-lab", ("pve01", "pve02"), links=1)
+    off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("qnetd", Power.OFF)  # noqa: E731 - a value
+    report = run_diagnosis("diagnose quorum", off, layout=layout, silent=("pve02", "pve03"))
+    assert (first_finding(report).code, first_finding(report).ask) == ("quorum.lost", "expected 1")
+    assert "qdevice.blocks-quorum" in report.data["findings"][0]["symptoms"]
+
+
+TWO = Layout("pve-lab", ("pve01", "pve02"), links=1, has_qdevice=False)
+APART: Fault = lambda now: now.with_link("pve02", 0, up=False)  # noqa: E731 - a value
+ONE_VOTE_EACH: Fault = lambda now: force(force(now, "pve01", 1), "pve02", 1)  # noqa: E731 - likewise
+
+
+def of_two_sides(line: str, *changes: Fault) -> Report:
+    """Both answer, and do not see each other. With the buttons that people get."""
+    report = add_suggestions(run_diagnosis(line, APART, *changes, layout=TWO, silent=("pve03",)), load_actions())
+    assert not [one.ask for one in report.findings if one.ask.startswith("expected")]
+    return report
+
+
+@pytest.mark.parametrize("line", ["diagnose", "diagnose quorum"])
+def test_of_two_sides_that_live_without_quorum_one_is_kept_and_none_is_forced(line: str) -> None:
+    report = of_two_sides(line)
+    assert "No quorum on pve01, pve02: 1 of 2 votes, 2 needed" in en(first_finding(report).text)
+    assert "pve02 can be reached: bring their corosync back" in en(first_finding(report).fix)
+    assert "keep one and power the other off" in en(first_finding(report).fix)
+    assert SPLIT_BRAIN.code not in [one.code for one in report.findings]
+
+
+@pytest.mark.parametrize("line", ["diagnose", "diagnose quorum"])
+def test_of_two_sides_with_quorum_one_is_stopped_and_powered_off(line: str) -> None:
+    split = next(one for one in of_two_sides(line, ONE_VOTE_EACH).findings if one.code == SPLIT_BRAIN.code)
+    assert (split.level, split.fix, split.ask) == (Severity.BAD, STOP_GUESTS, "")
+    assert "stop the guests on the other, then power it off" in en(split.fix)
+
+
+# The links
+
+
+def test_a_link_that_pings_but_carries_no_corosync_is_a_firewall() -> None:
+    """The cables are whole for a ping: simulated nodes answer it over a cut cable only if they are told to."""
+    echo = (
+        "|".join([f"64 bytes: time=0.{n} ms" for n in (1, 2, 3)]) + "|3 packets transmitted, 3 received, 0% packet loss"
+    )
+    addresses = {node: [f"10.0.{link + 1}.1{n}" for link in (0, 1) for n in (1, 2, 3)] for node in THREE.nodes}
+    said = {
+        (node, "bash -c"): (0, "".join(f"ping {ip} 56 0|PING {ip}|{echo}\n" for ip in ips))
+        for node, ips in addresses.items()
+    }
+    report = run_diagnosis("diagnose", TWO_LINKS_OUT, said=said)
+    assert "Link 0: a ping passes between pve03 and pve01, pve02, corosync's UDP 5405 does not" in en(
+        first_finding(report).text
+    )
+    assert "pve01 → 10.0.1.13: 3/3, 0.2 ms" in en(first_finding(report).text)
+    assert "UDP 5406" in findings_text(report)
+    assert "No link connects pve03" not in findings_text(report)
+
+
+def test_a_cable_that_is_out_is_told_with_the_pings_that_did_not_pass() -> None:
+    found = first_finding(run_diagnosis("diagnose", TWO_LINKS_OUT))
+    assert "No link connects pve03 to any other node" in en(found.text)
+    assert "pve01 → 10.0.1.13: 0/3" in en(found.text)
+
+
+SIX = Layout("pve-lab", tuple(f"pve{number:02}" for number in range(1, 7)), has_qdevice=False, version=3)
+
+
+def of_six(*cut: str, passes: bool = False) -> list[str]:
+    """What is told where these ends of link 0 are out; *passes*: pings do, all the same."""
+    nodes = OverriddenNodes(SimulatedCluster(ClusterState(SIX)), names=tuple(map(NodeName, SIX.nodes)))
+    echo = "64 bytes: time=0.2 ms|3 packets transmitted, 3 received, 0% packet loss"
+    for node in cut:
+        nodes.cluster.link(node, 0, up=False)
+    if passes:
+        said = "".join(f"ping 10.0.1.1{id_} 56 0|{echo}\n" for id_ in range(1, 7))
+        nodes.said = dict.fromkeys([(node, "bash -c") for node in SIX.nodes], (0, said))
+    report = validated_report("diagnose", gather_facts("diagnose", nodes))
+    return [en(one.text) for one in report.findings if "Link 0" in en(one.text)]
+
+
+def test_of_many_nodes_one_that_is_cut_off_on_a_link_is_told_once_with_some_of_the_pings() -> None:
+    (one,) = of_six("pve02")
+    assert "Link 0 of pve02 is down to all other nodes" in one
+    assert "pve01 → 10.0.1.12: 0/3, – · pve02 → 10.0.1.11: 0/3, –" in one
+    assert " · 2 more; on both sides" in one
+
+
+def test_a_link_that_a_firewall_blocks_between_many_nodes_is_told_once() -> None:
+    (one,) = of_six(*SIX.nodes, passes=True)
+    assert "between pve01 and pve02, pve03, pve04, pve05, pve06, corosync's UDP 5405 does not" in one
+    assert " · 22 more; on both sides" in one

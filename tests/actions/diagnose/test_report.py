@@ -1,0 +1,133 @@
+"""/pve-cluster diagnose on simulated nodes: the worst first, certificates, and what people meet most."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from bot.actions import load_actions
+from bot.commands.suggestions import add_suggestions
+from bot.core.action import Severity
+from bot.demo.cluster.model.defects import NONE
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.clock import now_us
+from tests.actions.diagnose.helpers import MINOR_FAULTS, STOPPED, en, findings_text, first_finding, run_diagnosis
+from tests.support.healthy_cluster import THREE
+
+# The whole
+
+
+@pytest.mark.parametrize("line", ["diagnose", "diagnose quorum", "diagnose corosync pve02", "diagnose certs"])
+def test_a_healthy_cluster_has_nothing_to_tell(line: str) -> None:
+    report = run_diagnosis(line)
+    assert (report.level, report.findings) == (Severity.GOOD, ())
+    assert en(report.headline) == "Nothing wrong was seen on 3 nodes of 3"
+
+
+def test_nobody_who_answers_is_unknown_and_not_well() -> None:
+    report = run_diagnosis("diagnose", silent=THREE.nodes)
+    assert report.level is Severity.UNKNOWN
+    assert findings_text(report).count("gave no answer: no route") == 3
+
+
+def test_a_silent_node_is_told_and_the_others_are_looked_at() -> None:
+    report = run_diagnosis("diagnose", silent=("pve03",))
+    assert "pve03 is in the ring, but gave the bot no answer: no route" in findings_text(report)
+    assert report.level is Severity.WARNING
+
+
+def test_what_one_fact_does_not_say_is_unknown() -> None:
+    report = run_diagnosis("diagnose", said={("pve02", "systemctl show"): (1, "Failed to connect to bus")})
+    assert first_finding(report).level is Severity.UNKNOWN
+    assert (first_finding(report).code, first_finding(report).text.values["node"]) == ("node.check-failed", "pve02")
+    assert report.data["not_checked"] == ["corosync", "daemons"]
+
+
+def test_the_headline_is_the_first_finding_without_its_evidence() -> None:
+    report = run_diagnosis("diagnose", STOPPED, blemishes=MINOR_FAULTS)
+    assert en(report.headline).startswith("corosync does not run on pve03: it has no quorum")
+    assert "Seen" not in en(report.headline)
+    assert "more findings)" in en(report.headline)
+
+
+def test_the_worst_is_told_first() -> None:
+    order = [Severity.BAD, Severity.WARNING, Severity.UNKNOWN, Severity.NOTE]
+    levels = [order.index(one.level) for one in run_diagnosis("diagnose", STOPPED, blemishes=MINOR_FAULTS).findings]
+    assert levels == sorted(levels)
+    assert len(set(levels)) > 1
+
+
+# Certificates, and what people meet most
+
+
+def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
+    found = first_finding(run_diagnosis("diagnose certs", blemishes=MINOR_FAULTS))
+    assert "pve01: pveproxy-ssl.pem ends in 11 days" in en(found.text)
+    assert found.ask == ""
+
+
+@pytest.mark.parametrize(
+    ("settings", "ask"),
+    [
+        ("acmedomain0: domain=pve01.example.com,plugin=cf\n", "certs acme order --node pve01 --force"),
+        ("#bought, see the wiki\n", ""),
+    ],
+)
+@pytest.mark.parametrize("line", ["diagnose certs", "certs"])
+def test_a_certificate_that_acme_orders_gets_the_button_that_orders_the_next_one(
+    line: str, settings: str, ask: str
+) -> None:
+    said = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
+    told = add_suggestions(run_diagnosis(line, blemishes=MINOR_FAULTS, said=said), load_actions())
+    assert [one.ask for one in told.findings if "pveproxy-ssl.pem ends in" in en(one.text)] == [ask]
+
+
+def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> None:
+    report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (1, "connect: Connection refused")})
+    assert "pve02 shows no certificate on port 8006" in en(first_finding(report).text)
+    assert "connect: Connection refused" in en(first_finding(report).text)
+
+
+def test_a_certificate_that_names_neither_the_node_nor_its_address_gets_the_button_that_signs_another() -> None:
+    found = first_finding(run_diagnosis("diagnose certs", said={("pve02", "hostname -i"): (0, "10.9.9.9")}))
+    assert "pve02: pve-ssl.pem does not name 10.9.9.9" in en(found.text)
+    assert found.ask == "certs renew --node pve02"
+
+
+def test_a_certificate_that_is_not_shown_needs_a_reload() -> None:
+    other = SimulatedCluster(ClusterState(THREE), blemishes=NONE)
+    shown = other.run("pve02", ("timeout", "8", "openssl", "s_client", "-connect", "10.0.0.12:8006")).stdout
+    report = run_diagnosis("diagnose certs", said={("pve02", "timeout 8 openssl"): (0, shown)})
+    assert "pve02 shows another certificate than its files have" in en(first_finding(report).text)
+    assert "reload-or-restart pveproxy" in en(first_finding(report).fix)
+
+
+@pytest.mark.parametrize(("address", "level"), [("127.0.1.1", Severity.BAD), ("127.0.1.1 10.0.0.12", Severity.WARNING)])
+def test_a_name_that_stands_for_a_loopback_address_is_told(address: str, level: Severity) -> None:
+    found = first_finding(run_diagnosis("diagnose", said={("pve02", "hostname -i"): (0, address)}))
+    assert (found.level, "pve02 resolves its own name to 127.0.1.1" in en(found.text)) == (level, True)
+    assert "10.0.0.12 pve02" in en(found.fix)
+
+
+def test_a_clock_that_is_off_is_told_in_seconds() -> None:
+    found = next(one for one in run_diagnosis("diagnose", blemishes=MINOR_FAULTS).findings if "clock" in en(one.text))
+    assert "The clock of pve02 is 3.5 s ahead of the bot's" in en(found.text)
+
+
+def test_ha_on_one_link_is_a_warning() -> None:
+    status = '{"service_status": {"vm:100": {"node": "pve01", "state": "started"}}, "node_status": {}}'
+    layout = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3, links=1)
+    report = run_diagnosis("diagnose", layout=layout, said={("pve01", "cat /etc/pve/ha/manager_status"): (0, status)})
+    assert "HA is armed on pve01 and corosync has one link only" in findings_text(report)
+
+
+def test_a_watchdog_that_is_held_without_services_counts_as_armed() -> None:
+    """As for ten minutes after the last service has gone."""
+    held = json.dumps({"mode": "active", "state": "active", "timestamp": now_us() // 1_000_000})
+    layout = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3, links=1)
+    said = {("pve01", "grep -r --include=lrm_status"): (0, f"/etc/pve/nodes/pve02/lrm_status:{held}")}
+    assert "HA is armed on pve02 and corosync has one link only" in findings_text(
+        run_diagnosis("diagnose", layout=layout, said=said)
+    )

@@ -1,0 +1,190 @@
+"""Three nodes with quorum, and the guests of the first: what `evacuate pve01` then sees."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
+
+from bot.actions import load_actions
+from bot.actions.evacuate.facts import Args, Facts
+from bot.cluster.pve.resources import Resources
+from bot.commands import planner
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
+from bot.commands.policy import requirements_for
+from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand, Report
+from bot.core.i18n import Text, verbatim
+from bot.core.names import ClusterName, NodeName
+from bot.core.plan import Plan
+from bot.demo.cluster.model.defects import Defects
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.support.healthy_cluster import THREE
+
+LINE = "evacuate pve01"
+GIB = 1024**3
+HA_FILES = {
+    "manager": "/etc/pve/ha/manager_status",
+    "services": "/etc/pve/ha/resources.cfg",
+    "jobs": "/etc/pve/replication.cfg",
+    "storages": "/etc/pve/storage.cfg",
+}
+STORAGES = (
+    "dir: local\n\tpath /var/lib/vz\n\nlvmthin: local-lvm\n\tthinpool data\n\nzfspool: tank\n\tpool tank\n\nbtrfs: pool\n\tpath /pool\n\n"
+    "nfs: nas\n\tserver 10.0.1.9\n\nlvmthin: fast\n\tthinpool fast\n\tnodes pve01,pve02\n"
+)
+SHARED = ("nas",)
+
+
+@dataclass(frozen=True)
+class FakeGuest:
+    """A guest: what the API and its own file say of it. *answer*: of its conditions, beside what follows from the rest."""
+
+    id: int
+    kind: str = "qemu"
+    runs: bool = True
+    node: str = "pve01"
+    gib: float = 2
+    template: bool = False
+    status: str = ""
+    answer: Mapping[str, Any] = field(default_factory=dict)
+    refuses: str = ""
+    file: str = ""
+
+    @property
+    def row(self) -> dict[str, Any]:
+        status = self.status or ("running" if self.runs else "stopped")
+        size = {"maxmem": int(self.gib * GIB), "maxcpu": 2, "template": int(self.template)}
+        named = {"name": f"g{self.id}", "node": self.node, "status": status}
+        return {"id": f"{self.kind}/{self.id}", "type": self.kind, "vmid": self.id, **named, **size}
+
+    @property
+    def told(self) -> str:
+        others = {node: {} for node in THREE.nodes if node != self.node}
+        of_vm = {"running": int(self.runs), "not_allowed_nodes": others, "local_disks": [], "local_resources": []}
+        own = of_vm if self.kind == "qemu" else {}
+        said = f"+{self.refuses}\n" if self.refuses else f"+{json.dumps(own | dict(self.answer))}\n"
+        lines = "".join(f"|{line}\n" for line in self.file.splitlines())
+        return f"guest {self.kind} {self.id} {255 if self.refuses else 0}\n{said}{lines}"
+
+
+@dataclass
+class EvacuationNodes:
+    """*memory_gib*: of each node, in all and in use. *files*: by the names of `HA_FILES`, as pve01 has them; *rules*:
+    rules.cfg. *free_gib*: of each storage on each node. *silent*: nodes; *mute*: commands that pve01 does not answer.
+    """
+
+    guests: Sequence[FakeGuest] = ()
+    memory_gib: Mapping[str, tuple[float, float]] = field(
+        default_factory=lambda: dict.fromkeys(("pve01", "pve02", "pve03"), (64, 8))
+    )
+    files: Mapping[str, str] = field(default_factory=dict)
+    rules: str = ""
+    settings: str = ""
+    free_gib: float = 500
+    silent: frozenset[str] = frozenset()
+    mute: str = ""
+    cluster: SimulatedCluster = field(
+        default_factory=lambda: SimulatedCluster(ClusterState(THREE), blemishes=Defects())
+    )
+    names: tuple[NodeName, ...] = tuple(map(NodeName, THREE.nodes))
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
+        words = " ".join(call.argv)
+        if call.node in self.silent or (self.mute and self.mute in words):
+            return NodeUnreachableError(verbatim("no route"))
+        own = self._own(words)
+        if own is not None:
+            return CommandResult(call.node, 0, own)
+        said = self.cluster.run(str(call.node), call.argv)
+        return CommandResult(call.node, said.exit, said.stdout, said.stderr)
+
+    def _own(self, words: str) -> str | None:
+        if words == " ".join(Resources.ARGV):
+            return json.dumps([*(guest.row for guest in self.guests), *self._nodes(), *self._storages()])
+        if "move-conditions" in words:
+            node, *bounds = words.partition("move-conditions")[2].split()
+            own = [guest for guest in self.guests if guest.node == node]
+            own = [guest for guest in own if not bounds or guest.id in range(*map(int, bounds))]
+            return "".join(guest.told for guest in own) + f"all {len(own)}\n"
+        if "migration-settings" in words:
+            return self.settings
+        if "rules.cfg" in words:
+            return f"==> /etc/pve/ha/rules.cfg <==\n{self.rules}\n==> /etc/pve/ha/groups.cfg <==\n"
+        known = {"storages": STORAGES, **self.files}
+        return next((known[name] for name, path in HA_FILES.items() if name in known and words == f"cat {path}"), None)
+
+    def _nodes(self) -> list[dict[str, Any]]:
+        return [
+            {
+                "type": "node",
+                "node": name,
+                "status": "online",
+                "maxmem": int(all_ * GIB),
+                "mem": int(used * GIB),
+                "maxcpu": 8,
+            }
+            for name, (all_, used) in self.memory_gib.items()
+        ]
+
+    def _storages(self) -> list[dict[str, Any]]:
+        size = {"status": "available", "maxdisk": int(self.free_gib * GIB), "disk": 0}
+        return [
+            {"type": "storage", "storage": name, "node": node, "shared": int(name in SHARED), **size}
+            for name in ("local", "local-lvm", "tank", "pool", "nas", "fast")
+            for node in self.memory_gib
+            if name != "fast" or node != "pve03"
+        ]
+
+
+def args(line: str = LINE) -> Args:
+    found: Args = parse(line, load_actions()).args
+    return found
+
+
+def gather_facts(*guests: FakeGuest, line: str = LINE, **more: Any) -> Facts:
+    command = parse(line, load_actions())
+    facts: Facts = FactCollector(EvacuationNodes(guests, **more)).gather(
+        command.verb.facts, partial(command.verb.further, command.args)
+    )
+    return facts
+
+
+def default_facts(**more: Any) -> Facts:
+    """One that runs, one that does not, a container that runs."""
+    return gather_facts(FakeGuest(100), FakeGuest(101, runs=False), FakeGuest(102, "lxc"), **more)
+
+
+def build_plan(facts: Facts, line: str = LINE) -> Plan:
+    command, name = parse(line, load_actions()), ClusterName("pve-lab")
+    return planner.build_plan(command, name, line, facts, requirements_for(command, name, ()))
+
+
+def check(facts: Facts, line: str = LINE) -> list[Finding]:
+    change = planner.change_of(parse(line, load_actions()))
+    return change.check(args(line), facts)
+
+
+def blocking(facts: Facts, line: str = LINE) -> list[str]:
+    return [found.text.render("en") for found in check(facts, line) if found.blocks]
+
+
+def finding(facts: Facts, text: Text, line: str = LINE) -> Finding:
+    return next(found for found in check(facts, line) if found.code == text.code)
+
+
+def success_report(before: Facts, after: Facts, line: str = LINE) -> Report:
+    report: Report = parse(line, load_actions()).verb.report(args(line), before, after)
+    return report
+
+
+def failure_report(before: Facts, after: Facts, number: int, line: str = LINE) -> Report:
+    change = planner.change_of(parse(line, load_actions()))
+    assert change.left is not None
+    return change.left(args(line), before, after, number)

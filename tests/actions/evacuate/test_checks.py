@@ -1,0 +1,266 @@
+"""evacuate NODE: what forbids it, guest by guest, and where each goes."""
+
+import json
+from typing import Any
+
+import pytest
+from hypothesis import settings
+
+from bot.actions.evacuate import checks, refusals
+from bot.actions.evacuate.checks import OTHERS_CAN_MOVE
+from bot.core.action import Severity
+from bot.core.i18n import Text
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.evacuate.helpers import (
+    GIB,
+    FakeGuest,
+    args,
+    blocking,
+    build_plan,
+    check,
+    default_facts,
+    finding,
+    gather_facts,
+)
+from tests.support.healthy_cluster import THREE
+
+FEW = settings(max_examples=30, deadline=None)
+
+
+def manager(state: str = "started", nodes: dict[str, str] | None = None, **more: Any) -> str:
+    services = {"vm:100": {"node": "pve01", "state": state, "uid": "x"}}
+    return json.dumps({"service_status": services, "node_status": nodes or {}, **more})
+
+
+HA = {"manager": manager(), "services": "vm: 100\n\tstate started\n"}
+
+
+def homes(*guests: FakeGuest, line: str = "evacuate pve01", **more: Any) -> dict[int, str]:
+    """The target of each guest, by its steps."""
+    found: dict[int, str] = {}
+    for step in build_plan(gather_facts(*guests, **more), line).steps:
+        first, target, *others = step.argv[4:] if step.argv[0] == "sh" else step.argv[2:]
+        along = [word for word in others if ":" in word]
+        found |= {int(word.rpartition(":")[2]): target for word in (first, *along)}
+    return found
+
+
+def test_nothing_forbids_the_usual_guests() -> None:
+    assert blocking(default_facts()) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "text"),
+    [
+        ("evacuate pve09", "The cluster pve-lab has no node “pve09”: it has pve01, pve02, pve03"),
+        ("evacuate pve01 --to pve09", "pve09 cannot take guests: it is no other node of pve-lab"),
+        ("evacuate pve01 --to pve01", "pve01 cannot take guests: it is no other node of pve-lab"),
+        ("evacuate pve01 --keep 7,100", "pve01 has no guest 7, so none of that number can stay"),
+    ],
+)
+def test_a_word_that_names_nothing_is_refused(line: str, text: str) -> None:
+    assert text in blocking(default_facts(line=line), line)
+
+
+def test_an_empty_node_has_nothing_to_move() -> None:
+    assert blocking(gather_facts()) == ["pve01 has no guest to move"]
+    assert blocking(gather_facts(FakeGuest(100)), "evacuate pve01 --keep 100") == ["pve01 has no guest to move"]
+
+
+def test_what_the_node_does_not_say_forbids_it() -> None:
+    assert blocking(default_facts(mute="move-conditions")) == [
+        "pve01 does not say what stands in the way of its guests: no route"
+    ]
+
+
+def without_quorum() -> SimulatedCluster:
+    cluster = SimulatedCluster(ClusterState(THREE))
+    for node in ("pve02", "pve03"):
+        cluster.power(node, Power.OFF)
+    return cluster
+
+
+def test_what_names_nothing_is_said_together_with_what_holds_for_the_whole_cluster() -> None:
+    line = "evacuate pve01 --to pve09,pve02 --keep 7"
+    found = [one.code for one in check(default_facts(line=line, cluster=without_quorum()), line) if one.blocks]
+    assert found == [refusals.NO_QUORUM.code, refusals.NO_SUCH_TARGET.code, refusals.NO_SUCH_GUEST.code]
+    mute = [one.code for one in check(default_facts(line=line, mute="move-conditions"), line) if one.blocks]
+    assert mute == [refusals.NOT_KNOWN.code, refusals.NO_SUCH_TARGET.code], "which guests it has is not known"
+
+
+LOCAL = {"volid": "local-lvm:vm-100-disk-0", "size": 10 * GIB}
+HINDERED = [
+    (refusals.LOCKED, FakeGuest(100, file="lock: backup\n[before]\nlock: other"), "100 g100 (backup)"),
+    (refusals.CANNOT_TELL, FakeGuest(100, refuses="VM is locked"), "100 g100 (VM is locked)"),
+    (refusals.STATE_UNKNOWN, FakeGuest(100, status="unknown"), "100 g100"),
+    (refusals.DEVICES, FakeGuest(100, answer={"local_resources": ["hostpci0"]}), "100 g100 (hostpci0)"),
+    (
+        refusals.DEVICES,
+        FakeGuest(100, answer={"local_resources": ["usb1"], "mapped-resource-info": {"usb1": {"name": "key"}}}),
+        "100 g100 (usb1)",
+    ),
+    (
+        refusals.DEVICES,
+        FakeGuest(100, answer={"local_resources": ["usb1"], "mapped-resources": ["usb1"]}),
+        "100 g100 (usb1)",
+    ),
+    (
+        refusals.LOCAL_CDROM,
+        FakeGuest(100, answer={"local_disks": [{"volid": "local:iso/debian.iso", "cdrom": 1}]}),
+        "100 g100 (local:iso/debian.iso)",
+    ),
+    (
+        refusals.SNAPSHOTS,
+        FakeGuest(100, answer={"local_disks": [{**LOCAL, "referenced_in_snapshot": {"before": 1}}]}),
+        "100 g100 (local-lvm:vm-100-disk-0)",
+    ),
+    (
+        refusals.CLONES,
+        FakeGuest(
+            100, answer={"local_disks": [{**LOCAL, "volid": "local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2"}]}
+        ),
+        "100 g100 (local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2)",
+    ),
+    (refusals.MOUNTS, FakeGuest(100, "lxc", file="mp0: /srv/data,mp=/data"), "100 g100 (mp0 (/srv/data))"),
+    (
+        refusals.SNAPSHOTS,
+        FakeGuest(
+            100, "lxc", file="rootfs: local-lvm:vm-100-disk-0,size=8G\n[s]\nrootfs: local-lvm:vm-100-disk-0,size=8G"
+        ),
+        "100 g100 (local-lvm:vm-100-disk-0)",
+    ),
+]
+
+
+@pytest.mark.parametrize(("text", "guest", "named"), HINDERED)
+def test_a_guest_that_cannot_move_is_named_with_the_reason(text: Text, guest: FakeGuest, named: str) -> None:
+    found = finding(gather_facts(guest, FakeGuest(200)), text)
+    assert found.blocks
+    assert found.text.render("en") == text.format(node="pve01", guests=named).render("en")
+    assert found.fix is not None
+
+
+@pytest.mark.parametrize(("text", "guest", "named"), HINDERED)
+def test_with_it_kept_there_the_others_go(text: Text, guest: FakeGuest, named: str) -> None:
+    facts = gather_facts(guest, FakeGuest(200))
+    way_out = finding(facts, OTHERS_CAN_MOVE)
+    assert way_out.ask == "evacuate pve01 --keep 100"
+    assert blocking(facts, way_out.ask) == []
+    assert finding(facts, checks.KEPT_GUESTS, way_out.ask).text.render("en").endswith("100 g100")
+    assert [step.argv[2] for step in build_plan(facts, way_out.ask).steps] == ["200"]
+
+
+def test_all_that_hinders_a_guest_is_said() -> None:
+    facts = gather_facts(FakeGuest(100, file="lock: backup", answer={"local_resources": ["hostpci0"]}))
+    assert [found.code for found in check(facts) if found.blocks] == [refusals.LOCKED.code, refusals.DEVICES.code]
+
+
+@pytest.mark.parametrize(
+    ("base", "clone"),
+    [
+        ("local-lvm:base-100-disk-0", "local-lvm:base-100-disk-0/vm-101-disk-0"),
+        ("local:100/base-100-disk-0.qcow2", "local:100/base-100-disk-0.qcow2/101/vm-101-disk-0.qcow2"),
+    ],
+)
+def test_a_template_cannot_leave_its_local_clones(base: str, clone: str) -> None:
+    template = FakeGuest(100, runs=False, template=True, answer={"local_disks": [{"volid": base, "size": 1}]})
+    assert blocking(gather_facts(template)) == []
+    facts = gather_facts(template, FakeGuest(101, answer={"local_disks": [{"volid": clone, "size": 1}]}))
+    (text,) = blocking(facts)
+    assert f"100 g100 ({base}), 101 g101 ({clone})" in text
+
+
+def test_many_guests_with_one_reason_make_one_sentence() -> None:
+    facts = gather_facts(*(FakeGuest(id_, file="lock: backup") for id_ in range(100, 200)))
+    assert len(blocking(facts)) == 1
+
+
+def test_a_sentence_about_a_thousand_guests_can_be_said() -> None:
+    facts = gather_facts(*(FakeGuest(id_, file="lock: backup") for id_ in range(1000, 2000)))
+    (found,) = (one for one in check(facts) if one.blocks)
+    assert all(found.text.render(language).endswith("1999 g1999 (backup)") for language in ("en", "fr"))
+
+
+@pytest.mark.parametrize(
+    "guest",
+    [
+        FakeGuest(
+            100,
+            answer={"local_resources": ["usb1"], "mapped-resource-info": {"usb1": {"name": "k", "live-migration": 1}}},
+        ),
+        FakeGuest(
+            100, runs=False, answer={"local_resources": ["usb1"], "mapped-resource-info": {"usb1": {"name": "k"}}}
+        ),
+        FakeGuest(100, runs=False, answer={"local_resources": ["usb1"], "mapped-resources": ["usb1"]}),
+        FakeGuest(100, answer={"local_disks": [{"volid": "local-lvm:vm-100-cloudinit", "cdrom": 1, "size": 4096}]}),
+        FakeGuest(100, "lxc", file="mp0: /srv/data,mp=/data,shared=1"),
+        FakeGuest(
+            100, "lxc", file="rootfs: tank:subvol-100-disk-0,size=8G\n[s]\nrootfs: tank:subvol-100-disk-0,size=8G"
+        ),
+        FakeGuest(100, "lxc", file="rootfs: pool:100/vm-100-disk-0.raw\n[s]\nrootfs: pool:100/vm-100-disk-0.raw"),
+        FakeGuest(100, "lxc", refuses="No 'get' handler defined for '/nodes/pve01/lxc/100/migrate'"),
+        FakeGuest(
+            100,
+            runs=False,
+            answer={
+                "local_disks": [
+                    {"volid": "local:100/vm-100-disk-0.qcow2", "size": 1, "referenced_in_snapshot": {"s": 1}}
+                ]
+            },
+        ),
+    ],
+)
+def test_what_proxmox_takes_along_hinders_nothing(guest: FakeGuest) -> None:
+    assert blocking(gather_facts(guest)) == []
+
+
+def test_snapshots_that_are_replicated_go_along_while_the_guest_runs() -> None:
+    disk = {"size": GIB, "referenced_in_snapshot": {"before": 1}}
+    on_zfs, on_lvm = (
+        FakeGuest(100, answer={"local_disks": [{**disk, "volid": f"{on}:vm-100"}]}) for on in ("tank", "local-lvm")
+    )
+    jobs = {"jobs": "local: 100-0\n\ttarget pve02\n"}
+    assert homes(on_zfs, files=jobs) == {100: "pve02"}
+    for facts in (gather_facts(on_zfs), gather_facts(on_lvm, files=jobs)):
+        assert finding(facts, refusals.SNAPSHOTS).blocks
+
+
+# What approvers are told
+
+
+def test_containers_that_restart_are_named_as_down() -> None:
+    found = finding(default_facts(), checks.DOWNTIME)
+    assert (found.level, found.text.values["guests"]) == (Severity.WARNING, "102 g102")
+
+
+def test_a_container_that_is_handed_a_device_moves_and_its_approvers_know() -> None:
+    files = ("dev0: /dev/net/tun\ndev1: path=/dev/dri/renderD128,gid=44", "dev0: /dev/net/tun")
+    facts = gather_facts(*(FakeGuest(100 + number, "lxc", file=file) for number, file in enumerate(files)))
+    assert blocking(facts) == []
+    assert finding(facts, checks.NEEDS_DEVICE).text.values["guests"] == "100 g100 (/dev/dri/renderD128)"
+
+
+def test_what_is_copied_is_said_with_its_size() -> None:
+    guest = FakeGuest(100, answer={"local_disks": [LOCAL]})
+    assert "10 GiB in all: 100 g100" in finding(gather_facts(guest), checks.DISKS_COPIED).text.render("en")
+    shared = FakeGuest(100, "lxc", file="rootfs: nas:100/vm-100-disk-0.raw,size=8G")
+    assert checks.DISKS_COPIED.code not in [found.code for found in check(gather_facts(shared))]
+
+
+def test_maintenance_comes_first_unless_it_is_there() -> None:
+    assert finding(default_facts(), checks.NOT_IN_MAINTENANCE).ask == "maintenance enter pve01"
+    entered = {"manager": manager(nodes={"pve01": "maintenance"})}
+    assert checks.NOT_IN_MAINTENANCE.code not in [found.code for found in check(default_facts(files=entered))]
+
+
+def test_one_request_moves_a_hundred_at_most_and_says_so() -> None:
+    facts = gather_facts(*(FakeGuest(id_, gib=0.1) for id_ in range(100, 230)))
+    assert len(build_plan(facts).steps) == 100
+    assert "130 guests are more than one request can show" in finding(facts, checks.TOO_MANY_GUESTS).text.render("en")
+
+
+@pytest.mark.parametrize("word", ["a", "1:2", "-1", "1,", "9999999999"])
+def test_only_numbers_name_guests(word: str) -> None:
+    with pytest.raises(Exception, match=r"is not a list of guests|needs a value"):
+        args(f"evacuate pve01 --keep '{word}'")

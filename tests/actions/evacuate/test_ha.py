@@ -1,0 +1,180 @@
+"""evacuate: guests that HA looks after, and the rules it keeps."""
+
+import pytest
+
+from bot.actions.evacuate import refusals
+from bot.actions.evacuate.checks import OTHERS_CAN_MOVE
+from bot.core.i18n import Text
+from tests.actions.evacuate.helpers import FakeGuest, blocking, build_plan, check, failure_report, finding, gather_facts
+from tests.actions.evacuate.test_checks import HA, homes, manager
+
+# HA
+
+
+def test_what_ha_looks_after_goes_through_ha() -> None:
+    (step,) = build_plan(gather_facts(FakeGuest(100), files=HA)).steps
+    assert (*step.argv[:2], *step.argv[3:6]) == ("sh", "-c", "move-by-ha", "vm:100", "pve02")
+    assert "ha-manager migrate" in step.argv[2]
+    assert "disabled" not in " ".join(step.argv)
+
+
+def test_what_ha_ignores_is_moved_directly() -> None:
+    files = {**HA, "services": "vm: 100\n\tstate ignored\n"}
+    assert build_plan(gather_facts(FakeGuest(100), files=files)).steps[0].argv[0] == "qm"
+
+
+@pytest.mark.parametrize(
+    ("text", "manager_status"),
+    [
+        (refusals.HA_ERROR, manager("error")),
+        (refusals.HA_MOVES, manager("migrate")),
+        (refusals.HA_MOVES, manager(nodes={"pve01": "maintenance"})),
+        (refusals.HA_DISARMED, manager(disarm={"state": "disarmed", "mode": "freeze"})),
+    ],
+)
+def test_what_ha_cannot_move_now_is_named(text: Text, manager_status: str) -> None:
+    facts = gather_facts(FakeGuest(100), FakeGuest(200), files={**HA, "manager": manager_status})
+    assert finding(facts, text).text.values["guests"].render("en").startswith("100 g100")  # type: ignore[attr-defined]  # a Text
+
+
+def test_a_target_in_maintenance_takes_none() -> None:
+    files = {**HA, "manager": manager(nodes={"pve02": "maintenance"})}
+    assert homes(FakeGuest(100), FakeGuest(200), files=files) == {100: "pve03", 200: "pve03"}
+    line = "evacuate pve01 --to pve02"
+    assert "pve02 cannot take guests: HA has it in maintenance" in blocking(
+        gather_facts(FakeGuest(100), files=files, line=line), line
+    )
+
+
+def rule(nodes: str, *more: str) -> str:
+    return f"node-affinity: near\n\tresources vm:100\n\tnodes {nodes}\n" + "".join(f"\t{one}\n" for one in more)
+
+
+def test_a_strict_rule_names_the_only_targets() -> None:
+    assert homes(FakeGuest(100), files=HA, rules=rule("pve01,pve03", "strict 1")) == {100: "pve03"}
+    assert (
+        "pve02: the HA rule near; pve03: the HA rule near"
+        in blocking(gather_facts(FakeGuest(100), files=HA, rules=rule("pve01", "strict 1")))[0]
+    )
+
+
+def test_the_highest_priority_of_a_rule_comes_first() -> None:
+    assert homes(FakeGuest(100), files=HA, rules=rule("pve01:1,pve02:1,pve03:2")) == {100: "pve03"}
+
+
+def test_where_ha_would_bring_it_back_it_is_refused() -> None:
+    facts = gather_facts(FakeGuest(100), files=HA, rules=rule("pve01:2,pve02:1"))
+    assert finding(facts, refusals.HA_BRINGS_BACK).fix is not None
+    stays = {**HA, "services": "vm: 100\n\tstate started\n\tfailback 0\n"}
+    assert blocking(gather_facts(FakeGuest(100), files=stays, rules=rule("pve01:2,pve02:1"))) == []
+
+
+def test_what_is_stopped_leaves_a_node_in_maintenance_that_its_rules_prefer() -> None:
+    files = {**HA, "manager": manager("stopped", {"pve01": "maintenance"})}
+    assert blocking(gather_facts(FakeGuest(100, runs=False), files=files, rules=rule("pve01:2,pve02:1"))) == []
+
+
+def test_a_disabled_rule_says_nothing() -> None:
+    assert blocking(gather_facts(FakeGuest(100), files=HA, rules=rule("pve01", "strict 1", "disable 1"))) == []
+
+
+TWO = {"manager": manager(), "services": "vm: 100\n\nvm: 101\n\nvm: 300\n"}
+
+
+def affinity(kind: str) -> str:
+    return f"resource-affinity: pair\n\taffinity {kind}\n\tresources vm:100,vm:101,vm:300\n"
+
+
+def test_guests_that_run_together_go_together_and_to_the_others() -> None:
+    assert homes(FakeGuest(100), FakeGuest(101), files=TWO, rules=affinity("positive")) == {100: "pve02", 101: "pve02"}
+    there = FakeGuest(300, node="pve03")
+    assert homes(FakeGuest(100), FakeGuest(101), there, files=TWO, rules=affinity("positive")) == {
+        100: "pve03",
+        101: "pve03",
+    }
+
+
+PAIR = {"manager": manager(), "services": "vm: 100\n\nct: 101\n"}
+TOGETHER = "resource-affinity: pair\n\taffinity positive\n\tresources vm:100,ct:101\n"
+
+
+def test_guests_that_ha_keeps_together_are_one_step_which_waits_for_all() -> None:
+    guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
+    first, second = build_plan(gather_facts(*guests, files=PAIR, rules=TOGETHER)).steps
+    assert (first.argv[4:6], first.argv[7:], second.argv[2]) == (("vm:100", "pve02"), ("ct:101",), "102")
+    assert first.title.render("en") == "Have HA move 100 g100, 101 g101 to pve02, and wait until that is done"
+    assert all(f"/{file}.conf" in first.guard for file in ("qemu-server/100", "lxc/101"))
+
+
+def test_rules_that_share_a_guest_are_one() -> None:
+    more = "\nresource-affinity: more\n\taffinity positive\n\tresources ct:101,vm:102\n"
+    files = {**PAIR, "services": "vm: 100\n\nct: 101\n\nvm: 102\n"}
+    (step,) = build_plan(
+        gather_facts(FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102), files=files, rules=TOGETHER + more)
+    ).steps
+    assert step.argv[7:] == ("ct:101", "vm:102")
+
+
+def test_they_go_where_all_of_them_can() -> None:
+    there = {"allowed-nodes": ["pve03"]}
+    found = homes(FakeGuest(100, gib=8), FakeGuest(101, "lxc", answer=there), files=PAIR, rules=TOGETHER)
+    assert found == {100: "pve03", 101: "pve03"}
+
+
+def test_none_can_stay_that_ha_moves_along_with_another() -> None:
+    guests = (FakeGuest(100), FakeGuest(101, "lxc"), FakeGuest(102))
+    line = "evacuate pve01 --keep 101"
+    facts = gather_facts(*guests, files=PAIR, rules=TOGETHER, line=line)
+    assert blocking(facts, line) == [
+        "HA keeps them together with guests that are to stay, and would move those as well: 100 g100 (101)"
+    ]
+    way_out = finding(facts, OTHERS_CAN_MOVE, line).ask
+    assert way_out == "evacuate pve01 --keep 100,101"
+    assert [step.argv[2] for step in build_plan(facts, way_out).steps] == ["102"]
+
+
+def test_where_one_cannot_leave_all_that_ha_keeps_with_it_are_offered_to_stay() -> None:
+    bound = FakeGuest(101, "lxc", file="mp0: /srv/data,mp=/data")
+    facts = gather_facts(FakeGuest(100), bound, FakeGuest(102), files=PAIR, rules=TOGETHER)
+    assert finding(facts, OTHERS_CAN_MOVE).ask == "evacuate pve01 --keep 100,101"
+    assert OTHERS_CAN_MOVE.code not in [
+        found.code for found in check(gather_facts(FakeGuest(100), bound, files=PAIR, rules=TOGETHER))
+    ]
+
+
+def test_each_guest_of_a_step_that_failed_is_told() -> None:
+    before = gather_facts(FakeGuest(100), FakeGuest(101, "lxc"), files=PAIR, rules=TOGETHER)
+    after = gather_facts(FakeGuest(100, node="pve02"), FakeGuest(101, "lxc", runs=False), files=PAIR, rules=TOGETHER)
+    said = [found.text.render("en") for found in failure_report(before, after, 0).findings]
+    assert said[:2] == ["100 g100 is on pve02 all the same", "101 g101 ran before, and is down on pve01 now"]
+
+
+def test_guests_that_run_apart_go_apart() -> None:
+    assert homes(FakeGuest(100), FakeGuest(101), files=TWO, rules=affinity("negative")) == {100: "pve02", 101: "pve03"}
+    there = FakeGuest(300, node="pve02")
+    refused = blocking(gather_facts(FakeGuest(100), FakeGuest(101), there, files=TWO, rules=affinity("negative")))
+    assert refused == ["No target can take them: 101 g101 (pve02: the HA rule pair; pve03: the HA rule pair)"]
+
+
+@pytest.mark.parametrize("strict", [0, 1])
+@pytest.mark.parametrize(("avoided", "target"), [("pve02", "pve03"), ("pve03", "pve02")])
+def test_a_negative_node_rule_selects_the_other_nodes(avoided: str, target: str, strict: int) -> None:
+    rules = f"node-affinity: avoid\n\tresources vm:100\n\tnodes {avoided}\n\taffinity negative\n\tstrict {strict}\n"
+    assert blocking(gather_facts(FakeGuest(100), files=HA, rules=rules)) == []
+    assert homes(FakeGuest(100), files=HA, rules=rules) == {100: target}
+
+
+@pytest.mark.parametrize(
+    ("nodes", "code", "detail"),
+    [
+        ("pve01", "evacuate.ha-pinned", "(tied)"),
+        ("pve02,pve03\n\taffinity negative", "evacuate.ha-pinned", "(tied)"),
+        ("pve01,pve02", "evacuate.ha-migrating", "(started)"),
+    ],
+)
+def test_a_guest_that_maintenance_cannot_move_names_its_rule(nodes: str, code: str, detail: str) -> None:
+    rules = f"node-affinity: tied\n\tresources vm:100\n\tstrict 1\n\tnodes {nodes}\n"
+    facts = gather_facts(FakeGuest(100), files=HA | {"manager": manager(nodes={"pve01": "maintenance"})}, rules=rules)
+    (refusal,) = (one for one in check(facts) if one.blocks)
+    assert refusal.code == code
+    assert detail in refusal.text.render("en")

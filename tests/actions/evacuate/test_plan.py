@@ -1,0 +1,251 @@
+"""evacuate NODE: the steps, what they rest on, and what is told when they are done or break off."""
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bot.actions.evacuate.report import (
+    ALL_MOVED,
+    EMPTY,
+    GUESTS_REMAIN,
+    HA_MAY_STILL_MOVE,
+    LOCKED,
+    MOVED,
+    NOT_MOVED,
+    NOT_RUNNING,
+)
+from bot.commands.planner import stale_reason
+from bot.core.action import Severity, Step
+from tests.actions.evacuate.helpers import (
+    GIB,
+    FakeGuest,
+    build_plan,
+    default_facts,
+    failure_report,
+    gather_facts,
+    success_report,
+)
+from tests.actions.evacuate.test_checks import HA
+
+DISK = {"local_disks": [{"volid": "local-lvm:vm-100-disk-0", "size": 10 * GIB}]}
+
+
+def test_each_guest_is_one_step_on_its_node() -> None:
+    steps = build_plan(default_facts()).steps
+    assert [(step.on, step.argv, step.marker) for step in steps] == [
+        ("pve01", ("qm", "migrate", "100", "pve02", "--online"), "migration finished successfully"),
+        ("pve01", ("qm", "migrate", "101", "pve02"), "migration finished successfully"),
+        ("pve01", ("pct", "migrate", "102", "pve03", "--restart"), "migration finished successfully"),
+    ]
+
+
+def test_a_disk_that_is_copied_while_it_is_in_use_is_asked_for() -> None:
+    assert build_plan(gather_facts(FakeGuest(100, answer=DISK))).steps[0].argv[4:] == ("--online", "--with-local-disks")
+    assert build_plan(gather_facts(FakeGuest(100, runs=False, answer=DISK))).steps[0].argv[4:] == ()
+
+
+def test_a_step_has_the_time_that_its_bytes_need() -> None:
+    small, large, stopped, copied = (
+        build_plan(gather_facts(guest)).steps[0].timeout_s
+        for guest in (
+            FakeGuest(100, gib=1),
+            FakeGuest(100, gib=40),
+            FakeGuest(100, gib=40, runs=False),
+            FakeGuest(100, gib=0, answer=DISK),
+        )
+    )
+    assert (small, large, stopped, copied) == (951, 2948, 900, 1412)
+
+
+def test_the_way_back_is_one_line_for_each_node_and_way() -> None:
+    undo = build_plan(default_facts()).undo.render("en")
+    assert undo.endswith(
+        "pve02: for id in 101; do qm migrate $id pve01; done · pve02: for id in 100; do qm migrate $id pve01 --online; done · "
+        "pve03: for id in 102; do pct migrate $id pve01 --restart; done"
+    )
+    assert "do ha-manager migrate vm:$id pve01; done" in build_plan(gather_facts(FakeGuest(100), files=HA)).undo.render(
+        "en"
+    )
+
+
+@pytest.mark.parametrize(
+    ("guests", "what"),
+    [
+        ((FakeGuest(100), FakeGuest(101)), "guest 101"),
+        ((), "pve01 has no guest to move"),
+        ((FakeGuest(100, runs=False),), "guest 100"),
+        ((FakeGuest(100, gib=3),), "guest 100"),
+        ((FakeGuest(100, file="lock: backup"),), "Locked, so something is at work on them: 100 g100 (backup)"),
+    ],
+)
+def test_a_guest_that_came_went_or_changed_overtakes_the_request(guests: tuple[FakeGuest, ...], what: str) -> None:
+    why = stale_reason(build_plan(gather_facts(FakeGuest(100))), build_plan(gather_facts(*guests)))
+    assert why is not None
+    assert what in why.render("en")
+
+
+def test_a_guest_that_ha_was_given_or_a_target_that_went_overtakes_the_request() -> None:
+    before = build_plan(gather_facts(FakeGuest(100)))
+    assert "guest 100" in str(stale_reason(before, build_plan(gather_facts(FakeGuest(100), files=HA))).render("en"))  # type: ignore[union-attr]  # it is not None
+    gone = {"pve01": (64, 8), "pve02": (64, 8)}
+    assert "targets" in str(
+        stale_reason(before, build_plan(gather_facts(FakeGuest(100), memory_gib=gone))).render("en")
+    )  # type: ignore[union-attr]  # it is not None
+
+
+def test_what_is_in_use_now_changes_nothing_of_an_approved_plan() -> None:
+    used = {"pve01": (64, 30), "pve02": (64, 40), "pve03": (64, 9)}
+    assert stale_reason(build_plan(default_facts()), build_plan(default_facts(memory_gib=used))) is None
+
+
+# The guard, in a real shell with files for /etc/pve
+
+
+FILES = {
+    "nodes/pve01/qemu-server/100.conf": "memory: 512\n[before]\nlock: old\n",
+    ".members": '"cluster": { "quorate": 1 },\n"pve02": { "id": 2, "online": 1, "ip": "10.0.0.2"},\n',
+}
+
+
+def guarded(folder: Path, step: Step, files: dict[str, str]) -> subprocess.CompletedProcess[str]:
+    for name, text in files.items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(text)
+    script = step.guard.replace("/etc/pve", str(folder)).replace("hostname |", "echo pve01 |")
+    return subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=False)
+
+
+def test_the_guard_lets_through_what_was_approved(tmp_path: Path) -> None:
+    assert guarded(tmp_path, build_plan(gather_facts(FakeGuest(100))).steps[0], FILES).returncode == 0
+    by_ha = build_plan(gather_facts(FakeGuest(100), files=HA)).steps[0]
+    resources, other = "vm: 100\n\tstate started\n", '{"node_status":{"pve02":"online","pve03":"maintenance"}}'
+    files = {**FILES, "ha/resources.cfg": resources, "ha/manager_status": other}
+    assert guarded(tmp_path, by_ha, files).returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("changed", "why"),
+    [
+        ({"nodes/pve01/qemu-server/100.conf": "lock: migrate\n"}, "lock: migrate"),
+        ({".members": FILES[".members"].replace('quorate": 1', 'quorate": 0')}, "not so: quorum"),
+        ({".members": FILES[".members"].replace('online": 1', 'online": 0')}, "not so: pve02 online"),
+        (
+            {"ha/manager_status": '{"node_status":{"pve02":"maintenance","pve03":"online"}}'},
+            "not so: pve02 out of maintenance",
+        ),
+        ({"ha/resources.cfg": "vm: 100\n"}, "HA's entries for vm:100: 1; approved: 0"),
+    ],
+)
+def test_the_guard_stops_what_has_changed(tmp_path: Path, changed: dict[str, str], why: str) -> None:
+    ended = guarded(tmp_path, build_plan(gather_facts(FakeGuest(100))).steps[0], FILES | changed)
+    assert ended.returncode != 0
+    assert why in ended.stderr
+
+
+def test_the_guard_stops_a_guest_that_has_gone(tmp_path: Path) -> None:
+    ended = guarded(tmp_path, build_plan(gather_facts(FakeGuest(100))).steps[0], {".members": FILES[".members"]})
+    assert ended.returncode != 0
+    assert "100.conf" in ended.stderr
+
+
+# Told afterwards
+
+
+def moved(where: dict[int, str], *, runs: bool = True) -> tuple[FakeGuest, ...]:
+    """The usual guests, each where it is now."""
+    kinds = {100: ("qemu", runs), 101: ("qemu", False), 102: ("lxc", runs)}
+    return tuple(FakeGuest(id_, kind, up, where.get(id_, "pve01")) for id_, (kind, up) in kinds.items())
+
+
+ALL = {100: "pve02", 101: "pve03", 102: "pve03"}
+
+
+def test_all_gone_is_good_and_says_where_each_is() -> None:
+    report = success_report(default_facts(), gather_facts(*moved(ALL)))
+    assert (report.level, report.headline.en) == (Severity.GOOD, EMPTY.en)
+    assert report.tables[0].rows == (
+        ("100 g100", "pve01", "pve02", "running"),
+        ("101 g101", "pve01", "pve03", "stopped"),
+        ("102 g102", "pve01", "pve03", "running"),
+    )
+    assert report.findings[0].ask == "maintenance enter pve01"
+    assert report.data == {"moved": {"100": "pve02", "101": "pve03", "102": "pve03"}, "on_node": []}
+
+
+def test_what_was_kept_is_said_to_be_still_there() -> None:
+    line = "evacuate pve01 --keep 101"
+    report = success_report(
+        default_facts(line=line), gather_facts(*moved({100: "pve02", 102: "pve03"}), line=line), line
+    )
+    assert (report.level, report.headline.en) == (Severity.GOOD, MOVED.en)
+    assert report.findings[0].text.render("en").endswith("101 g101")
+
+
+def test_one_that_is_still_there_or_no_longer_runs_is_not_good() -> None:
+    still = success_report(default_facts(), gather_facts(*moved({100: "pve02"})))
+    assert (still.level, still.headline.en) == (Severity.BAD, NOT_MOVED.en)
+    down = success_report(default_facts(), gather_facts(*moved(ALL, runs=False)))
+    assert (down.level, down.headline.render("en")) == (
+        Severity.WARNING,
+        NOT_RUNNING.format(node="pve01", stopped="100 g100, 102 g102").render("en"),
+    )
+
+
+def test_where_nobody_knows_what_was_before_it_is_told_what_is_there() -> None:
+    empty, kept, waiting = (
+        gather_facts(),
+        gather_facts(FakeGuest(101), line="evacuate pve01 --keep 101"),
+        default_facts(),
+    )
+    assert success_report(empty, empty).headline.render("en") == "pve01 has no guest any more"
+    report = success_report(kept, kept, "evacuate pve01 --keep 101")
+    assert (report.level, report.headline.en) == (Severity.WARNING, GUESTS_REMAIN.en)
+    assert report.findings[0].text.render("en").endswith("101 g101")
+    assert success_report(waiting, waiting).level is Severity.BAD
+
+
+def test_a_node_that_says_nothing_afterwards_is_unknown() -> None:
+    silent = gather_facts(silent=frozenset({"pve01"}))
+    assert success_report(default_facts(), silent).level is Severity.UNKNOWN
+    assert failure_report(default_facts(), silent, 1).level is Severity.UNKNOWN
+
+
+def test_a_step_that_fails_tells_who_has_moved_and_who_has_not() -> None:
+    report = failure_report(default_facts(), gather_facts(*moved({100: "pve02"})), 1)
+    assert report.headline.render("en") == (
+        "It ended at step 2. Moved: 100 g100. Still on pve01, untouched but for what is said below: 101 g101, 102 g102"
+    )
+    assert [found.text.render("en") for found in report.findings] == ["101 g101 is on pve01 as before"]
+    assert report.next[0].render("en") == "/pve-cluster evacuate pve01"
+
+
+def test_the_lock_that_a_migration_left_is_told_with_its_cure() -> None:
+    after = gather_facts(FakeGuest(100, file="lock: migrate"), FakeGuest(101, runs=False), FakeGuest(102, "lxc"))
+    (found,) = failure_report(default_facts(), after, 0).findings
+    assert found.code == LOCKED.code
+    assert found.fix is not None
+    assert "qm unlock 100" in found.fix.render("en")
+
+
+def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
+    after = gather_facts(
+        FakeGuest(100, node="pve02"), FakeGuest(101, runs=False, node="pve03"), FakeGuest(102, "lxc", runs=False)
+    )
+    (found,) = failure_report(default_facts(), after, 2).findings
+    assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 ran before, and is down on pve01 now")
+    assert found.fix is not None
+    assert found.fix.render("en") == "There: pct start 102"
+
+
+def test_a_guest_that_moved_although_its_step_failed_is_told_where_it_is() -> None:
+    after = gather_facts(*moved(ALL))
+    report = failure_report(default_facts(), after, 2)
+    assert report.headline.en == ALL_MOVED.en
+    assert report.findings[0].text.render("en") == "102 g102 is on pve03 all the same"
+
+
+def test_an_order_to_ha_is_said_to_stand() -> None:
+    found = failure_report(gather_facts(FakeGuest(100), files=HA), gather_facts(FakeGuest(100), files=HA), 0).findings
+    assert [one.code for one in found] == [HA_MAY_STILL_MOVE.code]

@@ -1,0 +1,70 @@
+"""Two of five real nodes without quorum, and three that say nothing, unless they do: what `expected N` then sees."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+
+from bot.actions import load_actions
+from bot.actions.expected.facts import Args, Facts
+from bot.actions.expected.set_votes import check
+from bot.commands import planner
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
+from bot.commands.policy import requirements_for
+from bot.core.action import CommandResult, NodeUnreachableError
+from bot.core.i18n import Text, verbatim
+from bot.core.names import ClusterName, NodeName, Number
+from bot.core.plan import Plan
+from tests.support.recorded_nodes import RecordedNodes, answers
+
+GONE = ("pve03", "pve04", "pve05")
+IDS = {f"pve0{n}": n for n in range(1, 6)}
+UNREACHABLE: dict[tuple[str, str], str | Text | CommandResult] = {(node, "*"): verbatim("timed out") for node in GONE}
+VIEW = answers("no-quorum", "corosync-quorumtool -siH")[0]
+CONF = answers("no-quorum", "cat /etc/pve/corosync.conf")[0].stdout
+
+
+@dataclass(frozen=True)
+class RecordedApi:
+    """What port 8006 of some nodes says; the others do not answer."""
+
+    said: Mapping[str, str] = field(default_factory=dict)
+
+    def get_all(self, nodes: Sequence[NodeName], path: str) -> list[CommandResult | NodeUnreachableError]:
+        return [
+            CommandResult(node, 0, self.said[node]) if node in self.said else NodeUnreachableError(verbatim("no route"))
+            for node in nodes
+        ]
+
+
+def gather_facts(
+    said: Mapping[tuple[str, str], str | Text | CommandResult] | None = None,
+    api: Mapping[str, str] | None = None,
+    situation: str = "no-quorum",
+    more: tuple[str, ...] = GONE,
+) -> Facts:
+    """Two of five, and three that say nothing, unless they do."""
+    nodes = RecordedNodes(situation, UNREACHABLE if said is None else said, more)
+    found: Facts = FactCollector(nodes, None if api is None else RecordedApi(api)).gather(Facts)
+    return found
+
+
+def finding_texts(n: int, facts: Facts, *, blocks: bool = True) -> list[str]:
+    return [f.text.render("en") for f in check(Args(Number(str(n))), facts) if f.blocks is blocks]
+
+
+def make_plan(line: str, facts: object) -> Plan:
+    command = parse(line, load_actions())
+    name = ClusterName("pve-lab")
+    return planner.build_plan(command, name, line, facts, requirements_for(command, name, ()))
+
+
+def api_status(*, quorate: bool, node: str) -> str:
+    return json.dumps(
+        [
+            {"type": "cluster", "name": "pve-lab", "quorate": int(quorate)},
+            {"type": "node", "name": node, "online": 1},
+        ]
+    )

@@ -1,0 +1,319 @@
+"""ha add, remove, set, disarm and arm: everything that forbids them, what approvers must know, and what is run."""
+
+from __future__ import annotations
+
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.actions.ha import add as ha_add
+from bot.actions.ha import arm, checks, disarm, messages, remove, set_state, steps
+from bot.actions.ha.args import AttemptCount, DisarmMode, RequestedState, ServiceId
+from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
+from bot.cluster.ha.config import HaResource, HaResources
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.pve.guest_config import GuestFile
+from bot.cluster.pve.writable import Writable
+from bot.core.action import CommandResult, Finding, NoArgs, PerNode, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+from tests.actions.ha.helpers import (
+    HA,
+    OLD,
+    PVE01,
+    RULES,
+    UNUSED,
+    disarmed,
+    everywhere,
+    facts,
+    in_maintenance,
+    lrms,
+    powered_off,
+    service_in_state,
+)
+from tests.support.healthy_cluster import without_corosync
+
+NOBODY: PerNode[object] = PerNode({}, {PVE01: verbatim("no route")})
+NO_TELLER: dict[str, Any] = {"writable": everywhere(Writable(writable=False))}
+ADD, REMOVE = AddArgs(ServiceId("101")), RemoveArgs(ServiceId("vm:100"))
+STOP, START = (
+    SetArgs(ServiceId("vm:100"), state=RequestedState("stopped")),
+    SetArgs(ServiceId("vm:100"), state=RequestedState("started")),
+)
+
+
+def add(args: AddArgs = ADD, **other: Any) -> list[Finding]:
+    return checks.check_add(args, facts(**other))
+
+
+def adding_(word: str) -> list[Finding]:
+    return add(AddArgs(ServiceId(word)))
+
+
+CASES: dict[str, list[list[Finding]]] = {
+    "NO_VIEW": [
+        checks.check_add(ADD, facts(without_corosync("pve01", "pve02", "pve03"))),
+        checks.check_arm(NoArgs(), facts(without_corosync("pve01", "pve02", "pve03"))),
+    ],
+    "NO_QUORUM": [
+        checks.check_remove(REMOVE, facts(powered_off("pve01", "pve02"))),
+        checks.check_set(STOP, facts(powered_off("pve01", "pve02"))),
+    ],
+    "NO_TELLER": [checks.check_disarm(DisarmArgs(), facts(**NO_TELLER))],
+    "NOT_KNOWN": [
+        add(file=NOBODY),
+        checks.check_remove(REMOVE, facts(rules=NOBODY)),
+        checks.check_set(STOP, facts(ha=NOBODY)),
+        checks.check_disarm(DisarmArgs(), facts(ha_package=NOBODY)),
+        checks.check_arm(NoArgs(), facts(services=NOBODY)),
+    ],
+    "NO_SUCH_GUEST": [adding_("109")],
+    "WRONG_KIND": [adding_("vm:101"), adding_("ct:102")],
+    "TEMPLATE": [add(file=GuestFile(exists=True, is_template=True))],
+    "ALREADY": [adding_("100"), adding_("vm:100")],
+    "NOT_MANAGED": [
+        checks.check_remove(RemoveArgs(ServiceId("101")), facts()),
+        checks.check_set(SetArgs(ServiceId("ct:101"), state=RequestedState("stopped")), facts()),
+    ],
+    "SAME": [checks.check_set(START, facts()), checks.check_set(STOP, facts(**service_in_state("stopped", "stopped")))],
+    "IN_ERROR": [
+        checks.check_set(STOP, facts(**service_in_state("error"))),
+        checks.check_set(START, facts(**service_in_state("error", "stopped"))),
+    ],
+    "TOO_OLD": [
+        checks.check_disarm(DisarmArgs(), facts(ha_package=OLD)),
+        checks.check_arm(NoArgs(), facts(ha_package=OLD, **disarmed())),
+    ],
+    "NOT_USED": [checks.check_disarm(DisarmArgs(), facts(**UNUSED))],
+    "DISARMED_ALREADY": [
+        checks.check_disarm(DisarmArgs(), facts(**disarmed())),
+        checks.check_disarm(DisarmArgs(), facts(**disarmed("disarming"))),
+    ],
+    "NOT_DISARMED": [checks.check_arm(NoArgs(), facts())],
+}
+REFUSALS = {name: value for name, value in vars(checks).items() if isinstance(value, Text)}
+
+
+def test_each_refusal_has_a_case() -> None:
+    assert {*CASES} == {*REFUSALS}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_what_forbids_it_and_nothing_else(name: str) -> None:
+    for found in CASES[name]:
+        assert {one.code for one in found if one.blocks} == {REFUSALS[name].code}
+
+
+def notes(found: list[Finding]) -> set[str]:
+    assert not any(one.blocks for one in found), found
+    return {one.code for one in found}
+
+
+def test_the_first_service_arms_a_watchdog_and_the_card_says_after_how_many_failures() -> None:
+    [first] = [one for one in add(**UNUSED) if one.code == checks.ARMS_FIRST_WATCHDOG.code]
+    assert first.level is Severity.WARNING
+    assert (first.text.values["node"], first.text.values["seconds"]) == ("pve01", 60)
+    assert "survives 1 more failure before that" in first.text.render("en")
+
+
+def test_a_further_node_is_armed_too_and_one_that_is_already_is_not_told() -> None:
+    assert checks.ARMS_WATCHDOG.code in notes(adding_("102"))
+    assert notes(adding_("101")) == set()
+
+
+def test_a_node_whose_watchdog_is_still_held_is_armed_although_its_last_service_has_gone() -> None:
+    gone: dict[str, Any] = {"ha": replace(HA, services={"ct:101": ("pve02", "started")}), "services": HaResources()}
+    assert facts(**gone).armed == {"pve01", "pve02"}
+    assert facts(**gone, lrm=lrms(at_s=1)).armed == {"pve02"}
+
+
+@pytest.mark.parametrize(
+    ("args", "expected"),
+    [
+        (AddArgs(ServiceId("102")), {checks.ARMS_WATCHDOG.code, checks.STARTS.code}),
+        (AddArgs(ServiceId("101"), state=RequestedState("stopped")), {checks.STOPS.code}),
+        (AddArgs(ServiceId("102"), state=RequestedState("stopped")), {checks.ARMS_WATCHDOG.code}),
+        (AddArgs(ServiceId("101"), state=RequestedState("ignored")), set()),
+    ],
+)
+def test_what_ha_does_at_once(args: AddArgs, expected: set[str]) -> None:
+    assert notes(add(args)) == expected
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        (GuestFile(exists=True, storages=("ceph", "local-lvm")), checks.LOCAL_DISKS),
+        (GuestFile(exists=True, devices=("hostpci0",)), checks.DEVICES),
+        (GuestFile(exists=True, lock="backup"), checks.LOCKED),
+    ],
+)
+def test_what_binds_a_guest_to_its_node_is_said(file: GuestFile, text: Text) -> None:
+    assert notes(add(file=file)) == {text.code}
+
+
+def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() -> None:
+    found = add(**disarmed())
+    assert [one.ask for one in found if one.code == checks.DISARMED_WARNING.code] == ["ha arm"]
+
+
+def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:
+    codes = [one.code for one in checks.check_remove(REMOVE, facts(rules=RULES))]
+    assert codes == ["ha.guest-unprotected", "ha.removed-from-rules", "ha.deletes-rules", "ha.releases-watchdog"]
+    assert "near" in remove.undo(REMOVE, facts(rules=RULES)).render("en")
+
+
+@pytest.mark.parametrize(
+    ("package", "code"), [(HaPackage("5.0.5", (5, 0, 5)), "ha.stays-in-rules"), (NOBODY, "ha.rule-cleanup-unknown")]
+)
+def test_remove_edits_rules_only_from_5_0_7(package: Any, code: str) -> None:
+    found = checks.check_remove(REMOVE, facts(rules=RULES, ha_package=package))
+    assert [one.code for one in found if one.level is Severity.WARNING] == [code]
+
+
+def test_add_needs_a_live_master() -> None:
+    found = add(ha=replace(HA, timestamp_s=0, asked_at_s=600))
+    assert [one.code for one in found if one.blocks] == ["ha.master-stale"]
+
+
+def test_disarm_waits_for_recovery() -> None:
+    assert "ha.disarm-deferred" in [
+        one.code for one in checks.check_disarm(DisarmArgs(), facts(**service_in_state("recovery")))
+    ]
+
+
+def test_set_says_that_a_guest_is_shut_down() -> None:
+    assert [one.code for one in checks.check_set(STOP, facts())] == ["ha.stops-guest", "ha.forced-stop"]
+    ignore = SetArgs(ServiceId("100"), state=RequestedState("ignored"))
+    assert notes(checks.check_set(ignore, facts())) == {checks.UNPROTECTED.code, checks.RELEASES_WATCHDOG.code}
+    assert notes(checks.check_set(START, facts(**service_in_state("stopped", "stopped"), lrm=Lrms()))) == {
+        checks.STARTS.code,
+        checks.ARMS_FIRST_WATCHDOG.code,
+    }
+
+
+def test_a_watchdog_is_let_go_only_when_no_service_is_left_on_its_node_not_even_a_stopped_one() -> None:
+    """By what HA's part on a node does (LRM.pm)."""
+    beside = replace(HA, services={**HA.services, "ct:101": ("pve01", "stopped")})
+    assert checks.RELEASES_WATCHDOG.code in notes(checks.check_remove(REMOVE, facts()))
+    assert checks.RELEASES_WATCHDOG.code not in notes(checks.check_remove(REMOVE, facts(ha=beside)))
+
+
+def test_a_service_in_error_cannot_be_ignored() -> None:
+    found = checks.check_set(
+        SetArgs(ServiceId("100"), state=RequestedState("ignored")), facts(**service_in_state("error"))
+    )
+    assert [one.code for one in found if one.blocks] == ["ha.error-not-cleared"]
+
+
+def test_disarm_names_what_is_not_recovered_meanwhile() -> None:
+    [found] = [one for one in checks.check_disarm(DisarmArgs(), facts()) if one.code == checks.NOTHING_RECOVERED.code]
+    assert found.text.values["services"] == "vm:100"
+
+
+def test_ignore_does_not_disarm_a_node_in_maintenance_that_still_has_services() -> None:
+    known = facts(**in_maintenance())
+    assert checks.WATCHDOG_STAYS_ARMED.code in notes(checks.check_disarm(DisarmArgs(mode=DisarmMode("ignore")), known))
+    assert checks.WATCHDOG_STAYS_ARMED.code not in notes(checks.check_disarm(DisarmArgs(), known))
+
+
+def argv(*steps: Any) -> list[tuple[str, ...]]:
+    return [step.argv for [step] in steps]
+
+
+def test_what_is_run() -> None:
+    known = facts()
+    options = AddArgs(
+        ServiceId("101"), state=RequestedState("stopped"), max_restart=AttemptCount("0"), max_relocate=AttemptCount("3")
+    )
+    assert argv(
+        ha_add.plan(ADD, known),
+        ha_add.plan(options, known),
+        remove.plan(REMOVE, known),
+        set_state.plan(STOP, known),
+        disarm.plan(DisarmArgs(), known),
+        disarm.plan(DisarmArgs(mode=DisarmMode("ignore")), known),
+        arm.plan(NoArgs(), facts(**disarmed())),
+    ) == [
+        ("ha-manager", "add", "ct:101", "--state", "started"),
+        ("ha-manager", "add", "ct:101", "--state", "stopped", "--max_restart", "0", "--max_relocate", "3"),
+        ("ha-manager", "remove", "vm:100"),
+        ("ha-manager", "set", "vm:100", "--state", "stopped"),
+        ("ha-manager", "crm-command", "disarm-ha", "freeze"),
+        ("ha-manager", "crm-command", "disarm-ha", "ignore"),
+        ("ha-manager", "crm-command", "arm-ha"),
+    ]
+
+
+def test_it_is_said_on_the_first_node_of_the_ring_that_takes_writes() -> None:
+    known = facts(
+        writable=PerNode({NodeName("pve01"): Writable(writable=False), NodeName("pve02"): Writable(writable=True)}, {})
+    )
+    assert [step.on for step in remove.plan(REMOVE, known)] == ["pve02"]
+
+
+def test_the_way_back() -> None:
+    assert ha_add.undo(ADD, facts()).render("en") == "Take it back with /pve-cluster ha remove ct:101"
+    assert remove.undo(REMOVE, facts()).render("en") == "Take it back with /pve-cluster ha add vm:100 --state started"
+    known = HaResources.parse(
+        CommandResult(
+            PVE01, 0, "vm: 100\n\tstate stopped\n\tmax_restart 3\n\nvm: 101\n\tcomment the%20db\n\tgroup near\n"
+        )
+    )
+    kept = facts(services=known)
+    assert remove.undo(REMOVE, kept).render("en") == (
+        "Take it back with /pve-cluster ha add vm:100 --state stopped --max_restart 3"
+    )
+    assert remove.undo(RemoveArgs(ServiceId("vm:101")), kept).render("en") == (
+        "On any node: ha-manager add vm:101 --state started --comment 'the db' --group near"
+    )
+    off_ = facts(**service_in_state("stopped", "disabled"))
+    assert remove.undo(REMOVE, off_).render("en") == "On any node: ha-manager add vm:100 --state disabled"
+    assert set_state.undo(STOP, facts()).render("en") == "Take it back with /pve-cluster ha set vm:100 --state started"
+    assert set_state.undo(START, facts(**service_in_state("stopped", "disabled"))).render("en") == (
+        "On any node: ha-manager set vm:100 --state disabled"
+    )
+
+
+CFG = "vm: 100\n\tgroup g\n\tstate stopped\n\nct: 101\n\nvm: 1001\n\tstate ignored\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "told"),
+    [
+        ("vm:100", CFG, "stopped"),
+        ("ct:101", CFG, "started"),
+        ("vm:1001", CFG, "ignored"),
+        ("vm:101", CFG, "nothing"),
+        ("vm:100", "", "nothing"),
+        ("vm:100", None, "nothing"),
+    ],
+)
+def test_the_guard_reads_what_ha_is_told_of_it(tmp_path: Path, name: str, text: str | None, told: str) -> None:
+    file = tmp_path / "resources.cfg"
+    if text is not None:
+        file.write_text(text)
+    script = steps._configured_state_command(name).replace(HaResources.ARGV[-1], str(file))
+    assert subprocess.run(["sh", "-c", script], capture_output=True, text=True, check=True).stdout == f"{told}\n"
+
+
+def test_what_an_approval_rests_on_changes_with_each_of_them() -> None:
+    base: dict[str, Any] = steps.resource_preconditions(REMOVE, facts())
+    others: list[Facts] = [
+        facts(**service_in_state("stopped")),
+        facts(**service_in_state("started", "ignored")),
+        facts(rules=RULES),
+        facts(powered_off("pve03")),
+        facts(services=HaResources({"vm:100": HaResource("started")}), ha=Ha()),
+    ]
+    assert all(steps.resource_preconditions(REMOVE, one) != base for one in others)
+    assert steps.resource_preconditions(REMOVE, facts()) == base
+
+
+def test_words_of_the_cards_are_there() -> None:
+    assert ha_add.words(ADD, facts()).render("fr") == "Faire garder ct:101 started par la HA du cluster pve-lab"
+    assert messages.STATUS.render("en") == "/pve-cluster ha status"

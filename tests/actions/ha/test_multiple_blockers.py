@@ -1,0 +1,29 @@
+"""ha add, disarm and arm: of several things that forbid it none waits for the next round."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.actions.ha import checks
+from bot.actions.ha.args import ServiceId
+from bot.actions.ha.facts import AddArgs, DisarmArgs
+from bot.cluster.pve.guest_config import GuestFile
+from bot.core.action import Finding, NoArgs
+from bot.core.i18n import Text
+from tests.actions.ha.helpers import OLD, UNUSED, facts
+
+TEMPLATE = GuestFile(exists=True, is_template=True)
+
+
+@pytest.mark.parametrize(
+    ("found", "texts"),
+    [
+        (checks.check_add(AddArgs(ServiceId("ct:102")), facts(file=TEMPLATE)), (checks.WRONG_KIND, checks.TEMPLATE)),
+        (checks.check_add(AddArgs(ServiceId("ct:100")), facts()), (checks.WRONG_KIND, checks.ALREADY)),
+        (checks.check_disarm(DisarmArgs(), facts(ha_package=OLD, **UNUSED)), (checks.TOO_OLD, checks.NOT_USED)),
+        (checks.check_arm(NoArgs(), facts(ha_package=OLD)), (checks.TOO_OLD, checks.NOT_DISARMED)),
+    ],
+)
+def test_all_that_forbids_it_is_said_at_once(found: list[Finding], texts: tuple[Text, ...]) -> None:
+    assert {one.code for one in found} == {text.code for text in texts}
+    assert not any(one.ask.startswith("ha add") for one in found), "which would be refused again"

@@ -1,0 +1,131 @@
+"""What the approvers of a `join` are told, and what forbids nothing."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.actions import load_actions
+from bot.cluster.changes.conf_update import OFFLINE_NODE_OUTDATED
+from bot.cluster.changes.join.checks import check
+from bot.commands.suggestions import add_suggestions
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from tests.actions.join import helpers
+from tests.actions.join.helpers import (
+    CONF,
+    NEW,
+    OVER_API,
+    OVER_SSH,
+    advisory_texts,
+    args,
+    failing,
+    gather_facts,
+    make_plan,
+)
+from tests.support.recorded_nodes import answers
+
+
+def test_what_is_replaced_and_where_its_copy_lies_is_said() -> None:
+    found = check(args(), gather_facts())
+    (replaced,) = (each for each in found if "gives way to the cluster's" in each.text.render("en"))
+    assert replaced.fix is not None
+    assert "/var/lib/pve-cluster/backup/config-" in replaced.fix.render("fr")
+
+
+def test_whose_keys_go_is_said_by_name() -> None:
+    more = {
+        (NEW, helpers.LOGINS): helpers.logins(
+            f"{helpers.BOT} bot", helpers.key("pve04"), "ssh-ed25519 AAAAanna anna@laptop"
+        )
+    }
+    assert [text for text in advisory_texts(more) if "could not log in any more: anna@laptop" in text]
+
+
+def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
+    """Of three with one silent it is the same: two of four votes."""
+    gone = {("pve03", "*"): verbatim("off")}
+    less = {(f"pve0{n}", helpers.QUORUM): _two_of_three(n) for n in (1, 2)}
+    found = advisory_texts({**gone, **less})
+    assert any("there is no quorum: 2 of 3 votes needed" in text for text in found), found
+    assert "pve03 does not answer: off" in found
+
+
+def test_a_member_that_is_off_is_to_be_back_before_the_join_or_to_get_the_new_file_first() -> None:
+    """With the old one its corosync joins the ring and exits, and /etc/pve can hang on all of them."""
+    gone = {("pve03", "*"): verbatim("off")}
+    in_the_ring = gather_facts(gone)
+    off = gather_facts({**gone, **{(f"pve0{n}", helpers.QUORUM): _two_of_three(n) for n in (1, 2)}})
+    fixes = [
+        found.fix and found.fix.render("en")
+        for facts in (in_the_ring, off)
+        for found in check(args(), facts)
+        if found.text.render("en").startswith("pve03 does not answer")
+    ]
+    assert fixes == [None, OFFLINE_NODE_OUTDATED.format(other="pve03", version=1).render("en")]
+
+
+def _two_of_three(node_id: int) -> str:
+    view = answers(helpers.SITUATION, helpers.QUORUM)[node_id - 1].stdout
+    lines = [line for line in view.splitlines() if not line.startswith("0x00000003")]
+    return (
+        "\n".join(lines)
+        .replace("Total votes:      3", "Total votes:      2")
+        .replace("Nodes:            3", "Nodes:            2")
+    )
+
+
+def test_even_and_odd_are_told_with_their_numbers() -> None:
+    assert any(
+        text.startswith("4 votes afterwards, an even number: 3 needed, 1 more may fail") for text in advisory_texts()
+    )
+    line = f"{OVER_API} --votes 2"
+    assert "5 votes afterwards: 3 needed, 1 more may fail" in advisory_texts(line=line)
+    made = make_plan(gather_facts(line=line), line)
+    assert made.before is not None
+    assert made.after is not None
+    assert (made.before.present, made.before.expected, made.after.present, made.after.expected) == (3, 3, 5, 5)
+
+
+def test_nodes_need_not_resolve_each_others_names() -> None:
+    """On Proxmox VE 9.2, joins and migrations work without DNS or /etc/hosts entries for the other nodes."""
+    assert advisory_texts({(NEW, "getent hosts pve01 pve02 pve03"): failing("", 2, "")}) == advisory_texts({})
+
+
+def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> None:
+    """`pvecm add` takes it and leaves it out; 1 is what a link has without one."""
+    line = f"{OVER_API} --link0 10.0.1.14,priority=1 --link1 10.0.2.14,priority=20"
+    (found,) = (each for each in check(args(line), gather_facts(line=line)) if "priority" in each.text.render("en"))
+    assert found.text.render("en").startswith("Link 1 keeps the priority 1 that it has in the cluster")
+    assert found.fix is not None
+    assert "/pve-cluster links priority 1=20" in found.fix.render("fr")
+
+
+@pytest.mark.parametrize(("coefficient", "is_said"), [(5300, False), (5400, True)])
+def test_no_number_of_nodes_is_the_most_but_that_a_failure_is_noticed_late_is_said(
+    coefficient: int, *, is_said: bool
+) -> None:
+    """Each from the third on makes the token longer: for four it is 3 s and twice the coefficient."""
+    conf = CONF.replace("totem {\n", f"totem {{\n  token_coefficient: {coefficient}\n")
+    found = advisory_texts({(f"pve0{n}", "cat /etc/pve/corosync.conf"): conf for n in (1, 2, 3)})
+    assert any("until a failure is noticed" in text for text in found) is is_said
+
+
+@pytest.mark.parametrize("line", [OVER_API, OVER_SSH, f"{OVER_API} --nodeid 1 --link5 10.0.0.14 --link0 10.0.1.12"])
+def test_every_finding_is_said_in_both_languages(line: str) -> None:
+    for found in check(args(line), gather_facts(line=line)):
+        assert found.text.render("en") != found.text.render("fr")
+        assert found.fix is None or found.fix.render("en") != found.fix.render("fr")
+        assert found.level in Severity
+
+
+def test_a_dedicated_network_that_does_not_carry_the_traffic_is_told_with_what_changes_that() -> None:
+    """Link 0 of this cluster lies in the management network."""
+    conf = {(f"pve0{n}", "cat /etc/pve/corosync.conf"): CONF.replace("10.0.1.1", "10.0.0.1") for n in (1, 2, 3)}
+    report = Report(Severity.GOOD, verbatim(""), findings=tuple(check(args(), gather_facts(conf))))
+    (found,) = [
+        one
+        for one in add_suggestions(report, load_actions()).findings
+        if "traffic would go over link 0" in one.text.render("en")
+    ]
+    assert found.ask == "links priority 1=2"
+    assert not [text for text in advisory_texts() if "traffic would go over" in text]

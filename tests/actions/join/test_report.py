@@ -1,0 +1,297 @@
+"""What is told after a `join`: of one that worked, and of each half-finished state, with the next safe command."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from bot.actions import load_actions
+from bot.cluster.changes.join.report import HEADLINES, JoinProgress, failure_report, report
+from bot.cluster.host.leftovers import FILES, KEY, SHARED_CONF
+from bot.commands.suggestions import add_suggestions
+from bot.core.action import Report, Severity
+from bot.core.i18n import verbatim
+from tests.actions.join import helpers
+from tests.actions.join.helpers import CONF, NEW, OVER_API, OVER_SSH, Answers, args, failing, gather_facts
+from tests.support.recorded_nodes import answers, members
+
+TAG = "pve-cluster-bot join pve04"
+CONF_OF_FOUR = CONF.replace(
+    "}\n\nquorum {",
+    "  node {\n    name: pve04\n    nodeid: 4\n    quorum_votes: 1\n    ring0_addr: 10.0.1.14\n    ring1_addr: 10.0.2.14\n  }\n"
+    "}\n\nquorum {",
+).replace("config_version: 1", "config_version: 2")
+IDS = {f"pve0{n}": n for n in range(1, 5)}
+HEAD = "==> /proc/sys/kernel/hostname <==\npve04\n"
+
+
+def view(node_id: int, ids: range, expected: int = 4) -> str:
+    """What corosync on one node says, of a ring of these."""
+    needed = expected // 2 + 1
+    is_quorate = len(ids) >= needed
+    text = answers(helpers.SITUATION, helpers.QUORUM)[0].stdout.partition("    Nodeid")[0]
+    for old, new in (
+        ("Nodes:            3", f"Nodes:            {len(ids)}"),
+        ("0x00000001", f"0x{node_id:08x}"),
+        ("Quorate:          Yes", f"Quorate:          {'Yes' if is_quorate else 'No'}"),
+        ("Expected votes:   3", f"Expected votes:   {expected}"),
+        ("Highest expected: 3", f"Highest expected: {expected}"),
+        ("Total votes:      3", f"Total votes:      {len(ids)}"),
+        ("Quorum:           2", f"Quorum:           {needed}"),
+    ):
+        assert old in text
+        text = text.replace(old, new)
+    rows = "".join(f"0x{id_:08x}          1 10.0.1.1{id_}\n" for id_ in ids)
+    return f"{text}    Nodeid      Votes Name\n{rows}"
+
+
+def listed(ring: range = range(1, 4)) -> dict[tuple[str, str], helpers.Answer]:
+    """The three members list the new one."""
+    found: dict[tuple[str, str], helpers.Answer] = {}
+    for n in (1, 2, 3):
+        name = f"pve0{n}"
+        found[name, "cat /etc/pve/corosync.conf"] = CONF_OF_FOUR
+        found[name, helpers.QUORUM] = view(n, ring)
+        found[name, helpers.MEMBERS] = members(name, IDS, quorate=True, online=tuple(IDS), version=2)
+    return found
+
+
+def begun(conf: str = CONF_OF_FOUR) -> dict[tuple[str, str], helpers.Answer]:
+    return {
+        (NEW, helpers.IDENTITY): f"{HEAD}\n==> /etc/corosync/corosync.conf <==\n{conf}",
+        (NEW, "cat /etc/pve/corosync.conf"): conf,
+        (NEW, helpers.QUORUM): view(4, range(4, 5)),
+    }
+
+
+def joined() -> dict[tuple[str, str], helpers.Answer]:
+    ring = range(1, 5)
+    own = {
+        (NEW, helpers.QUORUM): view(4, ring),
+        (NEW, helpers.MEMBERS): members(NEW, IDS, quorate=True, online=tuple(IDS)),
+    }
+    return {**listed(ring), **begun(), **own}
+
+
+AGAIN = "join pve01 --node pve04 --link1 10.0.2.14 --use_ssh --votes 2 --nodeid 9"
+OFF, ON = "Power pve04 off: a node that is up is not taken out of the list", "Power pve04 on again"
+NO_CERTIFICATE = failing("head: cannot open '/etc/pve/local/pve-ssl.pem' for reading: No such file or directory")
+STATES: dict[JoinProgress, Answers] = {
+    JoinProgress.NOTHING: {},
+    JoinProgress.KEY: {
+        (NEW, helpers.LEFTOVERS): failing(
+            "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in FILES[1:]),
+            2,
+            f"{FILES[0]}\n",
+        )
+    },
+    JoinProgress.LISTED: listed(),
+    JoinProgress.WAITING: {**listed(), **begun()},
+    JoinProgress.STRANGER: begun(),
+    JoinProgress.ELSEWHERE: begun(CONF_OF_FOUR.replace("pve-lab", "other")),
+    JoinProgress.BARE: {**joined(), (NEW, helpers.CERTIFICATES): NO_CERTIFICATE},
+    JoinProgress.JOINED: joined(),
+    JoinProgress.UNSEEN: {**listed(), (NEW, "*"): verbatim("no login"), (NEW, helpers.IDENTITY): verbatim("no login")},
+}
+
+
+def told(more: Answers, line: str = OVER_API, number: int = 0) -> Report:
+    return failure_report(args(line), gather_facts(), gather_facts(more, line), number)
+
+
+def texts(made: Report) -> list[str]:
+    return [found.text.render("en") for found in made.findings]
+
+
+def test_each_state_has_its_case_and_its_words() -> None:
+    assert STATES.keys() == {*JoinProgress} == HEADLINES.keys()
+
+
+def test_what_is_left_there_and_not_seen_is_not_made_up() -> None:
+    made = told({(NEW, helpers.LEFTOVERS): verbatim("no login")})
+    assert made.data["state"] == JoinProgress.UNSEEN.value
+
+
+@pytest.mark.parametrize("state", STATES)
+def test_each_half_finished_state_is_recognised(state: JoinProgress) -> None:
+    made = told(_silenced(STATES[state]))
+    assert made.data["state"] == state.value
+    assert made.headline.render("en") == HEADLINES[state].format(node=NEW, cluster="pve-lab", other="other").render(
+        "en"
+    )
+    assert made.next
+    assert all(found.text.render("en") != found.text.render("fr") for found in made.findings)
+
+
+def _silenced(more: Answers) -> Answers:
+    """Of a node that does not answer, nothing does."""
+    silent = (
+        {asked: verbatim("no login") for asked in helpers.default_answers() if asked[0] == NEW}
+        if (NEW, "*") in more
+        else {}
+    )
+    return {**more, **silent}
+
+
+@pytest.mark.parametrize(
+    ("state", "following"),
+    [
+        (JoinProgress.NOTHING, [AGAIN]),
+        (JoinProgress.LISTED, [OFF, "remove pve04", ON, AGAIN]),
+        (JoinProgress.WAITING, ["corosync log pve04", "reset pve04", OFF, "remove pve04", ON, AGAIN]),
+        (JoinProgress.STRANGER, ["reset pve04", AGAIN]),
+        (JoinProgress.ELSEWHERE, ["status"]),
+    ],
+)
+def test_the_next_commands_are_named_in_their_order(state: JoinProgress, following: list[str]) -> None:
+    """The last one as it was typed, whatever that was."""
+    next_ = told(STATES[state], AGAIN).next
+    assert [each.render("en").removeprefix("/pve-cluster ") for each in next_] == following
+
+
+@pytest.mark.parametrize("state", JoinProgress)
+def test_the_way_back_to_an_empty_node_is_a_button(state: JoinProgress) -> None:
+    asks = [found.ask for found in add_suggestions(told(STATES[state]), load_actions()).findings]
+    assert ("reset pve04" in asks) is (state in {JoinProgress.WAITING, JoinProgress.STRANGER})
+
+
+def test_a_node_of_another_cluster_is_left_in_peace() -> None:
+    """Whatever number and name it has there: it is no half of this join, and `reset` would take it out of a cluster that lives."""
+    other = {(NEW, asked): str(said).replace("pve-lab", "other") for (_, asked), said in begun().items()}
+    made = told({**listed(), **other})
+    assert made.headline.render("en").startswith("pve04 is in the cluster other, and not in pve-lab")
+
+
+def _left(*files: str) -> Answers:
+    missing = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in FILES if path not in files)
+    return {(NEW, helpers.LEFTOVERS): failing(missing, 2, "".join(f"{path}\n" for path in files))}
+
+
+@pytest.mark.parametrize(
+    ("files", "lines"),
+    [
+        ((KEY,), f"mv {KEY} {KEY}.old"),
+        ((SHARED_CONF,), f"mv {SHARED_CONF} /root/corosync.conf.old"),
+        ((KEY, SHARED_CONF), f"mv {KEY} {KEY}.old\nmv {SHARED_CONF} /root/corosync.conf.old"),
+    ],
+)
+def test_what_is_left_on_the_node_is_put_aside_and_never_thrown_away(files: tuple[str, ...], lines: str) -> None:
+    made = told(_left(*files))
+    assert made.data["state"] == JoinProgress.KEY.value
+    assert [(code.title.render("en"), code.lines) for code in made.code] == [("To type on pve04", lines)]
+
+
+def test_waiting_for_quorum_is_explained_by_both_sides_and_the_ports() -> None:
+    found = texts(told(STATES[JoinProgress.WAITING]))
+    assert "pve-lab has quorum: 3 of 4 votes, 3 in the ring" in found
+    assert "pve04 has no quorum: 1 of 4 votes, 3 needed, 1 in the ring" in found
+    assert any("UDP 5405, UDP 5406 does not pass between pve04 and the members" in text for text in found)
+
+
+def test_a_cluster_that_lost_its_quorum_by_the_new_vote_is_restored_first() -> None:
+    """Two of three members, and a fourth that is expected."""
+    lost = {**listed(range(1, 3)), ("pve03", "*"): verbatim("off")}
+    lost |= {asked: verbatim("off") for asked in helpers.default_answers() if asked[0] == "pve03"}
+    made = told({**lost, **begun()})
+    assert "/pve-cluster expected 2" in [each.render("en") for each in made.next]
+    assert any("The cluster itself has no quorum now" in text for text in texts(made))
+
+
+def test_a_member_without_certificate_is_mended_by_a_command_to_copy() -> None:
+    made = told(STATES[JoinProgress.BARE])
+    assert [(code.title.render("en"), code.lines) for code in made.code] == [
+        ("To type on pve04", "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon")
+    ]
+
+
+def test_the_trust_that_is_left_is_told_as_the_member_says_it() -> None:
+    trust = f'restrict,from="10.0.1.14",expiry-time="209912312359" {helpers.key("pve04").rpartition(" ")[0]} {TAG}'
+    with_it = {("pve01", helpers.LOGINS): helpers.logins(f"{helpers.BOT} bot", trust)}
+    assert any("ends by itself within the hour" in text for text in texts(told(with_it, OVER_SSH, 2)))
+    assert not any("within the hour" in text for text in texts(told({}, OVER_SSH, 2)))
+    unseen = {("pve01", helpers.LOGINS): verbatim("timed out")}
+    assert any("within the hour" in text for text in texts(told(unseen, OVER_SSH, 2)))
+    assert not any("within the hour" in text for text in texts(told(unseen, OVER_SSH, 0)))
+
+
+# Where it worked
+
+
+def test_a_member_that_everybody_sees_is_good_news() -> None:
+    made = report(args(), gather_facts(), gather_facts(joined()))
+    assert (made.level, made.headline.render("en")) == (
+        Severity.GOOD,
+        "pve04 is a member of pve-lab: 4 of 4 votes, seen by every node that answers, on every link",
+    )
+
+
+@pytest.mark.parametrize(
+    ("more", "level", "missing"),
+    [
+        (
+            {("pve02", helpers.QUORUM): view(2, range(1, 4))},
+            Severity.BAD,
+            "pve02 does not see pve04 in a ring with quorum",
+        ),
+        ({(NEW, helpers.QUORUM): verbatim("no login")}, Severity.BAD, "corosync does not run on pve04"),
+        (
+            {(NEW, helpers.MEMBERS): members(NEW, IDS, quorate=False)},
+            Severity.WARNING,
+            "/etc/pve cannot be written on pve04 yet",
+        ),
+        (
+            {(NEW, helpers.LOGINS): helpers.logins(helpers.key("pve01"))},
+            Severity.WARNING,
+            "The bot's key is not in the list on pve04: it could not log in anew",
+        ),
+        ({(NEW, helpers.CERTIFICATES): NO_CERTIFICATE}, Severity.WARNING, "pve04 has no certificate yet"),
+    ],
+)
+def test_what_is_missing_is_said(more: Answers, level: Severity, missing: str) -> None:
+    made = report(args(), gather_facts(), gather_facts({**joined(), **more}))
+    assert (made.level, texts(made)) == (level, [missing])
+
+
+@pytest.mark.parametrize(("ids", "others"), [((2,), "pve02"), ((2, 3), "pve02, pve03")])
+def test_a_link_that_is_not_connected_is_said_once(ids: tuple[int, ...], others: str) -> None:
+    """Link 1, as the new node sees it to some of the others."""
+    keys = ("latency_ave", "latency_max", "latency_samples", "mtu", "down_count", "tx_total_errors")
+    stats = "".join(
+        f"stats.knet.node{id_}.link1.{key} (u32) = {int(key != 'connected')}\n"
+        for id_ in ids
+        for key in ("connected", "enabled", *keys)
+    )
+    made = report(
+        args(), gather_facts(), gather_facts({**joined(), (NEW, "corosync-cmapctl -m stats stats.knet"): stats})
+    )
+    assert (made.level, texts(made)) == (Severity.WARNING, [f"Link 1 between pve04 and {others} is not connected"])
+
+
+def test_a_member_that_was_away_may_not_know_the_new_one() -> None:
+    silent = {asked: verbatim("off") for asked in helpers.default_answers() if asked[0] == "pve03"} | {
+        ("pve03", helpers.QUORUM): verbatim("off")
+    }
+    made = report(args(), gather_facts(), gather_facts({**joined(), **silent}))
+    (found,) = (
+        each for each in made.findings if "it may not have the corosync.conf with pve04 in it" in each.text.render("en")
+    )
+    assert (made.level, found.level) == (Severity.WARNING, Severity.WARNING)
+    assert found.fix is not None
+    assert "copy /etc/corosync/corosync.conf of pve01 to it" in found.fix.render("en")
+
+
+def test_a_node_that_is_not_listed_is_no_member() -> None:
+    made = report(args(), gather_facts(), gather_facts())
+    assert made.level is Severity.BAD
+    assert "pve-lab does not list pve04" in texts(made)
+
+
+def test_nobody_that_answers_is_no_failure_but_unknown() -> None:
+    silent = {(name, helpers.QUORUM): verbatim("off") for name in IDS}
+    assert report(args(), gather_facts(), gather_facts(silent)).level is Severity.UNKNOWN
+
+
+def test_the_report_is_data_for_programs_too() -> None:
+    json.dumps(dict(report(args(), gather_facts(), gather_facts(joined())).data))
+    json.dumps(dict(told({}).data))

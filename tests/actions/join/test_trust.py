@@ -1,0 +1,215 @@
+"""The scripts of the trust between two nodes, run by a real shell on files of the test, as a login would find them."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+from datetime import datetime, timedelta
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.changes.join import trust
+from bot.cluster.host.ssh_keys import LoginKey
+from bot.core.names import NodeName
+from tests.connectors.ssh.sshd import until
+
+NEW = NodeName("pve04")
+LINE = "ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAACAQ+/pve04== root@pve04"
+KEY = LoginKey("ssh-rsa", LINE.split()[1], "root@pve04")
+OTHERS = "# people\nssh-ed25519 AAAAbot bot\nssh-rsa AAAApve01 root@pve01\n"
+KNOWN = trust.known_hosts_lines("10.0.1.11", [KEY], NEW)
+
+
+@pytest.fixture
+def ssh(tmp_path: Path) -> Path:
+    """A /root/.ssh whose list is a link, as on a node."""
+    folder, priv = tmp_path / "ssh", tmp_path / "priv"
+    folder.mkdir()
+    priv.mkdir()
+    (priv / "authorized_keys").write_text(OTHERS)
+    (folder / "authorized_keys").symlink_to(priv / "authorized_keys")
+    return folder
+
+
+def run(argv: tuple[str, ...], ssh: Path, tools: str = "") -> subprocess.CompletedProcess[str]:
+    """*argv* with that folder in place of root's own, and nothing else changed."""
+    words = [word.replace("/root/.ssh", str(ssh)).replace("seq 60", "seq 2") for word in argv]
+    env = {"PATH": f"{tools}:/usr/bin:/bin"}
+    return subprocess.run(words, env=env, capture_output=True, text=True, check=False)
+
+
+def merged(text: str, own: str) -> str:
+    """What ssh_merge_keys (PVE::Cluster::Setup) makes of a list: the own key always, of each RSA key the first line only."""
+    seen: set[str] = set()
+    kept = []
+    for line in [*text.splitlines(), own]:
+        found = re.search(r"(^|\s)ssh-(rsa|dsa)\s+(\S+)\s+\S+$", line)
+        if found and not line.startswith("#"):
+            if found[3] in seen:
+                continue
+            seen.add(found[3])
+        kept.append(line)
+    return "\n".join(kept) + "\n"
+
+
+def admit(ssh: Path) -> str:
+    done = run(trust.grant_join_login(KEY, ("10.0.0.14", "fd00::14"), NEW), ssh)
+    assert done.returncode == 0, done.stderr
+    return (ssh / "authorized_keys").read_text()
+
+
+def test_the_key_is_let_in_from_its_own_addresses_and_for_an_hour(ssh: Path) -> None:
+    before = datetime.now()  # noqa: DTZ005 - sshd and date go by the node's own zone
+    line = admit(ssh).splitlines()[-1]
+    found = re.fullmatch(
+        r'restrict,from="10\.0\.0\.14,fd00::14",expiry-time="(\d{12})" (\S+ \S+) pve-cluster-bot join pve04', line
+    )
+    assert found is not None, line
+    assert LINE.startswith(f"{found[2]} ")
+    until = datetime.strptime(found[1], "%Y%m%d%H%M")  # noqa: DTZ007 - as above
+    assert timedelta(minutes=58) <= until - before <= timedelta(minutes=61)
+
+
+def test_everybody_else_stays_in_the_list_and_the_link_a_link(ssh: Path) -> None:
+    assert admit(ssh).startswith(OTHERS)
+    assert (ssh / "authorized_keys").is_symlink()
+    assert (ssh / "authorized_keys").resolve().stat().st_mode & 0o777 == 0o600
+    assert not list((ssh / "authorized_keys").resolve().parent.glob("*.pve-cluster-bot"))
+
+
+def test_proxmoxs_own_merging_keeps_the_lasting_line_beside_ours(ssh: Path) -> None:
+    """With a comment of one word it would not: that is why ours has several."""
+    text = admit(ssh)
+    assert LINE in merged(text, LINE).splitlines()
+    one_word = text.replace(trust.key_comment(NEW), "pve-cluster-bot")
+    assert LINE not in merged(one_word, LINE).splitlines()
+
+
+def test_it_is_taken_back_and_the_lasting_line_stays(ssh: Path) -> None:
+    text = merged(admit(ssh), LINE)
+    (ssh / "authorized_keys").write_text(text)
+    done = run(trust.revoke_join_login(KEY, NEW), ssh)
+    assert (done.returncode, done.stdout) == (0, "pve-cluster-bot join pve04: let in no more\n")
+    assert (ssh / "authorized_keys").read_text() == f"{OTHERS}{LINE}\n"
+
+
+def test_a_lasting_line_that_is_missing_is_put_there(ssh: Path) -> None:
+    admit(ssh)
+    assert run(trust.revoke_join_login(KEY, NEW), ssh).returncode == 0
+    assert (ssh / "authorized_keys").read_text() == f"{OTHERS}{LINE}\n"
+
+
+@pytest.mark.parametrize("tool", ["awk", "mv"])
+def test_a_list_that_cannot_be_written_stays_as_it_is_and_that_is_an_error(
+    ssh: Path, tmp_path: Path, tool: str
+) -> None:
+    text = admit(ssh)
+    tools = tmp_path / "tools"
+    tools.mkdir()
+    for name in {tool, "mv"}:
+        (tools / name).write_text("#!/bin/sh\nexit 1\n")
+        (tools / name).chmod(0o755)
+    assert run(trust.revoke_join_login(KEY, NEW), ssh, str(tools)).returncode == 1
+    assert (ssh / "authorized_keys").read_text() == text
+
+
+def test_a_list_that_cannot_be_read_to_its_end_is_not_replaced_by_its_beginning(ssh: Path, tmp_path: Path) -> None:
+    tools = tmp_path / "tools"
+    tools.mkdir()
+    (tools / "cat").write_text('#!/bin/sh\nhead -n 1 "$1"\nexit 1\n')
+    (tools / "cat").chmod(0o755)
+    assert run(trust.grant_join_login(KEY, ("10.0.0.14",), NEW), ssh, str(tools)).returncode == 1
+    assert (ssh / "authorized_keys").read_text() == OTHERS
+
+
+def test_a_list_that_is_not_on_the_disk_takes_the_place_of_none(ssh: Path, tmp_path: Path) -> None:
+    """Else a host that loses power right then may come back with an empty one."""
+    tools = tmp_path / "tools"
+    tools.mkdir()
+    (tools / "sync").write_text("#!/bin/sh\nexit 1\n")
+    (tools / "sync").chmod(0o755)
+    assert run(trust.grant_join_login(KEY, ("10.0.0.14",), NEW), ssh, str(tools)).returncode == 1
+    assert (ssh / "authorized_keys").read_text() == OTHERS
+    text = admit(ssh)
+    assert run(trust.revoke_join_login(KEY, NEW), ssh, str(tools)).returncode == 1
+    assert (ssh / "authorized_keys").read_text() == text
+
+
+@pytest.mark.parametrize("argv", [trust.grant_join_login(KEY, ("10.0.0.14",), NEW), trust.revoke_join_login(KEY, NEW)])
+def test_told_to_end_it_leaves_no_second_list_behind(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
+    """As systemd tells all its processes at the time limit."""
+    admit(ssh)
+    text = (ssh / "authorized_keys").read_text()
+    (tmp_path / "sync").write_text(f"#!/bin/sh\ntouch {tmp_path}/waits\nexec /bin/sleep 20\n")
+    (tmp_path / "sync").chmod(0o755)
+    words = [word.replace("/root/.ssh", str(ssh)) for word in argv]
+    env = {"PATH": f"{tmp_path}:/usr/bin:/bin"}
+    with subprocess.Popen(words, env=env, start_new_session=True) as process:
+        until((tmp_path / "waits").exists)
+        os.killpg(process.pid, signal.SIGTERM)
+    assert process.returncode == 143
+    assert (ssh / "authorized_keys").read_text() == text
+    assert [path.name for path in (tmp_path / "priv").iterdir()] == ["authorized_keys"]
+
+
+def test_an_empty_list_is_never_put_in_place_of_one_with_keys(ssh: Path) -> None:
+    (ssh / "authorized_keys").write_text("")
+    assert run(trust.revoke_join_login(KEY, NEW), ssh).returncode == 1
+
+
+@pytest.mark.parametrize("before", ["", "10.9.9.9 ssh-rsa AAAA\n", "10.9.9.9 ssh-rsa AAAA", None])
+def test_known_hosts_gets_lines_of_its_own_and_loses_only_those(ssh: Path, before: str | None) -> None:
+    file = ssh / "known_hosts"
+    if before is not None:
+        file.write_text(before)
+    assert run(trust.add_known_hosts_argv(KNOWN), ssh).returncode == 0
+    rest = f"{before}\n".lstrip("\n") if before and not before.endswith("\n") else before or ""
+    assert file.read_text() == rest + f"{KNOWN[0]}\n"
+    assert run(trust.remove_known_hosts_argv(KNOWN), ssh).returncode == 0
+    assert file.read_text() == rest
+
+
+@pytest.mark.parametrize("argv", [trust.add_known_hosts_argv(KNOWN), trust.remove_known_hosts_argv(KNOWN)])
+def test_known_hosts_is_written_whole_or_not_at_all(ssh: Path, argv: tuple[str, ...]) -> None:
+    """A disk on which the first part of it still finds room: half a line would stay for ever, as nobody forgets it."""
+    file, text = ssh / "known_hosts", "#".ljust(500, ".") + f"\n{'x' * 100}\n"
+    file.write_text(text[: 501 if argv[3] == "know" else None])
+    before = file.read_text()
+    small = ("sh", "-c", "trap '' XFSZ; ulimit -f 1; exec \"$@\"", "small")
+    done = run((*small, *argv), ssh)
+    assert (done.returncode != 0, file.read_text()) == (True, before)
+    assert [path.name for path in ssh.iterdir() if "known_hosts" in path.name] == ["known_hosts"]
+
+
+@pytest.mark.parametrize("argv", [trust.add_known_hosts_argv(KNOWN), trust.remove_known_hosts_argv(KNOWN)])
+def test_known_hosts_keeps_its_mode_and_a_link_stays_one(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
+    (tmp_path / "hosts").write_text("10.9.9.9 ssh-rsa AAAA\n")
+    (tmp_path / "hosts").chmod(0o644)
+    (ssh / "known_hosts").symlink_to(tmp_path / "hosts")
+    assert run(argv, ssh).returncode == 0
+    assert (ssh / "known_hosts").is_symlink()
+    assert (tmp_path / "hosts").stat().st_mode & 0o777 == 0o644
+
+
+def test_what_a_power_cut_left_beside_known_hosts_comes_into_no_list(ssh: Path) -> None:
+    (ssh / "known_hosts.pve-cluster-bot").write_text("10.9.9.9 ssh-rsa AAAA\n10.")
+    assert run(trust.add_known_hosts_argv(KNOWN), ssh).returncode == 0
+    assert (ssh / "known_hosts").read_text() == f"{KNOWN[0]}\n"
+
+
+def test_forgetting_where_nothing_was_known_is_done_at_once(ssh: Path) -> None:
+    assert run(trust.remove_known_hosts_argv(KNOWN), ssh).returncode == 0
+
+
+def test_the_scripts_are_sound_shell() -> None:
+    for argv in (
+        trust.add_known_hosts_argv(KNOWN),
+        trust.remove_known_hosts_argv(KNOWN),
+        trust.grant_join_login(KEY, (), NEW),
+        trust.revoke_join_login(KEY, NEW),
+    ):
+        assert subprocess.run(["/bin/sh", "-n"], input=argv[2], text=True, check=False).returncode == 0
+        assert argv[2].startswith("set -eu\n")

@@ -1,0 +1,46 @@
+"""What a `join` does to the quorum where `expected` had lowered the votes: all that are listed count again."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.cluster.changes.join.checks import check
+from bot.core.i18n import verbatim
+from tests.actions.join import helpers
+from tests.actions.join.helpers import OVER_API, Answers, args, gather_facts, make_plan
+from tests.actions.join.test_report import view
+
+
+def lowered(ring: range) -> Answers:
+    """Of the three that are listed only these are there, and `expected` was set to their number."""
+    off = {name for n, name in enumerate(helpers.NODES[:3], 1) if n not in ring}
+    silent = {
+        (name, asked): verbatim("off")
+        for name in off
+        for asked in ("*", helpers.QUORUM, *(each for _, each in helpers.default_answers()))
+    }
+    return {**silent, **{(f"pve0{n}", helpers.QUORUM): view(n, ring, len(ring)) for n in ring}}
+
+
+def test_a_join_that_would_end_a_quorum_by_lowered_votes_is_refused_with_what_helps() -> None:
+    """The new list is loaded, and with that all of its votes count again: two of four."""
+    (found,) = (each for each in check(args(), gather_facts(lowered(range(1, 2)))) if each.blocks)
+    assert found.text.render("en").endswith("With pve04 that is 2 of 4, and 3 are needed")
+    assert found.fix is not None
+    assert "until 2 votes are there: pve02, pve03." in found.fix.render("en")
+    assert "--votes 2, remove them" in found.fix.render("en")
+
+
+@pytest.mark.parametrize(("line", "ring"), [(f"{OVER_API} --votes 2", range(1, 2)), (OVER_API, range(1, 3))])
+def test_what_it_says_helps_does(line: str, ring: range) -> None:
+    facts = gather_facts(lowered(ring), line)
+    assert [found.text.render("en") for found in check(args(line), facts) if found.blocks] == []
+    after = make_plan(facts, line).after
+    assert after is not None
+    assert (after.present, after.needed, after.quorate) == (3, 3, True)
+
+
+def test_of_lowered_votes_too_it_is_told_that_there_is_no_quorum_meanwhile() -> None:
+    assert any(
+        "there is no quorum: 2 of 3 votes needed" in text for text in helpers.advisory_texts(lowered(range(1, 3)))
+    )

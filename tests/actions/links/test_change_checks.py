@@ -1,0 +1,198 @@
+"""links add, remove and priority: everything that forbids them."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from ipaddress import ip_interface
+
+import pytest
+
+from bot.actions.links import add, common, priority, remove
+from bot.actions.links.facts import Facts
+from bot.cluster.changes import conf_refusals
+from bot.cluster.changes.conf_lock import ConfChange
+from bot.cluster.conf.files import SharedConf
+from bot.cluster.corosync.cmap import LoadedTotem
+from bot.cluster.corosync.conf_test import Candidate
+from bot.cluster.corosync.service import CorosyncPackage
+from bot.cluster.host.addresses import Addresses, Interface
+from bot.cluster.links import preflight
+from bot.cluster.links.state import LinkStats
+from bot.core.action import PerNode
+from bot.core.i18n import Text, verbatim
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.links.helpers import (
+    ADD_FACTS,
+    PRIORITY,
+    PRIORITY_FACTS,
+    PVE01,
+    PVE02,
+    PVE03,
+    REMOVE,
+    REMOVE_FACTS,
+    blocking,
+    findings,
+    findings_text,
+    nodes_after,
+    with_answer,
+    with_edited_conf,
+    without_answer,
+)
+from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
+
+
+def one_link() -> Facts:
+    found: Facts = gather_facts("links remove 0", HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, links=1)))))
+    return found
+
+
+def off(*names: str) -> Facts:
+    def power(cluster: SimulatedCluster) -> None:
+        for name in names:
+            cluster.power(name, Power.OFF)
+
+    found: Facts = gather_facts(PRIORITY, nodes_after(power))
+    return found
+
+
+IPV6 = with_edited_conf(lambda text: text.replace("ip_version: ipv4-6", "ip_version: ipv6"), ADD)
+UDPU = with_edited_conf(lambda text: text.replace("link_mode: passive", "transport: udpu"), ADD)
+HALF = replace(
+    REMOVE_FACTS,
+    stats=with_answer(
+        PVE03,
+        LinkStats(
+            {
+                at: replace(stat, connected=at[1] != 0 or stat.mtu == 65535)
+                for at, stat in REMOVE_FACTS.stats.by_node[PVE03].links.items()
+            }
+        ),
+        REMOVE_FACTS.stats,
+    ),
+)
+CASES: dict[str, list[str]] = {
+    "NO_CLUSTER": blocking(PRIORITY, shared=PerNode({}, {})),
+    "SILENT": blocking(PRIORITY, quorum=without_answer(PVE03, PRIORITY_FACTS.quorum)),
+    "NOT_CONFIGURED": blocking(PRIORITY, gather_facts(PRIORITY, HealthyNodes(names=(PVE01, PVE02)))),
+    "NOT_ALL_THERE": blocking(PRIORITY, off("pve03")),
+    "NO_QUORUM": blocking(PRIORITY, off("pve02", "pve03")),
+    "COPIES_DIFFER": blocking(
+        PRIORITY, shared=with_answer(PVE03, SharedConf(PRIORITY_FACTS.text + "# mine\n"), PRIORITY_FACTS.shared)
+    ),
+    "OTHER_LOADED": blocking(PRIORITY, loaded=with_answer(PVE02, LoadedTotem(2), PRIORITY_FACTS.loaded)),
+    "CHANGING": blocking(
+        PRIORITY, change=with_answer(PVE02, ConfChange(prepared=False, locked=True), PRIORITY_FACTS.change)
+    ),
+    "MIXED_COROSYNC": blocking(
+        PRIORITY, corosync=with_answer(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), PRIORITY_FACTS.corosync)
+    ),
+    "REJECTED": blocking(ADD, candidate=with_answer(PVE02, Candidate("it is broken"), ADD_FACTS.candidate)),
+    "NOT_TRIED": blocking(REMOVE, candidate=PerNode({}, {PVE02: verbatim("no route")})),
+    "NOTHING_CHANGES": blocking("links priority 0=1"),
+    "NO_VERSION": blocking(
+        PRIORITY, with_edited_conf(lambda text: text.replace("  config_version: 3\n", ""), PRIORITY)
+    ),
+    "HAS_KEY": blocking(
+        PRIORITY, with_edited_conf(lambda text: text.replace("totem {\n", "totem {\n  key: deadbeef\n"), PRIORITY)
+    ),
+    "FLAWED": blocking("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13"),
+    "TAKEN": blocking(ADD.replace("add 2", "add 1")),
+    "NO_ADDRESS": blocking(ADD.rpartition(" ")[0]),
+    "NO_SUCH_NODE": blocking(f"{ADD} pve09=10.0.0.19"),
+    "GIVEN_TWICE": blocking(f"{ADD} pve03=10.0.0.13"),
+    "LOOPBACK": blocking(ADD.replace("10.0.0.13", "127.0.0.1")),
+    "NOT_LOCAL": blocking(ADD.replace("10.0.0.13", "10.0.0.99")),
+    "ADDRESSES_UNKNOWN": blocking(ADD, addresses=without_answer(PVE03, ADD_FACTS.addresses)),
+    "TWO_NETWORKS": blocking(ADD.replace("10.0.0.13", "10.0.2.13")),
+    "OTHER_FAMILY": blocking(ADD, IPV6),
+    "NOT_KNET": blocking(ADD, UDPU),
+    "NOT_THERE": blocking("links remove 5"),
+    "LAST": blocking("links remove 0", one_link()),
+    "APART": blocking(REMOVE, gather_facts(REMOVE, nodes_after(lambda cluster: cluster.link("pve03", 0, up=False)))),
+    "UNSEEN": blocking(REMOVE, stats=without_answer(PVE03, REMOVE_FACTS.stats)),
+    "NO_SUCH_LINK": blocking("links priority 5=10"),
+    "RANKED_TWICE": blocking("links priority 1=10 1=20"),
+}
+CONSTANTS = {
+    name: value
+    for module in (common, add, priority, remove)
+    for name, value in vars(module).items()
+    if isinstance(value, Text)
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
+    assert CONSTANTS[name].code in CASES[name]
+
+
+def test_no_refusal_is_without_a_situation() -> None:
+    assert CASES.keys() == CONSTANTS.keys()
+    common = {name for name, value in vars(conf_refusals).items() if isinstance(value, Text)}
+    assert common <= CASES.keys()
+
+
+@pytest.mark.parametrize("line", [ADD, REMOVE, PRIORITY, "links remove 0"])
+def test_nothing_forbids_it_where_all_is_well_and_what_changes_is_said(line: str) -> None:
+    assert blocking(line) == []
+    assert {"-  config_version: 3", "+  config_version: 4"} <= set(findings_text(line).splitlines())
+
+
+@pytest.mark.parametrize("net", ["10.9.0.", "fd00:9::"])
+def test_a_routed_mesh_where_each_address_is_alone_in_its_network_can_be_a_link(net: str) -> None:
+    ips = {node: f"{net}{number}" for number, node in enumerate((PVE01, PVE02, PVE03), 1)}
+    line = " ".join(("links add 2", *(f"{node}={ip}" for node, ip in ips.items())))
+    dummies = {node: Interface("dummy_mesh", 1500, "UNKNOWN", (ip_interface(ip),)) for node, ip in ips.items()}
+    own = {node: Addresses((*one.interfaces, dummies[node])) for node, one in ADD_FACTS.addresses.by_node.items()}
+    assert blocking(line, addresses=PerNode(own, {})) == []
+
+
+@pytest.mark.parametrize("ip", ["192.0.2.50", "10.0.0.250"])
+def test_one_address_alone_in_its_network_is_no_mesh(ip: str) -> None:
+    """The second is what keepalived gives a node, and takes away again."""
+    own = ADD_FACTS.addresses.by_node[PVE03]
+    more = Interface("vmbr9", 1500, "UP", (ip_interface(ip),))
+    addresses = with_answer(PVE03, Addresses((*own.interfaces, more)), ADD_FACTS.addresses)
+    assert blocking(ADD.replace("10.0.0.13", ip), addresses=addresses) == [add.TWO_NETWORKS.code]
+
+
+def test_one_end_that_is_down_is_enough_to_be_apart() -> None:
+    (said,) = [found.text.render("en") for found in findings(REMOVE, HALF) if found.blocks]
+    assert "pve01 ↔ pve03, pve02 ↔ pve03" in said
+
+
+def test_a_link_that_nobody_needs_goes_even_where_it_is_down() -> None:
+    cut = gather_facts(REMOVE, nodes_after(lambda cluster: cluster.link("pve03", 1, up=False)))
+    assert blocking(REMOVE, cut) == []
+
+
+def test_what_is_missing_is_all_said_at_once() -> None:
+    line = "links add 1 pve01=10.0.0.99 pve02=10.0.0.12 pve02=10.0.0.12 pve09=10.0.0.19"
+    assert set(blocking(line)) == {
+        text.code
+        for text in (
+            add.TAKEN,
+            add.NO_ADDRESS,
+            add.NO_SUCH_NODE,
+            add.GIVEN_TWICE,
+            preflight.NOT_LOCAL,
+        )
+    }
+
+
+@pytest.mark.parametrize(
+    ("line", "own"),
+    [
+        (ADD.replace("add 2", "add 1"), add.TAKEN),
+        ("links remove 5", remove.NOT_THERE),
+        ("links priority 5=10", priority.NO_SUCH_LINK),
+    ],
+)
+def test_a_wrong_number_of_a_link_hides_nothing_of_the_cluster(line: str, own: Text) -> None:
+    """Who types it right next time would only then read that somebody is at the file, or that a member is gone."""
+    held = with_answer(PVE02, ConfChange(prepared=False, locked=True), PRIORITY_FACTS.change)
+    assert blocking(line, change=held) == [own.code, common.LOCKED.code]
+    assert common.NODE_OFFLINE.code in blocking(
+        line, gather_facts(line, nodes_after(lambda cluster: cluster.power("pve03", Power.OFF)))
+    )

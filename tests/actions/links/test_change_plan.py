@@ -1,0 +1,190 @@
+"""links add, remove and priority: the step with its guard, what undoes it, and what is said of how it ended."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.actions.links import common
+from bot.actions.links.facts import Facts
+from bot.cluster.changes import conf_outcome
+from bot.cluster.links.state import LinkStats
+from bot.core.action import PerNode, Report, Severity
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.links.helpers import (
+    ADD_FACTS,
+    PRIORITY,
+    PVE02,
+    REMOVE,
+    REMOVE_FACTS,
+    command,
+    findings_text,
+    nodes_after,
+    with_answer,
+    with_edited_conf,
+)
+from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
+
+
+def plan_of(line: str, seen: Facts) -> Any:
+    change = command(line).verb.change
+    assert change is not None
+    return change.plan(command(line).args, seen)
+
+
+@pytest.mark.parametrize(("line", "links"), [(ADD, ("0", "1", "2")), (REMOVE, ("0",)), (PRIORITY, ("0", "1"))])
+def test_the_step_wants_the_links_that_connect_all_nodes_and_the_new_one(line: str, links: tuple[str, ...]) -> None:
+    (step,) = plan_of(line, gather_facts(line))
+    assert step.argv[11:] == links
+
+
+def test_a_link_that_is_down_already_is_not_waited_for() -> None:
+    cut = gather_facts(PRIORITY, nodes_after(lambda cluster: cluster.link("pve03", 1, up=False)))
+    assert plan_of(PRIORITY, cut)[0].argv[11:] == ("0",)
+
+
+def judged(line: str, live: HealthyNodes, change: Callable[[SimulatedCluster], object]) -> str:
+    """What the guard of its step says once the world has changed."""
+    (step,) = plan_of(line, gather_facts(line, live))
+    change(live.cluster)
+    return live.cluster._run_guard(step.on, step.guard, 20).stderr
+
+
+def test_right_before_it_the_links_that_stay_must_connect_as_many_as_were_seen() -> None:
+    def cut(link: int) -> Callable[[SimulatedCluster], object]:
+        return lambda cluster: cluster.link("pve03", link, up=False)
+
+    assert judged(REMOVE, HealthyNodes(), cut(0)) == "peers connected on link 0: 1; approved: 2\n"
+    assert judged(REMOVE, HealthyNodes(), cut(1)) == "", "it goes"
+    assert judged(ADD, HealthyNodes(), cut(1)) == "peers connected on link 1: 1; approved: 2\n"
+    assert judged(PRIORITY, nodes_after(without_link_1), lambda _cluster: None) == "", "none was seen, none is there"
+
+
+def without_link_1(cluster: SimulatedCluster) -> None:
+    for node in THREE.nodes:
+        cluster.link(node, 1, up=False)
+
+
+@pytest.mark.parametrize(
+    ("line", "back"),
+    [
+        (ADD, "links remove 2"),
+        (REMOVE, "links add 1 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13"),
+        (PRIORITY, "links priority 1=1"),
+    ],
+)
+def test_what_undoes_it_is_a_command(line: str, back: str) -> None:
+    change = command(line).verb.change
+    assert change is not None
+    assert f"/pve-cluster {back};" in change.undo(command(line).args, gather_facts(line)).render("en")
+    assert command(back).verb.change is not None
+
+
+def test_what_undoes_the_removal_of_a_link_gives_it_its_priority_again() -> None:
+    change, ranked = command(REMOVE).verb.change, gather_facts(REMOVE)
+    assert change is not None
+    text = command(PRIORITY).args.candidate(ranked.text)
+    seen = with_edited_conf(lambda _old: text, REMOVE)
+    told_ = change.undo(command(REMOVE).args, seen).render("en")
+    assert "pve03=10.0.2.13; /pve-cluster links priority 1=10;" in told_
+
+
+def test_a_new_link_is_a_spare_unless_the_others_rank_below_it() -> None:
+    assert "Link 2 is a spare" in findings_text(ADD)
+    text = command("links priority 0=0 1=0").args.candidate(gather_facts(ADD).text)
+    assert "Link 2 is a spare" not in findings_text(ADD, with_edited_conf(lambda _old: text, ADD))
+
+
+def done(line: str, nodes: HealthyNodes | None = None, stages: int = 2) -> tuple[Facts, Facts]:
+    """As it was before, and when the step has run."""
+    live = nodes or HealthyNodes()
+    before = gather_facts(line, live)
+    (step,) = plan_of(line, before)
+    for stage in live.cluster._units[step.on].act(step.argv, "").stages[:stages]:
+        live.cluster._run_stage(step.on, stage)
+    return before, gather_facts(line, live)
+
+
+def reported(line: str, before: Facts, after: Facts) -> Report:
+    report: Report = command(line).verb.report(command(line).args, before, after)
+    return report
+
+
+@pytest.mark.parametrize(
+    ("line", "rows"),
+    [
+        (ADD, [("0", "1", "3 / 3"), ("1", "1", "3 / 3"), ("2", "1", "3 / 3")]),
+        (REMOVE, [("0", "1", "3 / 3")]),
+        (PRIORITY, [("0", "1", "3 / 3"), ("1", "10", "3 / 3")]),
+    ],
+)
+def test_the_report_says_which_links_connect_all_nodes_now(line: str, rows: list[tuple[str, ...]]) -> None:
+    before, after = done(line)
+    report = reported(line, before, after)
+    assert report.level is Severity.GOOD
+    assert [row[:3] for row in report.tables[0].rows] == rows
+    assert [row[:2] for row in report.tables[1].rows] == [(node, "4") for node in THREE.nodes]
+    assert [link["link"] for link in report.data["links"]] == [int(row[0]) for row in rows]  # type: ignore[index, union-attr, call-overload]  # it is such a list
+
+
+def test_a_link_that_connects_not_all_is_no_success() -> None:
+    before, after = done(ADD)
+    partly = LinkStats(
+        {
+            at: replace(stat, connected=stat.connected and at != (3, 2))
+            for at, stat in (after.stats.by_node[PVE02].links or {}).items()
+        }
+    )
+    report = reported(ADD, before, replace(after, stats=with_answer(PVE02, partly, after.stats)))
+    assert report.level is Severity.BAD
+    (found,) = [found for found in report.findings if found.code == common.NOT_CONNECTED.code]
+    assert "pve02 ↔ pve03" in found.text.render("en")
+    assert found.fix is not None
+    assert "or go back: /pve-cluster links remove 2" in found.fix.render("en")
+
+
+def test_a_link_that_fails_meanwhile_is_told_too() -> None:
+    before, after = done(PRIORITY)
+    stats = PerNode(
+        {
+            node: LinkStats({at: replace(stat, connected=at[1] == 0) for at, stat in (own.links or {}).items()})
+            for node, own in after.stats.by_node.items()
+        },
+        {},
+    )
+    assert reported(PRIORITY, before, replace(after, stats=stats)).level is Severity.BAD
+
+
+def test_what_was_not_done_is_not_good() -> None:
+    assert reported(ADD, ADD_FACTS, ADD_FACTS).level is Severity.BAD
+    assert reported(REMOVE, REMOVE_FACTS, replace(REMOVE_FACTS, quorum=PerNode({}, {}))).level is Severity.UNKNOWN
+
+
+def test_what_is_left_says_which_file_is_in_its_place() -> None:
+    change = command(ADD).verb.change
+    assert change is not None
+    assert change.left is not None
+    before, after = done(ADD)
+    args = command(ADD).args
+    assert change.left(args, before, replace(before), 0).headline.en == conf_outcome.UNCHANGED.en
+    assert change.left(args, before, after, 0).headline.en == conf_outcome.UNVERIFIED.en
+    nobody = replace(before, shared=PerNode({}, {}))
+    assert change.left(args, before, nobody, 0).level is Severity.UNKNOWN
+
+
+def test_a_simulated_link_that_does_not_connect_goes_back() -> None:
+    live = HealthyNodes()
+    before = gather_facts(ADD, live)
+    (step,) = plan_of(ADD, before)
+    first, second = live.cluster._units[step.on].act(step.argv, "").stages
+    live.cluster._run_stage(step.on, first)
+    live.cluster.change(lambda now: replace(now, cut=frozenset({("pve03", -1)})))
+    live.cluster._run_stage(step.on, second)
+    change = command(ADD).verb.change
+    assert change is not None
+    assert change.left is not None
+    report = change.left(command(ADD).args, before, gather_facts(ADD, live), 0)
+    assert report.headline.en == conf_outcome.ROLLED_BACK.en

@@ -1,0 +1,192 @@
+"""links test: everything that forbids it, what people are told before, and its one step."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from types import ModuleType
+
+import pytest
+
+from bot.actions.links import failover
+from bot.actions.links.failover import (
+    ARMED,
+    CUT_SCOPE,
+    NO_SWITCHOVER_TIME,
+    PEERS_UNKNOWN,
+    QDEVICE_DECIDES,
+    Args,
+    Facts,
+    Seconds,
+    check,
+    describe_undo,
+    plan,
+    preconditions,
+)
+from bot.cluster.conf.model import CorosyncConf
+from bot.cluster.conf.parser import parse, render, with_value
+from bot.cluster.corosync.cmap import RunningConfig
+from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.cluster.ha.watchdog import HA_UNKNOWN
+from bot.cluster.links.args import LinkNumber
+from bot.cluster.links.failover_test import DELETE, QUORUM_HELD, TABLE, NftTables
+from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum
+from bot.core.action import CommandResult, PerNode
+from bot.core.i18n import Text, UserError
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState, Layout, Service
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.actions.links.failover_helpers import (
+    ARGS,
+    HEALTHY,
+    PVE01,
+    PVE02,
+    PVE03,
+    facts,
+    with_answer,
+    with_links_down,
+    with_peers_off,
+    without_answer,
+)
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+
+
+def refused(seen: Facts, args: Args = ARGS) -> list[str]:
+    return [finding.code for finding in check(args, seen) if finding.blocks]
+
+
+def constants(module: ModuleType) -> dict[str, Text]:
+    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+
+
+def written(old: str, new: str, seen: Facts | None = None) -> Facts:
+    """Every node has the file with *old* made *new*."""
+    live = HealthyNodes()
+    text = live.cluster.run("pve01", ("cat", "/etc/pve/corosync.conf")).stdout
+    assert old in text
+    conf = CorosyncConf.parse(CommandResult(PVE01, 0, text.replace(old, new)))
+    return replace(seen or HEALTHY, conf=PerNode(dict.fromkeys((PVE01, PVE02, PVE03), conf), {}))
+
+
+def on_two_nodes() -> Facts:
+    """Of which both are needed."""
+    live = HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, nodes=THREE.nodes[:2]))), names=(PVE01, PVE02))
+    return facts(live)
+
+
+def on_one_link() -> Facts:
+    live = HealthyNodes(SimulatedCluster(ClusterState(Layout("pve-lab", THREE.nodes, links=1, has_qdevice=False))))
+    found: Facts = gather_facts("links test 0 --node pve02", live)
+    return found
+
+
+def stopped() -> Facts:
+    live = HealthyNodes()
+    live.cluster.service("pve02", Service.COROSYNC, runs=False)
+    return facts(live)
+
+
+RUNS_ON_PVE02 = Ha({"vm:100": ("pve02", "started")}, {"pve02": "online"})
+LATE = RunningConfig({"token": 3125, "interface.1.knet_ping_timeout": 3125, "interface.0.knet_ping_timeout": 9000})
+CASES: dict[str, list[str]] = {
+    "NO_CLUSTER": refused(replace(HEALTHY, conf=PerNode({}, {}))),
+    "NO_SUCH_NODE": refused(HEALTHY, replace(ARGS, node=NodeName("pve09"))),
+    "NO_SUCH_LINK": refused(HEALTHY, replace(ARGS, link=LinkNumber("2"))),
+    "NOT_CONFIGURED": refused(facts(HealthyNodes(names=(PVE01, PVE02))), replace(ARGS, node=PVE03)),
+    "ONE_LINK": refused(on_one_link(), replace(ARGS, link=LinkNumber("0"))),
+    "SILENT": refused(facts(tables=without_answer(PVE02, HEALTHY.tables))),
+    "NOT_RUNNING": refused(stopped()),
+    "NO_QUORUM": refused(with_peers_off()),
+    "NO_MARGIN": refused(on_two_nodes()),
+    "LINK_DOWN": refused(with_links_down(("pve03", 1))),
+    "OTHERS_DOWN": refused(with_links_down(("pve01", 0))),
+    "FENCED": refused(facts(ha=with_answer(PVE01, RUNS_ON_PVE02, HEALTHY.ha))),
+    "TOO_SHORT": refused(HEALTHY, replace(ARGS, seconds=Seconds("3"))),
+    "LATE_TIMERS": refused(facts(running=with_answer(PVE03, LATE, HEALTHY.running))),
+    "NO_NFT": refused(facts(tables=with_answer(PVE02, NftTables(None), HEALTHY.tables))),
+    "LEFT_OVER": refused(facts(tables=with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables))),
+    "NO_ADDRESS": refused(written("ring1_addr: 10.0.2.11", "ring1_addr: pve01-b")),
+    "OTHER_TRANSPORT": refused(written("linknumber: 1", "linknumber: 1\n    knet_transport: sctp")),
+}
+
+
+@pytest.mark.parametrize("name", CASES)
+def test_each_refusal_has_a_situation_in_which_it_and_nothing_else_forbids_it(name: str) -> None:
+    assert CASES[name] == [constants(failover)[name].code]
+
+
+def test_no_refusal_is_without_a_situation() -> None:
+    assert CASES.keys() == constants(failover).keys()
+
+
+@pytest.mark.parametrize("typed", ["2", "31", "", "3.5", "-4", "٣", "003"])
+def test_a_cut_lasts_from_3_to_30_seconds(typed: str) -> None:
+    with pytest.raises(UserError):
+        Seconds(typed)
+
+
+def test_a_watchdog_that_ha_holds_without_services_is_armed_too() -> None:
+    held = Lrms({"pve02": Lrm("active", "active", at_s=1_000)}, asked_at_s=1_005)
+    assert refused(facts(lrm=with_answer(PVE01, held, HEALTHY.lrm))) == [failover.FENCED.code]
+
+
+@pytest.mark.parametrize("asked", ["quorum", "conf", "stats", "tables", "running", "ha", "lrm"])
+def test_a_node_that_does_not_say_all_that_makes_the_cut_safe_is_not_cut(asked: str) -> None:
+    assert failover.SILENT.code in refused(replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))}))
+
+
+def test_the_token_in_force_counts_not_the_one_of_the_file() -> None:
+    slow = RunningConfig({"token": 16000})
+    assert failover.TOO_SHORT.code in refused(facts(running=with_answer(PVE02, slow, HEALTHY.running)))
+
+
+def told(seen: Facts) -> list[str]:
+    return [finding.code for finding in check(ARGS, seen) if not finding.blocks]
+
+
+def test_people_read_what_is_cut_and_what_is_not() -> None:
+    (finding,) = (one for one in check(ARGS, HEALTHY) if one.code == CUT_SCOPE.code)
+    assert "Only UDP port 5406 between 10.0.2.12 (pve02) and 10.0.2.11, 10.0.2.13 is cut" in finding.text.render("en")
+
+
+def test_ha_that_is_armed_elsewhere_is_a_warning() -> None:
+    elsewhere = Ha({"vm:100": ("pve03", "started")}, {"pve03": "online"})
+    assert ARMED.code in told(facts(ha=with_answer(PVE01, elsewhere, HEALTHY.ha)))
+    assert HA_UNKNOWN.code in told(facts(ha=PerNode({}, {})))
+
+
+def test_a_peer_of_which_nothing_was_heard_is_a_warning() -> None:
+    assert PEERS_UNKNOWN.code in told(facts(stats=without_answer(PVE03, HEALTHY.stats)))
+
+
+@pytest.mark.parametrize("mode", ["rr", "active"])
+def test_where_several_links_carry_people_are_told_that_no_time_will_be_seen(mode: str) -> None:
+    conf = CorosyncConf.from_tree(
+        parse(render(with_value(HEALTHY.conf.by_node[PVE02].root, ("totem", "link_mode"), mode)))
+    )
+    assert NO_SWITCHOVER_TIME.code in told(facts(conf=PerNode(dict.fromkeys(HEALTHY.conf.by_node, conf), {})))
+    assert NO_SWITCHOVER_TIME.code not in told(HEALTHY)
+
+
+def test_where_the_qdevice_would_decide_people_are_told() -> None:
+    view = HEALTHY.quorum.by_node[PVE02].view
+    assert view is not None
+    with_device = replace(view, total=4, expected=5, needed=3, qdevice=QdeviceVotes(1, 1))
+    assert QDEVICE_DECIDES.code in told(facts(quorum=with_answer(PVE02, Quorum(with_device), HEALTHY.quorum)))
+
+
+def test_the_plan_is_one_step_on_the_node_and_proved_by_what_it_prints() -> None:
+    (step,) = plan(ARGS, HEALTHY)
+    assert (step.on, step.marker) == (PVE02, QUORUM_HELD)
+    assert "ip daddr 10.0.2.12" in step.argv[4]
+    assert step.argv[5:] == ("1", "15", "10.0.2.12:5406", "1", "3")
+    assert DELETE in describe_undo(ARGS, HEALTHY).render("en")
+
+
+def test_a_port_of_its_own_is_what_is_cut() -> None:
+    (step,) = plan(ARGS, written("linknumber: 1", "linknumber: 1\n    mcastport: 5500"))
+    assert "udp sport 5500 udp dport 5500" in step.argv[4]
+
+
+def test_it_rests_on_the_addresses_that_are_cut() -> None:
+    moved = written("ring1_addr: 10.0.2.13", "ring1_addr: 10.0.2.33")
+    assert preconditions(ARGS, HEALTHY) != preconditions(ARGS, moved)

@@ -1,0 +1,289 @@
+"""maintenance enter and leave: everything that forbids them, and what who asks must know."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from types import ModuleType
+from typing import Any
+
+import pytest
+
+from bot.actions.maintenance import checks, enter, impact, leave, messages
+from bot.actions.maintenance.facts import Args, Facts
+from bot.cluster.ha.config import Affinity, HaResource, HaResources, HaRule, HaRules
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.host.identity import Identity
+from bot.cluster.pve.migration import Disk, MoveConditions
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.writable import Writable
+from bot.core.action import Finding, PerNode, Severity
+from bot.core.i18n import Text, verbatim
+from bot.core.names import NodeName
+from tests.actions.maintenance.helpers import (
+    ARGS,
+    CONDITIONS,
+    CONFIGURED,
+    GIB,
+    GUESTS,
+    HA,
+    NEW,
+    NODES,
+    ONLINE,
+    PVE01,
+    PVE02,
+    PVE03,
+    RESOURCES,
+    everywhere,
+    facts,
+    in_maintenance,
+    lrms,
+    powered_off,
+)
+from tests.support.healthy_cluster import HealthyNodes, without_corosync
+
+NOBODY: PerNode[object] = PerNode({}, {PVE01: verbatim("no route")})
+OLD, SLEEPY = HaPackage("3.5.0", (3, 5, 0)), HaPackage("4.0.3", (4, 0, 3))
+NO_TELLER = everywhere(Writable(writable=False))
+NOTHING = HaResources()
+
+
+def constants(module: ModuleType) -> dict[str, Text]:
+    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+
+
+def blocking(found: list[Finding]) -> set[str]:
+    return {finding.code for finding in found if finding.blocks}
+
+
+def said(found: list[Finding], text: Text) -> Finding | None:
+    return next((one for one in found if one.code == text.code), None)
+
+
+BOTH: dict[str, dict[str, Any]] = {
+    "NO_TELLER": {"writable": NO_TELLER},
+    "NOT_KNOWN": {"services": NOBODY},
+    "TOO_OLD": {"ha_package": OLD},
+    "ASLEEP": {"ha_package": SLEEPY, "services": NOTHING},
+}
+ENTERS: dict[str, Facts] = {
+    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
+    "NO_QUORUM": facts(powered_off("pve01", "pve02")),
+    "OFFLINE": facts(powered_off("pve03")),
+    "DISARMED": facts(ha=replace(HA, disarm="disarming")),
+    "FENCED": facts(ha=replace(HA, nodes=ONLINE | {"pve03": "fence"})),
+    "ALREADY": in_maintenance("vm:300"),
+    "NOBODY_ELSE": facts(ha=replace(HA, nodes=ONLINE | {"pve01": "unknown"}), lrm=lrms("pve02")),
+    **{name: facts(**other) for name, other in BOTH.items()},
+}
+LEAVES: dict[str, Facts] = {
+    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
+    "NO_QUORUM": in_maintenance(nodes=powered_off("pve01", "pve02")),
+    "NOT_IN": facts(),
+    **{name: in_maintenance(**other) for name, other in BOTH.items()},
+}
+ALSO = {"NO_QUORUM": {"NOBODY_ELSE"}}
+
+
+@pytest.mark.parametrize("name", ENTERS)
+def test_what_forbids_to_enter(name: str) -> None:
+    texts = constants(enter)
+    found = blocking(enter.check(ARGS, ENTERS[name]))
+    assert found == {texts[one].code for one in {name, *ALSO.get(name, ())}}
+
+
+@pytest.mark.parametrize("name", LEAVES)
+def test_what_forbids_to_leave(name: str) -> None:
+    assert blocking(leave.check(ARGS, LEAVES[name])) == {constants(leave)[name].code}
+
+
+@pytest.mark.parametrize(
+    ("module", "check", "seen"),
+    [(enter, enter.check, ENTERS), (leave, leave.check, LEAVES)],
+)
+def test_no_refusal_is_without_a_case(module: ModuleType, check: object, seen: dict[str, Facts]) -> None:
+    stranger = Args(NodeName("pve09"))
+    assert callable(check)
+    assert blocking(check(stranger, facts())) == {constants(module)["NO_SUCH_NODE"].code}
+    assert {*constants(module)} == {*seen, "NO_SUCH_NODE"}
+
+
+def test_all_that_forbids_it_is_said_at_once() -> None:
+    seen = in_maintenance(ha_package=OLD, services=NOBODY, writable=NO_TELLER)
+    texts = constants(enter)
+    assert blocking(enter.check(ARGS, seen)) == {
+        texts[name].code for name in ("NO_TELLER", "NOT_KNOWN", "TOO_OLD", "ALREADY")
+    }
+
+
+@pytest.mark.parametrize("seen", [facts(ha=replace(HA, asked=frozenset({"pve03"}))), facts(lrm=lrms("pve03"))])
+def test_a_node_that_is_on_its_way_in_or_out_is_not_told_again(seen: Facts) -> None:
+    assert blocking(enter.check(ARGS, seen)) == {enter.ALREADY.code}
+
+
+def test_a_node_that_is_no_member_to_ha_yet_may_enter() -> None:
+    """HA that never ran says nothing of it."""
+    assert blocking(enter.check(ARGS, facts(ha=replace(HA, nodes={}, services={})))) == set()
+
+
+# What who asks must know
+
+
+def entering(seen: Facts) -> list[Finding]:
+    found = enter.check(ARGS, seen)
+    assert blocking(found) == set()
+    return found
+
+
+def worded(found: list[Finding], text: Text) -> str:
+    one = said(found, text)
+    assert one is not None, [each.text.render("en") for each in found]
+    return one.text.render("en")
+
+
+def test_what_moves_is_named_with_the_containers_that_are_restarted() -> None:
+    found = entering(facts())
+    assert worded(found, impact.MOVES).endswith("ct:302, vm:300; to pve01, pve02")
+    assert worded(found, impact.DOWNTIME).endswith(": ct:302")
+
+
+def test_what_ha_does_not_move_is_named_and_evacuate_offered() -> None:
+    found = entering(facts())
+    stays = said(found, impact.UNMANAGED_GUESTS)
+    assert stays is not None
+    assert (stays.text.render("en"), stays.ask) == (
+        "These run on pve03, and HA does not move them: vm:301 old",
+        "evacuate pve03",
+    )
+    assert worded(found, impact.STOPPED_GUESTS).endswith("on pve03: 1 guest")
+
+
+def test_a_service_that_is_to_be_stopped_or_is_in_error_stays() -> None:
+    ha = replace(HA, services={**HA.services, "vm:300": ("pve03", "stopped"), "ct:302": ("pve03", "error")})
+    found = entering(facts(ha=ha))
+    assert worded(found, impact.NOTHING_MOVES)
+    assert "vm:300 web, vm:301 old, ct:302 dns" in worded(found, impact.UNMANAGED_GUESTS)
+
+
+def test_a_service_that_ha_has_not_seen_yet_moves_with_its_guest() -> None:
+    wanted = HaResources({**CONFIGURED.by_sid, "vm:301": HaResource("started")})
+    assert "vm:301" in worded(entering(facts(services=wanted)), impact.MOVES)
+    ignored = HaResources({**CONFIGURED.by_sid, "vm:301": HaResource("ignored")})
+    assert "vm:301" not in worded(entering(facts(services=ignored)), impact.MOVES)
+
+
+def test_where_ha_has_no_services_nothing_would_move_and_evacuate_is_offered() -> None:
+    found = entering(facts(services=NOTHING, ha=replace(HA, services={})))
+    offered = said(found, impact.NO_SERVICES)
+    assert offered is not None
+    assert offered.ask == "evacuate pve03"
+
+
+def test_a_strict_rule_or_group_and_services_kept_apart_hold_a_service_on_its_node() -> None:
+    strict = HaRule("node-affinity", "here", {PVE03: ""}, ("vm:300",), strict=True)
+    assert "vm:300" in worded(entering(facts(rules=HaRules((strict,)))), impact.PINNED)
+    for free in (replace(strict, strict=False), replace(strict, is_on=False), replace(strict, nodes={PVE02: ""})):
+        assert said(entering(facts(rules=HaRules((free,)))), impact.PINNED) is None
+    group = HaRule("group", "here", {PVE03: ""}, strict=True)
+    of_it = HaResources({**CONFIGURED.by_sid, "vm:300": HaResource("started", "here")})
+    assert worded(entering(facts(rules=HaRules((group,)), services=of_it)), impact.PINNED).endswith(": vm:300")
+    elsewhere = replace(HA, services={**HA.services, "vm:101": ("pve02", "started")})
+    apart = HaRules((), (Affinity("apart", ("vm:300", "vm:100", "vm:101"), apart=True),))
+    assert "vm:300" in worded(entering(facts(rules=apart, ha=elsewhere)), impact.PINNED)
+
+
+def test_what_ties_a_service_to_its_node_is_named() -> None:
+    tied = CONDITIONS | {
+        300: replace(CONDITIONS[300], devices=("hostpci0",), disks=(Disk("local-lvm:vm-300-disk-0"),)),
+        302: replace(CONDITIONS[302], mounts=("mp0 (/srv)",), wants=("/dev/kvm",)),
+    }
+    found = entering(facts(conditions=MoveConditions(tied)))
+    assert worded(found, impact.DEVICES).endswith("ct:302 (mp0 (/srv), /dev/kvm), vm:300 (hostpci0)")
+    assert worded(found, impact.LOCAL_DISKS).endswith("vm:300 (local-lvm)")
+    unsaid = worded(entering(facts(conditions=PerNode({}, {PVE03: verbatim("no route")}))), impact.CONSTRAINTS_UNKNOWN)
+    assert "ct:302, vm:300" in unsaid
+
+
+def test_memory_is_looked_at_which_ha_does_not() -> None:
+    assert "5 GiB" in worded(entering(facts()), impact.ENOUGH_MEMORY)
+    tight = {node: replace(room, used=room.memory - 2 * GIB) for node, room in NODES.items()}
+    found = entering(facts(resources=Resources(GUESTS, tight)))
+    assert "4 GiB free" in worded(found, impact.TOO_LITTLE_MEMORY)
+    assert worded(found, impact.TOO_LARGE).endswith(": vm:300")
+    without = {node: room for node, room in NODES.items() if node != PVE02}
+    assert worded(entering(facts(resources=Resources(GUESTS, without))), impact.MEMORY_UNKNOWN).endswith("pve02")
+
+
+def test_the_quorum_without_the_node_is_shown_and_warned_of_where_it_would_be_lost() -> None:
+    assert "3 → 2 votes, 2 needed, 0 more may fail" in worded(entering(facts()), impact.KEEPS_QUORUM)
+    found = entering(facts(powered_off("pve02")))
+    assert "2 → 1 vote, 2 needed" in worded(found, impact.LOSES_QUORUM)
+
+
+def test_others_in_maintenance_and_the_master_are_named() -> None:
+    ha = replace(HA, nodes=ONLINE | {"pve02": "maintenance"}, asked=frozenset({"pve02"}), master="pve03")
+    found = entering(facts(ha=ha, lrm=lrms("pve02")))
+    assert worded(found, enter.OTHERS_IN_MAINTENANCE).startswith("In maintenance already: pve02. Only pve01")
+    assert "on pve03" in worded(found, messages.MASTER)
+
+
+def test_a_part_of_ha_that_writes_no_more_is_warned_of() -> None:
+    old = lrms(at_s=lrms().asked_at_s - 3600)
+    assert worded(entering(facts(lrm=old)), messages.LRM_STALE)
+    assert said(entering(facts()), messages.LRM_STALE) is None
+
+
+def test_it_is_told_on_another_node_that_is_what_it_is_called() -> None:
+    assert facts().executor(PVE03) == PVE01
+    assert facts().executor(PVE01) == PVE02
+    seen = facts()
+    other = replace(seen, identity=everywhere(Identity("pve07", None)))
+    assert other.executor(PVE03) is None
+    only = replace(seen, identity=PerNode({PVE03: seen.identity.by_node[PVE03]}, {}))
+    assert only.executor(PVE03) == PVE03
+
+
+def test_a_silent_node_is_told_of() -> None:
+    quiet = facts(HealthyNodes(silent=frozenset({"pve02"})))
+    assert any("pve02" in one.text.render("en") for one in enter.check(ARGS, quiet))
+    assert [*checks.check_ha_ready(ARGS, facts())] == []
+
+
+def test_leaving_a_node_that_is_off_or_a_disarmed_ha_is_said_to_move_nothing_yet() -> None:
+    gone = leave.check(ARGS, in_maintenance("vm:300", nodes=powered_off("pve03")))
+    assert blocking(gone) == set()
+    assert said(gone, leave.NODE_OFFLINE) is not None
+    seen = in_maintenance("vm:300", "ct:302")
+    disarmed = replace(seen, ha=everywhere(replace(seen.state, disarm="disarmed")))  # type: ignore[type-var]  # it is there
+    assert said(leave.check(ARGS, disarmed), leave.DISARMED) is not None
+    found = leave.check(ARGS, seen)
+    assert worded(found, leave.WILL_RETURN).endswith("ct:302, vm:300")
+    assert worded(found, leave.DOWNTIME).endswith("ct:302")
+    assert [one.level for one in found if one.level is Severity.BAD] == []
+
+
+def test_a_node_that_only_shuts_down_is_not_taken_out() -> None:
+    found = leave.check(ARGS, facts(lrm=lrms("pve03")))
+    assert [one.fix for one in found if one.blocks] == [leave.SHUTDOWN_POLICY]
+
+
+def test_new_means_that_nothing_is_asked_of_packages() -> None:
+    assert (
+        NEW.has_maintenance,
+        NEW.accepts_commands_when_idle,
+        SLEEPY.has_maintenance,
+        SLEEPY.accepts_commands_when_idle,
+        OLD.has_maintenance,
+    ) == (
+        True,
+        True,
+        True,
+        False,
+        False,
+    )
+    assert RESOURCES.guests == GUESTS
+
+
+def test_where_corosync_runs_nowhere_it_can_be_asked_to_start_on_a_node_that_answers() -> None:
+    (found,) = enter.check(ARGS, facts(without_corosync("pve01", "pve02", "pve03")))
+    assert found.fix is not None
+    assert "/pve-cluster corosync start --node pve01" in found.fix.render("en")

@@ -1,0 +1,258 @@
+"""maintenance: its plan, what it rests on, what is told afterwards, what is left, the read, and the reminder."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.actions.maintenance import enter, impact, leave, reporting, scripts, status
+from bot.actions.maintenance.facts import Args, Facts
+from bot.cluster.ha.config import HaRule, HaRules
+from bot.cluster.ha.log import HaLog, NodeStateChange
+from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
+from bot.core.i18n import Text, UserError, verbatim
+from bot.core.names import Number
+from tests.actions.maintenance.helpers import (
+    ARGS,
+    HA,
+    PVE01,
+    PVE03,
+    everywhere,
+    facts,
+    in_maintenance,
+    lrms,
+    powered_off,
+)
+from tests.support.healthy_cluster import without_corosync
+
+STATUS = """quorum OK
+fencing armed (CRM watchdog active)
+lrm pve03 (active, watchdog active, Thu Nov 26 10:00:00 2026)
+service ct:302 (pve03, started)
+service vm:100 (pve01, started)
+service vm:300 (pve03, started)
+"""
+
+
+def unasked(*in_it: str, **ha: Any) -> Facts:
+    return facts(ha=replace(HA, **ha), lrm=lrms(*in_it))
+
+
+# The plan
+
+
+def test_ha_is_told_on_another_node_and_then_waited_for() -> None:
+    tell, wait = enter.plan(ARGS, facts())
+    assert (tell.on, tell.argv) == (
+        PVE01,
+        ("ha-manager", "crm-command", "node-maintenance", "enable", "pve03"),
+    )
+    assert (wait.on, wait.argv[4:], wait.marker) == (
+        PVE01,
+        ("pve03", "in", "600", "ct:302", "vm:300"),
+        scripts.DONE_MARKER,
+    )
+    assert wait.timeout_s > 600
+    assert enter.plan(Args(PVE03, minutes=Number("5")), facts())[1].argv[6] == "300"
+
+
+def test_what_a_rule_keeps_there_is_not_waited_for() -> None:
+    strict = HaRule("node-affinity", "here", {PVE03: ""}, ("vm:300",), strict=True)
+    assert enter.plan(ARGS, facts(rules=HaRules((strict,))))[1].argv[7:] == ("ct:302",)
+
+
+def test_leaving_waits_for_what_goes_back_and_for_nothing_while_the_node_is_off_or_ha_disarmed() -> None:
+    tell, wait = leave.plan(ARGS, in_maintenance("vm:300"))
+    assert (tell.argv[3:], wait.argv[4:]) == (("disable", "pve03"), ("pve03", "out", "600", "vm:300"))
+    assert len(leave.plan(ARGS, in_maintenance("vm:300", nodes=powered_off("pve03")))) == 1
+    seen = in_maintenance()
+    assert seen.state is not None
+    disarmed = replace(seen, ha=everywhere(replace(seen.state, disarm="disarmed")))
+    assert len(leave.plan(ARGS, disarmed)) == 1
+
+
+def test_it_rests_on_what_the_services_and_the_others_are() -> None:
+    now = enter.preconditions(ARGS, facts())
+    assert (now["node"], now["services"]) == ("pve03", ["ct:302", "vm:300"])
+    for other in (
+        facts(ha=replace(HA, services={**HA.services, "vm:301": ("pve03", "started")})),
+        facts(lrm=lrms("pve02")),
+        facts(powered_off("pve02")),
+    ):
+        assert enter.preconditions(ARGS, other) != now
+
+
+def judged(guard: str, status: str, folder: Path) -> subprocess.CompletedProcess[str]:
+    """Only what it asks of HA; the rest is held by the lab."""
+    own = "\n".join(
+        line for line in guard.splitlines() if "corosync" not in line and "said" not in line and "hostname" not in line
+    )
+    tool = folder / "ha-manager"
+    tool.write_text(f"#!/bin/sh\ncat <<'.'\n{status}.\n")
+    tool.chmod(0o755)
+    env = {"PATH": f"{folder}:{os.environ['PATH']}"}
+    return subprocess.run(["sh", "-c", own], env=env, check=False, text=True, capture_output=True)
+
+
+@pytest.mark.parametrize(
+    ("old", "new", "why"),
+    [
+        ("", "", ""),
+        ("(active,", "(maintenance mode,", "nodes in maintenance of this name: 1; approved: 0"),
+        ("service vm:300 (pve03, started)\n", "", "HA's services there: ct:302; approved: ct:302 vm:300"),
+        ("fencing armed", "fencing disarming", "signs that HA is disarmed: 1; approved: 0"),
+    ],
+)
+def test_right_before_ha_must_be_as_it_was(tmp_path: Path, old: str, new: str, why: str) -> None:
+    guard = enter.plan(ARGS, facts())[0].guard
+    done = judged(guard, STATUS.replace(old, new) if old else STATUS, tmp_path)
+    assert (done.returncode, done.stderr.strip()) == (int(bool(why)), why)
+
+
+def test_the_quorum_does_not_change() -> None:
+    before, after = enter.predict_votes(ARGS, facts())
+    assert before == after is not None
+
+
+# What is told
+
+
+def headed(report: Report) -> tuple[Severity, str]:
+    return report.level, report.headline.render("en")
+
+
+def finding(report: Report, text: Text) -> Finding:
+    return next(one for one in report.findings if one.code == text.code)
+
+
+def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() -> None:
+    done = reporting.report_enter(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
+    assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, and HA has nothing left there to move")
+    assert finding(done, reporting.MOVED).text.render("en") == "Moved: ct:302 → pve01, vm:300 → pve01"
+    assert finding(done, impact.UNMANAGED_GUESTS).ask == "evacuate pve03"
+    assert done.next[0].render("en") == "/pve-cluster maintenance leave pve03"
+    part = reporting.report_enter(ARGS, facts(), in_maintenance("vm:300"))
+    assert part.level is Severity.WARNING
+    assert finding(part, reporting.MOVES_PENDING).text.render("en").endswith("ct:302 (started)")
+    assert headed(reporting.report_enter(ARGS, facts(), facts()))[0] is Severity.BAD
+    asked = unasked(asked=frozenset({"pve03"}))
+    assert headed(reporting.report_enter(ARGS, facts(), asked)) == (
+        Severity.WARNING,
+        "HA was told, and pve03 is not in maintenance yet",
+    )
+    blind = facts(ha=PerNode({}, {PVE01: verbatim("no route")}))
+    assert reporting.report_enter(ARGS, facts(), blind).level is Severity.UNKNOWN
+
+
+def test_what_is_left_says_whether_ha_was_told_and_what_is_the_way_back() -> None:
+    nothing = reporting.report_enter_failure(ARGS, facts(), facts())
+    assert (nothing.level, finding(nothing, reporting.ENTER_NOT_REQUESTED).ask) == (
+        Severity.BAD,
+        "maintenance enter pve03",
+    )
+    begun = reporting.report_enter_failure(ARGS, facts(), in_maintenance("vm:300"))
+    assert (begun.level, finding(begun, reporting.HA_CONTINUES).ask) == (Severity.WARNING, "maintenance leave pve03")
+    assert reporting.report_enter_failure(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
+
+
+def test_leaving_is_good_only_when_all_is_back() -> None:
+    before = in_maintenance("vm:300", "ct:302")
+    assert headed(reporting.report_leave(ARGS, before, facts())) == (
+        Severity.GOOD,
+        "pve03 is out of maintenance, and what HA had moved away is back",
+    )
+    away = unasked(services={**HA.services, "vm:300": ("pve02", "started")})
+    part = reporting.report_leave(ARGS, before, away)
+    assert part.level is Severity.WARNING
+    assert finding(part, reporting.NOT_RETURNED).text.render("en") == "Not back on pve03: vm:300 (pve02, started)"
+    assert finding(part, reporting.RETURNED).text.render("en") == "Back: ct:302"
+    assert reporting.report_leave(ARGS, before, before).level is Severity.BAD
+    on_its_way = unasked("pve03")
+    assert reporting.report_leave(ARGS, before, on_its_way).headline.en == reporting.LEAVE_PENDING.en
+    is_off = facts(powered_off("pve03"), lrm=lrms("pve03"))
+    assert reporting.report_leave(ARGS, before, is_off).headline.en == reporting.LEAVES_AT_BOOT.en
+
+
+def test_what_a_leave_left_offers_it_again_only_where_it_is_still_to_be_told() -> None:
+    before = in_maintenance("vm:300")
+    assert (
+        finding(reporting.report_leave_failure(ARGS, before, before), reporting.LEAVE_NOT_REQUESTED).ask
+        == "maintenance leave pve03"
+    )
+    assert reporting.report_leave_failure(ARGS, before, facts()).level is Severity.WARNING
+
+
+def test_what_ha_no_longer_has_is_not_missed() -> None:
+    gone = {sid: place for sid, place in HA.services.items() if sid != "vm:300"}
+    assert reporting.report_leave(ARGS, in_maintenance("vm:300"), unasked(services=gone)).level is Severity.GOOD
+
+
+# The read
+
+
+def reading(seen: Facts, *turns: NodeStateChange) -> Report:
+    log = everywhere(HaLog(turns))
+    return status.report(NoArgs(), status.Facts(**vars(seen), log=log), status.Facts(**vars(seen), log=log))
+
+
+SINCE_US = 1_767_268_800_000_000
+
+
+def test_it_says_which_nodes_are_in_it_since_when_and_what_goes_back() -> None:
+    turns = (
+        NodeStateChange(SINCE_US - 5, "pve03", "maintenance"),
+        NodeStateChange(SINCE_US - 3, "pve03", "online"),
+        NodeStateChange(SINCE_US, "pve03", "maintenance"),
+    )
+    report = reading(in_maintenance("vm:300"), *turns)
+    assert headed(report) == (Severity.WARNING, "In maintenance: pve03")
+    assert report.findings[0].text.render("en") == (
+        "pve03 is in maintenance since 2026-01-01 12:00:00 UTC. HA moves back when it ends: vm:300"
+    )
+    assert report.findings[0].ask == "maintenance leave pve03"
+    assert report.data["since_us"] == {"pve03": SINCE_US}
+    row = next(row for row in report.tables[0].rows if row[0] == "pve03")
+    assert row[-2:] == ("ct:302", "vm:300")
+
+
+def test_where_no_log_says_since_when_it_says_so() -> None:
+    text = reading(in_maintenance(), NodeStateChange(SINCE_US, "pve03", "online")).findings[0].text.render("en")
+    assert "(no log says since when)" in text
+
+
+def test_none_is_in_it_one_only_shuts_down_or_nobody_can_say() -> None:
+    assert headed(reading(facts())) == (Severity.GOOD, "No node is in maintenance")
+    assert reading(facts(lrm=lrms("pve03"))).findings[0].code == status.SHUTDOWN_POLICY.code
+    assert reading(facts(without_corosync("pve01", "pve02", "pve03"))).level is Severity.UNKNOWN
+    assert reading(facts(ha=replace(HA, disarm="disarmed"))).findings[0].code == status.DISARMED.code
+
+
+# The reminder
+
+
+def test_people_are_reminded_while_the_cluster_says_that_it_is_asked_for() -> None:
+    found = enter.remind(ARGS, in_maintenance("vm:300"))
+    assert found is not None
+    assert headed(found) == (Severity.WARNING, "pve03, of pve-lab, is still in maintenance: HA places nothing there")
+    assert "vm:300" in found.findings[0].text.render("en")
+    assert found.findings[-1].ask == "maintenance leave pve03"
+    assert enter.remind(ARGS, facts()) is None
+    assert enter.remind(ARGS, facts(lrm=lrms("pve03"))) is None, "it is on its way out"
+
+
+@pytest.mark.parametrize(
+    "seen",
+    [
+        facts(ha=PerNode({}, {PVE01: verbatim("no route")})),
+        facts(powered_off("pve01", "pve02")),
+        facts(without_corosync("pve01", "pve02", "pve03")),
+    ],
+)
+def test_where_nobody_can_say_nothing_is_concluded(seen: Facts) -> None:
+    with pytest.raises(UserError):
+        enter.remind(ARGS, seen)

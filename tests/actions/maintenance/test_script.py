@@ -1,0 +1,121 @@
+"""The step that waits for HA, in a real shell, where what stands for ha-manager says one thing after the other.
+
+The real one: tests/lab/test_maintenance.py.
+"""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from bot.actions.maintenance import scripts
+from bot.actions.maintenance.scripts import IN, OUT
+
+HEAD = "quorum OK\nmaster pve01 (active, Thu Nov 26 10:00:00 2026)\n"
+ACTIVE = "lrm pve03 (active, watchdog active, Thu Nov 26 10:00:00 2026)\n"
+MAINTAINED = "lrm pve03 (maintenance mode, watchdog standby, Thu Nov 26 10:00:00 2026)\n"
+OTHER = "lrm pve031 (maintenance mode, watchdog standby, Thu Nov 26 10:00:00 2026)\nservice vm:3001 (pve03, started)\n"
+
+
+def service(sid: str, node: str, state: str = "started") -> str:
+    return f"service {sid} ({node}, {state})\n"
+
+
+@dataclass(frozen=True)
+class Told:
+    exit: int
+    lines: list[str]
+    error: str
+
+
+@dataclass(frozen=True)
+class Host:
+    """*said*: what `ha-manager status` prints, one after the other; None: it fails. The last of them again and again."""
+
+    root: Path
+
+    def wait(self, way: str, *said: str | None, wait_s: int = 60, sids: tuple[str, ...] = ("vm:300", "ct:302")) -> Told:
+        for number, text in enumerate(said):
+            if text is not None:
+                (self.root / f"said.{number}").write_text(HEAD + OTHER + text)
+        (self.root / "last").write_text(str(len(said) - 1))
+        env = {"PATH": f"{self.root}/bin:{os.environ['PATH']}"}
+        argv = scripts.wait("pve03", way, wait_s=wait_s, sids=sids)
+        done = subprocess.run(argv, check=False, env=env, text=True, capture_output=True, timeout=60)
+        return Told(done.returncode, done.stdout.replace("pve-cluster-bot: ", "").splitlines(), done.stderr)
+
+
+HA_MANAGER = """#!/bin/sh
+[ "$*" = status ] || exit 2
+cd {root}
+number=$(cat number 2>/dev/null || echo 0)
+[ "$number" -ge "$(cat last)" ] || echo $((number + 1)) >number
+cat "said.$number"
+"""
+
+
+@pytest.fixture
+def host(tmp_path: Path) -> Host:
+    (tmp_path / "bin").mkdir()
+    for name, text in {"ha-manager": HA_MANAGER.format(root=tmp_path), "sleep": "#!/bin/sh\n"}.items():
+        tool = tmp_path / "bin" / name
+        tool.write_text(text)
+        tool.chmod(0o755)
+    return Host(tmp_path)
+
+
+def test_it_tells_what_is_still_to_move_and_ends_when_nothing_is(host: Host) -> None:
+    both = service("ct:302", "pve03", "relocate") + service("vm:300", "pve03", "migrate")
+    one = service("ct:302", "pve01") + service("vm:300", "pve03", "migrate")
+    none = service("ct:302", "pve01", "starting") + service("vm:300", "pve02")
+    done = host.wait(IN, ACTIVE + both, MAINTAINED + both, MAINTAINED + both, MAINTAINED + one, MAINTAINED + none)
+    assert (done.exit, done.error) == (0, "")
+    assert done.lines == [
+        "pve03 is not in maintenance yet; still to move: vm:300 (pve03, migrate), ct:302 (pve03, relocate)",
+        "still to move: vm:300 (pve03, migrate), ct:302 (pve03, relocate)",
+        "still to move: vm:300 (pve03, migrate)",
+        scripts.DONE_MARKER,
+    ]
+
+
+def test_where_nothing_is_to_move_it_waits_for_the_node_alone(host: Host) -> None:
+    done = host.wait(IN, ACTIVE, MAINTAINED, sids=())
+    assert (done.exit, done.lines) == (0, ["pve03 is not in maintenance yet", scripts.DONE_MARKER])
+
+
+def test_out_of_it_all_must_be_back_but_what_ha_has_no_more(host: Host) -> None:
+    away = service("vm:300", "pve01")
+    back = service("vm:300", "pve03")
+    done = host.wait(OUT, MAINTAINED + away, ACTIVE + away, ACTIVE + back)
+    assert (done.exit, done.lines) == (
+        0,
+        [
+            "pve03 is still in maintenance; still to move: vm:300 (pve01, started)",
+            "still to move: vm:300 (pve01, started)",
+            scripts.DONE_MARKER,
+        ],
+    )
+
+
+def test_after_its_time_it_fails_and_names_what_has_not_moved(host: Host) -> None:
+    done = host.wait(IN, MAINTAINED + service("vm:300", "pve03", "migrate"), wait_s=0)
+    assert done.exit == 1
+    assert done.error.endswith("after 0 s: still to move: vm:300 (pve03, migrate)\n")
+    assert scripts.DONE_MARKER not in done.lines
+
+
+def test_what_ha_gave_up_on_is_not_waited_for_once_nothing_else_moves(host: Host) -> None:
+    broken = service("vm:300", "pve03", "error")
+    done = host.wait(IN, MAINTAINED + broken + service("ct:302", "pve03", "relocate"), MAINTAINED + broken)
+    assert done.exit == 1
+    assert done.error.endswith("HA gave up on vm:300 (pve03, error)\n")
+    assert len(done.lines) == 2
+
+
+def test_a_manager_that_gives_no_answer_for_a_while_is_asked_again(host: Host) -> None:
+    done = host.wait(IN, None, MAINTAINED, sids=())
+    assert (done.exit, done.lines) == (0, ["ha-manager gives no answer", scripts.DONE_MARKER])

@@ -1,0 +1,64 @@
+"""Two simulated members without a QDevice, and the host of one beside them: what `qdevice setup` and `remove` are asked of."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any
+
+from bot.actions import load_actions
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
+from bot.core.action import CommandResult, Finding, NodeUnreachableError, RemoteCommand
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster
+from tests.support.healthy_cluster import HealthyNodes
+
+PAIR = Layout("pve-lab", ("pve01", "pve02"), has_qdevice=False, version=3)
+WITH_QDEVICE = replace(PAIR, has_qdevice=True)
+ADDRESS, QNETD = PAIR.qnetd, NodeName("qnetd")
+SETUP, REMOVE = f"qdevice setup {ADDRESS}", "qdevice remove"
+StateChange = Callable[[ClusterState], ClusterState]
+RawAnswer = tuple[int, str, str]
+
+
+@dataclass
+class OverriddenNodes(HealthyNodes):
+    """*instead*: what a node, or the host beside, answers to a command that holds a word: exit code, output, errors.
+
+    With `=` before it, it must be the whole word.
+    """
+
+    instead: dict[tuple[str, str], RawAnswer] = field(default_factory=dict)
+
+    def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
+        for (node, word), (code, stdout, stderr) in self.instead.items():
+            if call.node == node and any(word in each or word == f"={each}" for each in call.argv):
+                return CommandResult(call.node, code, stdout, stderr)
+        if call.node == QNETD:
+            return NodeUnreachableError(verbatim("no route"))
+        return super()._answer(call)
+
+
+def pair(layout: Layout = PAIR, change: StateChange = lambda now: now, **more: Any) -> OverriddenNodes:
+    names = tuple(map(NodeName, layout.nodes))
+    return OverriddenNodes(cluster=SimulatedCluster(change(ClusterState(layout))), names=names, **more)
+
+
+def gather_facts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> Any:
+    command = parse(line, load_actions())
+    one = FactCollector(nodes or pair(), beside=(QNETD,) if beside else ())
+    return one.gather(command.verb.facts, partial(command.verb.further, command.args))
+
+
+def findings(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[Finding]:
+    command = parse(line, load_actions())
+    assert command.verb.change is not None
+    return list(command.verb.change.check(command.args, gather_facts(line, nodes, beside=beside)))
+
+
+def blocker_texts(line: str, nodes: OverriddenNodes | None = None, *, beside: bool = False) -> list[str]:
+    return [found.text.render("en") for found in findings(line, nodes, beside=beside) if found.blocks]

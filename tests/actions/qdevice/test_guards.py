@@ -1,0 +1,110 @@
+"""What must still hold on the QDevice's host right before a step acts there, asked in a real shell of tools that stand in for its own."""
+
+from __future__ import annotations
+
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.actions.qdevice.qnetd_host import address_guard
+from bot.core.action import Step
+from tests.actions.join.test_plan import judge
+from tests.actions.qdevice.helpers import ADDRESS, WITH_QDEVICE
+from tests.actions.qdevice.qnetd_helpers import (
+    OFF,
+    PREPARE,
+    SERVER,
+    connected_clusters,
+    serving_answers,
+    signed_clusters,
+    unprepared_answers,
+)
+from tests.actions.qdevice.test_prepare import plan
+from tests.cluster.host.test_apt import COMES, HEAD, RENEWS
+
+HERE = (f"2: eth0    inet {ADDRESS}/24 scope global eth0\n", 0)
+
+
+def judged(folder: Path, step: Step, **said: tuple[str, int]) -> tuple[int, str]:
+    """By its guard, on a host that serves nobody any more."""
+    guard = step.guard.replace("/etc/corosync/qnetd/nssdb", str(folder))
+    goes = (f"{HEAD}Remv corosync-qnetd [3.0.3-1]\n", 0)
+    all_of_it = {"ip": HERE, "corosync-qnetd-tool": ("", 0), "apt-get": goes, "sleep": ("", 0), **said}
+    return judge(folder, guard, {name.replace("_", "-"): one for name, one in all_of_it.items()})
+
+
+@pytest.mark.parametrize("number", [1, 2])
+def test_qnetd_goes_where_nobody_else_was_ever_there(tmp_path: Path, number: int) -> None:
+    step = plan(SERVER, serving_answers(), WITH_QDEVICE)[number]
+    (tmp_path / "cluster-pve-lab.crt").touch()
+    assert judged(tmp_path, step) == (0, "")
+    assert judged(tmp_path, replace(step, guard=step.guard.replace(str(tmp_path), f"{tmp_path}/none"))) == (0, "")
+    off = (OFF[2], OFF[0])
+    assert judged(tmp_path, step, corosync_qnetd_tool=off) == (0, ""), "stopped, nobody is connected to it"
+
+
+@pytest.mark.parametrize(
+    ("said", "why"),
+    [
+        ((connected_clusters("other")[1], 0), "clusters that are connected: other; approved:"),
+        (("Cluster: other\n", 0), "clusters that are connected: Cluster: other; approved:"),
+        (("Permission denied\n", 1), "clusters that are connected: Permission denied: unknown; approved:"),
+        (("", 124), "clusters that are connected: : unknown; approved:"),
+    ],
+)
+def test_a_qnetd_that_serves_others_or_does_not_say_is_let_alone(
+    tmp_path: Path, said: tuple[str, int], why: str
+) -> None:
+    for step in plan(SERVER, serving_answers(), WITH_QDEVICE)[1:]:
+        assert judged(tmp_path, step, corosync_qnetd_tool=said) == (1, why)
+
+
+def test_certificates_of_others_or_a_store_that_cannot_be_read_keep_qnetd(tmp_path: Path) -> None:
+    stop = plan(SERVER, serving_answers(), WITH_QDEVICE)[1]
+    code, _ = judged(tmp_path, stop, find=("", 1))
+    assert code == 1
+    (tmp_path / "find").unlink()
+    (tmp_path / "cluster-other's.crt").touch()
+    code, why = judged(tmp_path, stop)
+    assert (code, "other's.crt; approved:" in why) == (1, True)
+
+
+@pytest.mark.parametrize(("name", "other"), [("lab*", "lab2"), ("lab?", "lab2"), ("lab[2]", "lab2"), ("a\\b", "ab")])
+def test_a_name_that_would_be_a_pattern_hides_no_certificate_of_others(tmp_path: Path, name: str, other: str) -> None:
+    stop = plan(
+        SERVER,
+        serving_answers(tool=connected_clusters(name), signed=signed_clusters(name)),
+        replace(WITH_QDEVICE, cluster=name),
+    )[1]
+    (tmp_path / f"cluster-{name}.crt").touch()
+    assert judged(tmp_path, stop) == (0, "")
+    (tmp_path / f"cluster-{other}.crt").touch()
+    code, why = judged(tmp_path, stop)
+    assert (code, f"cluster-{other}.crt; approved:" in why) == (1, True)
+
+
+@pytest.mark.parametrize(
+    ("apt", "why"),
+    [
+        ((RENEWS, 0), "what apt would renew or remove: libcmap4\ncorosync; approved:"),
+        ((f"{COMES}Remv one-more [1]\n", 0), "what apt would renew or remove: one-more; approved:"),
+        (("", 100), "apt does not say what it would do"),
+    ],
+)
+def test_nothing_is_installed_where_apt_would_do_more_or_does_not_say(
+    tmp_path: Path, apt: tuple[str, int], why: str
+) -> None:
+    _, there, *_ = plan(PREPARE, unprepared_answers())
+    assert judged(tmp_path, there, apt_get=(COMES, 0)) == (0, "")
+    assert judged(tmp_path, there, apt_get=apt) == (1, why)
+
+
+@pytest.mark.parametrize(("address", "code"), [(ADDRESS, 0), (ADDRESS[:-1], 1), ("10.0.1.10", 1)])
+def test_the_host_is_known_by_the_whole_of_its_address(tmp_path: Path, address: str, code: int) -> None:
+    (tmp_path / "ip").write_text(f"#!/bin/sh\necho '2: eth0    inet {ADDRESS}/24 brd 10.0.1.255 scope global eth0'\n")
+    (tmp_path / "ip").chmod(0o755)
+    env = {"PATH": f"{tmp_path}:/usr/bin:/bin"}
+    ran = subprocess.run(["/bin/sh", "-c", address_guard(address)], env=env, check=False)
+    assert ran.returncode == code

@@ -1,0 +1,258 @@
+"""qdevice setup --prepare and remove --server: what forbids them, what they run, what is told where they break off."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.actions import load_actions
+from bot.cluster.host.apt import NAME
+from bot.commands.parser import parse
+from bot.core.action import Severity, Step
+from tests.actions.qdevice.helpers import (
+    ADDRESS,
+    PAIR,
+    QNETD,
+    SETUP,
+    WITH_QDEVICE,
+    RawAnswer,
+    blocker_texts,
+    findings,
+    gather_facts,
+    pair,
+)
+from tests.actions.qdevice.qnetd_helpers import (
+    LOGIN_ACCEPTED,
+    NOT_INSTALLED,
+    NOTHING_TO_DO,
+    OFF,
+    PREPARE,
+    SERVER,
+    TAG,
+    TEMPORARY_LOGIN,
+    connected_clusters,
+    qnetd_answers,
+    serving_answers,
+    signed_clusters,
+    unprepared_answers,
+)
+from tests.cluster.host.test_apt import COMES, GOES, HALF, HEAD, HELD, INTERRUPTED, RENEWS
+
+Answers = dict[tuple[str, str], RawAnswer]
+
+
+def plan(line: str, answers: Answers, layout: Any = PAIR) -> tuple[Step, ...]:
+    command = parse(line, load_actions())
+    assert command.verb.change is not None
+    facts = gather_facts(line, pair(layout, instead=answers), beside=True)
+    assert [found for found in command.verb.change.check(command.args, facts) if found.blocks] == []
+    return tuple(command.verb.change.plan(command.args, facts))
+
+
+def seen(line: str, answers: Answers, layout: Any = PAIR) -> Any:
+    return gather_facts(line, pair(layout, instead=answers), beside=True)
+
+
+def forbids(line: str, answers: Answers, layout: Any = PAIR) -> list[str]:
+    return blocker_texts(line, pair(layout, instead=answers), beside=True)
+
+
+def test_all_that_is_missing_is_in_the_plan_each_in_a_step_and_the_login_is_taken_back() -> None:
+    steps = plan(PREPARE, unprepared_answers())
+    assert [(step.on, step.argv[0], step.argv[-1]) for step in steps[:3]] == [
+        ("pve02", "env", "corosync-qdevice"),
+        (QNETD, "env", "corosync-qnetd"),
+        (QNETD, "systemctl", "corosync-qnetd"),
+    ]
+    assert [(step.on, step.argv[3]) for step in (*steps[3:5], *steps[6:])] == [
+        ("pve01", "know"),
+        (QNETD, "admit"),
+        (QNETD, "dismiss"),
+        ("pve01", "forget"),
+    ]
+    assert steps[5].argv == ("pvecm", "qdevice", "setup", ADDRESS)
+    assert steps[3].argv[4:] == steps[7].argv[4:], "the very lines that were put there"
+    assert steps[3].argv[4].startswith(f"{ADDRESS} ssh-ed25519 AAAA")
+    assert steps[4].argv[5:] == steps[6].argv[4:6], "the very key and comment"
+    assert "10.0.0.11" in steps[4].argv[4].split(",")
+    assert all(f"grep -qxF {ADDRESS} ||" in step.guard for step in steps if step.on == QNETD)
+
+
+def test_what_is_there_is_not_made_again() -> None:
+    answers = {
+        **qnetd_answers(),
+        ("pve01", "=trust"): LOGIN_ACCEPTED,
+        **{(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes},
+    }
+    assert [step.argv[0] for step in plan(PREPARE, answers)] == ["pvecm"]
+    assert [step.argv[0] for step in plan(PREPARE, {**answers, **qnetd_answers(tool=OFF)})] == ["systemctl", "pvecm"]
+
+
+def test_a_login_that_an_attempt_before_left_is_no_lasting_one_and_goes_at_the_end() -> None:
+    """Nothing but it lets the node in, and it ends within the hour: it is let in anew, and every line of it taken back."""
+    nothing = {(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes}
+    open_ = {**qnetd_answers(brief=TEMPORARY_LOGIN), ("pve01", "=trust"): LOGIN_ACCEPTED, **nothing}
+    steps = plan(PREPARE, open_)
+    assert [(step.on, step.argv[3] if step.argv[0] == "sh" else step.argv[0]) for step in steps] == [
+        ("pve01", "know"),
+        (QNETD, "admit"),
+        ("pve01", "pvecm"),
+        (QNETD, "dismiss"),
+        ("pve01", "forget"),
+    ]
+    assert steps[3].argv[5] == TAG
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        TEMPORARY_LOGIN[1].replace("pve01", "pve011"),
+        TEMPORARY_LOGIN[1].replace("restrict,", "").replace('expiry-time="202601021504",', "").split(" ", 1)[1],
+        "odd pve-cluster-bot qdevice pve01\n",
+    ],
+)
+def test_lines_of_others_or_without_an_end_are_nobodys_to_take_back(line: str) -> None:
+    nothing = {(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes}
+    open_ = {**qnetd_answers(brief=(0, line, "")), ("pve01", "=trust"): LOGIN_ACCEPTED, **nothing}
+    assert [step.argv[0] for step in plan(PREPARE, open_)] == ["pvecm"]
+
+
+def test_what_would_come_is_shown() -> None:
+    told = [found.text.render("en") for found in findings(PREPARE, pair(instead=unprepared_answers()), beside=True)]
+    assert "On pve02 apt installs corosync-qdevice 3.0.3-1" in told
+    assert "On qnetd apt installs corosync-qnetd 3.0.3-1" in told
+
+
+@pytest.mark.parametrize(
+    ("says", "wanted"),
+    [
+        ({("pve02", f"={NAME}"): (100, COMES, INTERRUPTED)}, "dpkg on pve02 has something to finish first"),
+        ({("pve01", f"={NAME}"): (0, HALF + HEAD, "")}, "dpkg on pve01 has something to finish first"),
+        ({("pve02", f"={NAME}"): (100, HEAD, "E: Unable to locate package corosync-qdevice\n")}, "apt on pve02 knows"),
+        ({("pve02", f"={NAME}"): (100, HEAD, "E: The list of sources could not be read.\n")}, "apt on pve02 would not"),
+        ({("pve02", f"={NAME}"): (0, RENEWS, "")}, "To install corosync-qdevice on pve02, apt would also bring newer"),
+        ({("pve02", f"={NAME}"): (127, "", "not found")}, "pve02 does not say what apt would do there"),
+        (
+            unprepared_answers(apt=(127, "", "not found")),
+            "qnetd, outside of the cluster, does not say what apt would do there",
+        ),
+        (
+            unprepared_answers(tool=(9, "", "odd")),
+            "qnetd, outside of the cluster, does not say whether qnetd runs there",
+        ),
+        (unprepared_answers(addr=(0, "[]", "")), "The host of the bot's login, qnetd, does not have the address"),
+        (
+            unprepared_answers(brief=(2, "", "grep: Permission denied\n")),
+            "qnetd, outside of the cluster, does not say whom it lets in",
+        ),
+        (
+            unprepared_answers(keys=(1, "", "head: cannot open 'x' for reading: No such file or directory\n")),
+            "qnetd has no SSH host",
+        ),
+    ],
+)
+def test_each_obstacle_of_a_preparation_is_told(says: Answers, wanted: str) -> None:
+    assert any(text.startswith(wanted) for text in forbids(PREPARE, {**unprepared_answers(), **says}))
+
+
+def test_without_a_login_there_is_none() -> None:
+    for line, layout in ((PREPARE, PAIR), (SERVER, WITH_QDEVICE)):
+        found = blocker_texts(line, pair(layout, instead={(n, f"={NAME}"): NOTHING_TO_DO for n in PAIR.nodes}))
+        assert found == ["The bot has no login on the QDevice's host, which this needs"]
+
+
+def test_another_apt_is_waited_for_and_said() -> None:
+    answers = {**unprepared_answers(), ("pve02", f"={NAME}"): (100, COMES, HELD)}
+    assert forbids(PREPARE, answers) == []
+    told = [
+        found for found in findings(PREPARE, pair(instead=answers), beside=True) if found.code == "qdevice.apt-busy"
+    ]
+    assert [found.level for found in told] == [Severity.WARNING]
+
+
+@pytest.mark.parametrize("door", ["124|", "1|Connection refused"])
+def test_only_a_port_that_the_plan_opens_may_be_closed(door: str) -> None:
+    ways: Answers = {(node, "=paths"): (0, f"tcp {ADDRESS} 5403 {door}\n", "") for node in PAIR.nodes}
+    found = forbids(PREPARE, {**unprepared_answers(), **ways})
+    assert [text.partition(" does not reach")[0] for text in found] == ([] if "refused" in door else [*PAIR.nodes])
+    runs = unprepared_answers(tool=connected_clusters())
+    assert len(forbids(PREPARE, {**runs, **ways})) == 2, "qnetd runs, so nothing would open it"
+
+
+@pytest.mark.parametrize(("beside", "wanted"), [(True, PREPARE), (False, "")])
+def test_what_prepare_would_see_to_has_a_button_where_the_bot_can(beside: bool, wanted: str) -> None:  # noqa: FBT001 - parametrized
+    found = [one for one in findings(SETUP, pair(instead=unprepared_answers()), beside=beside) if one.blocks]
+    mended = [one for one in found if one.code in {"qdevice.setup-package-missing", "qdevice.root-key-rejected"}]
+    assert [one.ask for one in mended] == [wanted, wanted]
+    assert all(one.fix and "--prepare" in one.fix.render("en") for one in mended)
+
+
+def test_a_typed_line_is_repeated_whole() -> None:
+    args = parse(f"{SETUP} --network 10.0.1.0/24 --force", load_actions()).args
+    assert args.line(prepare=True) == f"{SETUP} --network 10.0.1.0/24 --force --prepare"
+    assert parse(args.line(prepare=False), load_actions()).args == args
+
+
+# remove --server
+
+
+def test_qnetd_is_stopped_and_removed_after_the_device() -> None:
+    first, stop, remove = plan(SERVER, serving_answers(), WITH_QDEVICE)
+    assert first.argv == ("pvecm", "qdevice", "remove")
+    assert (stop.on, stop.argv) == (QNETD, ("systemctl", "disable", "--now", "corosync-qnetd"))
+    assert (remove.on, remove.argv[-2:]) == (QNETD, ("remove", "corosync-qnetd"))
+    assert all(
+        "cluster-pve-lab.crt" in step.guard and "corosync-qnetd-tool -l" in step.guard for step in (stop, remove)
+    )
+
+
+def test_it_can_go_when_the_device_is_gone_already() -> None:
+    assert [step.on for step in plan(SERVER, serving_answers(tool=connected_clusters()))] == [QNETD, QNETD]
+    gone = serving_answers(tool=NOT_INSTALLED)
+    assert forbids(SERVER, gone) == ["No QDevice is configured, and nothing is left of one on any node"]
+    assert [step.argv[0] for step in plan(SERVER, gone, WITH_QDEVICE)] == ["pvecm"], "there is nothing to remove"
+
+
+@pytest.mark.parametrize(
+    ("says", "wanted"),
+    [
+        (
+            {"tool": connected_clusters("pve-lab", "other")},
+            "qnetd on qnetd serves others than the cluster that leaves it: other",
+        ),
+        ({"signed": signed_clusters("pve-lab", "old")}, "qnetd on qnetd has signed certificates of other clusters"),
+        ({"apt": (0, GOES, "")}, "With corosync-qnetd, apt on qnetd would take away more: needs-qnetd"),
+        ({"apt": (100, HEAD, INTERRUPTED)}, "dpkg on qnetd has something to finish"),
+        ({"addr": (0, "[]", "")}, "The host of the bot's login, qnetd, does not have the address"),
+        ({"signed": (9, "", "odd")}, "qnetd, outside of the cluster, does not say whose certificates it has signed"),
+    ],
+)
+def test_each_reason_to_leave_qnetd_where_it_is(says: dict[str, RawAnswer], wanted: str) -> None:
+    (found,) = forbids(SERVER, serving_answers(**says), WITH_QDEVICE)
+    assert found.startswith(wanted)
+
+
+def test_without_a_device_of_its_own_a_cluster_of_its_name_is_another() -> None:
+    (found,) = forbids(SERVER, serving_answers())
+    assert found.endswith(": pve-lab")
+
+
+@pytest.mark.parametrize("name", ["qnetd.example.com", "$(reboot)"])
+def test_a_device_that_is_written_by_name_is_not_the_host_of_the_login(name: str) -> None:
+    (found,) = forbids(SERVER, serving_answers(), replace(WITH_QDEVICE, qnetd=name))
+    assert found == f"The host of the bot's login, qnetd, does not have the address {name}"
+
+
+def test_an_approval_is_for_the_packages_that_were_shown() -> None:
+    command = parse(PREPARE, load_actions())
+    assert command.verb.change is not None
+    more = COMES.replace("Conf", "Inst one-more (1 Debian)\nConf")
+    first, second = (
+        command.verb.change.rests_on(
+            command.args, seen(PREPARE, {**unprepared_answers(), ("pve02", f"={NAME}"): (0, said, "")})
+        )
+        for said in (COMES, more)
+    )
+    assert first != second

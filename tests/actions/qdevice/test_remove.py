@@ -1,0 +1,135 @@
+"""qdevice remove: what forbids it, what it runs, what is told of it; and that it undoes a setup that broke off."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.actions import load_actions
+from bot.actions.qdevice import common, remove
+from bot.actions.qdevice.facts import QdeviceState
+from bot.cluster.quorum.qdevice import NSS_DB, QdeviceDaemon, QdeviceStore
+from bot.commands.parser import parse
+from bot.core.action import Change, PerNode, Severity
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState, Power
+from tests.actions.qdevice.helpers import REMOVE, WITH_QDEVICE, RawAnswer, blocker_texts, findings, gather_facts, pair
+
+ARGS: Any = parse(REMOVE, load_actions()).args
+
+
+def change() -> Change[Any, Any]:
+    found = parse(REMOVE, load_actions()).verb.change
+    assert found is not None
+    return found
+
+
+def traces(now: ClusterState) -> ClusterState:
+    return replace(now, traces=frozenset({"pve01", "pve02"}))
+
+
+def test_it_is_pvecm_on_one_node_and_the_votes_go_back() -> None:
+    facts = gather_facts(REMOVE, pair(WITH_QDEVICE))
+    assert blocker_texts(REMOVE, pair(WITH_QDEVICE)) == []
+    (step,) = change().plan(ARGS, facts)
+    assert (step.on, step.argv) == ("pve01", ("pvecm", "qdevice", "remove"))
+    assert step.timeout_s > 2 * 90
+    before, after = change().votes(ARGS, facts)
+    assert before is not None
+    assert after is not None
+    assert (before.expected, after.expected, after.survives) == (3, 2, 0)
+    assert any("survives no failure" in found.text.render("en") for found in findings(REMOVE, pair(WITH_QDEVICE)))
+
+
+def test_a_dead_node_forbids_it_and_the_way_out_is_said() -> None:
+    nodes = pair(WITH_QDEVICE, lambda now: now.with_power("pve02", Power.OFF))
+    (found,) = [one for one in findings(REMOVE, nodes) if one.blocks]
+    assert found.text.render("en").startswith("pve02 is offline")
+    assert found.fix is not None
+    assert "`remove pve02`" in found.fix.render("en")
+
+
+def test_where_there_is_nothing_it_is_refused() -> None:
+    assert blocker_texts(REMOVE) == ["No QDevice is configured, and nothing is left of one on any node"]
+
+
+def test_a_setup_that_broke_off_is_undone_on_each_node_without_pvecm() -> None:
+    nodes = pair(change=traces)
+    assert blocker_texts(REMOVE, nodes) == []
+    steps = change().plan(ARGS, gather_facts(REMOVE, nodes))
+    assert [(step.on, step.argv[-1]) for step in steps] == [("pve01", "undo-qdevice"), ("pve02", "undo-qdevice")]
+    now, then = change().votes(ARGS, gather_facts(REMOVE, nodes))
+    assert now == then
+
+
+def test_one_that_cannot_log_in_to_a_node_is_refused_for_a_device_and_not_for_traces() -> None:
+    says: dict[tuple[str, str], RawAnswer] = {
+        ("pve01", "trust"): (0, "10.0.0.11 0|\n10.0.0.12 255|Permission denied\n", "")
+    }
+    (found,) = blocker_texts(REMOVE, pair(WITH_QDEVICE, instead=says))
+    assert found.startswith("root of pve01 cannot log in to pve02")
+    assert blocker_texts(REMOVE, pair(change=traces, instead=says)) == []
+
+
+@pytest.mark.parametrize("device", ["  device {", "\tdevice{"])
+def test_the_undo_never_runs_where_a_device_is_configured(tmp_path: Path, device: str) -> None:
+    facts = gather_facts(REMOVE, pair(change=traces))
+    guard = change().plan(ARGS, facts)[0].guard
+    for name, text in {
+        "hostname": "echo pve01",
+        "cat": f"printf 'cluster_name: pve-lab\\nconfig_version: 3\\n{device}\\n'",
+    }.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    env = {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+    ran = subprocess.run(["sh", "-s"], input=guard, env=env, capture_output=True, text=True, check=False)
+    assert (ran.returncode, ran.stderr) == (1, "a QDevice is configured\n")
+
+
+def test_the_script_of_the_undo_takes_away_what_a_setup_makes_and_nothing_else() -> None:
+    lines = [line.strip() for line in common.CLEANUP_SCRIPT.splitlines() if line.strip().startswith("rm ")]
+    assert lines == [
+        "rm -rf /etc/corosync/qdevice",
+        "rm -f /etc/pve/qnetd-cacert.crt /etc/pve/qdevice-net-node.p12",
+    ]
+
+
+def test_it_is_good_when_no_node_knows_of_it_any_more() -> None:
+    report = remove.report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), gather_facts(REMOVE))
+    assert report.level is Severity.GOOD
+    assert report.data["clean"] is True
+    (stays,) = report.findings
+    assert stays.level is Severity.NOTE
+    assert stays.code == "qdevice.host-files-not-checked"
+
+
+@pytest.mark.parametrize(
+    ("nodes", "text"),
+    [
+        (lambda: pair(WITH_QDEVICE), remove.STILL_CONFIGURED),
+        (lambda: pair(change=traces), remove.PARTLY_REMOVED),
+        (pair, remove.REMOVED),
+        (lambda: pair(silent=frozenset({"pve02"})), remove.PARTLY_REMOVED),
+        (lambda: pair(silent=frozenset({"pve01", "pve02"})), remove.STATE_UNKNOWN),
+    ],
+)
+def test_what_is_left_is_told(nodes: Any, text: Any) -> None:
+    report = remove.failure_report(ARGS, gather_facts(REMOVE, pair(WITH_QDEVICE)), gather_facts(REMOVE, nodes()), 0)
+    assert report.headline.en == text.en
+    assert report.next
+    assert report.level is not Severity.GOOD
+
+
+def test_what_a_host_outside_the_cluster_has_of_a_qdevice_is_left_alone() -> None:
+    stranger, seen = NodeName("alone"), gather_facts(REMOVE)
+    store = PerNode({**seen.store.by_node, stranger: QdeviceStore((NSS_DB,))}, {})
+    daemon = PerNode({**seen.daemon.by_node, stranger: QdeviceDaemon(running=True)}, {})
+    standing = QdeviceState(replace(seen, store=store, daemon=daemon))
+    assert standing.leftovers == {}
+    assert standing.running_daemons == ()
+    assert common.cleanup_steps(standing) == ()

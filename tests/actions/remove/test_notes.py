@@ -1,0 +1,63 @@
+"""/pve-cluster remove NODE: what its approvers are told, beside what forbids it."""
+
+from __future__ import annotations
+
+from bot.core.action import Severity
+from bot.core.i18n import verbatim
+from tests.actions.remove.helpers import (
+    RULES,
+    STORAGES,
+    advisory_texts,
+    blocker_texts,
+    findings,
+    gather_facts,
+    head_output,
+    three_members,
+)
+
+
+def test_the_approvers_read_what_was_tried_and_that_it_may_never_come_back() -> None:
+    said = advisory_texts(gather_facts())
+    assert said[0] == (
+        "pve05 does not answer the bot: timed out. Nor does anything answer pve01, pve02, pve03, pve04 at 10.0.1.15 "
+        "(ping, TCP 22 and 8006)"
+    )
+    assert said[1].startswith("pve05 must never start again on this network as it is")
+    assert said[2].startswith("`Could not kill node (error = CS_ERR_NOT_EXIST)` in the output is harmless")
+
+
+def test_the_last_failure_that_is_survived_is_a_warning() -> None:
+    warning = "After it the cluster survives no further failure"
+    assert warning not in advisory_texts(gather_facts())
+    assert warning in advisory_texts(gather_facts({**three_members("pve04"), ("pve04", "*"): verbatim("off")})), (
+        "three of four left"
+    )
+
+
+def test_a_qdevice_with_a_dead_node_goes_after_it() -> None:
+    facts = gather_facts(node="pve02", situation="two-node-qdevice-node-down", more={("pve02", "*"): verbatim("off")})
+    found = [each for each in findings(facts, "pve02") if each.code == "remove.qdevice-configured"]
+    assert [each.level for each in found] == [Severity.NOTE]
+    assert found[0].fix is not None
+    assert "`qdevice remove` afterwards" in found[0].fix.render("en")
+
+
+def test_rules_and_storages_that_only_name_it_are_notes_with_the_command() -> None:
+    more = {
+        ("pve01", RULES): head_output(
+            RULES, "node-affinity: near\n\tnodes pve05:2,pve01:1\n", "group: old\n\tnodes pve02,pve05\n"
+        ),
+        ("pve01", STORAGES): "nfs: nas\n\tnodes pve05,pve02\n\ndir: own\n\tnodes pve05\n",
+    }
+    found = {
+        f.text.render("en"): f.fix.render("en")
+        for f in findings(gather_facts(more))
+        if f.fix and f.code.startswith("remove.referenced-by-")
+    }
+    assert blocker_texts(gather_facts(more)) == []
+    assert found == {
+        "The HA rule near names pve05": "To type on a member: ha-manager rules set node-affinity near --nodes pve01:1",
+        "The HA rule old names pve05": "To type on a member: ha-manager groupset old --nodes pve02",
+        "The storage nas names pve05": "To type on a member: pvesm set nas --nodes pve02",
+    }
+    assert "The storage own is for pve05 alone" in advisory_texts(gather_facts(more))

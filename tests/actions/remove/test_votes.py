@@ -1,0 +1,109 @@
+"""/pve-cluster remove NODE: what corosync expects once the list is shorter, and what keeps the quorum then."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+from functools import partial
+
+import pytest
+
+from bot.actions.remove import report as remove_report
+from bot.actions.remove.facts import Args
+from bot.actions.remove.report import failure_report
+from bot.cluster.ha.status import Lrms
+from bot.core.action import Votes
+from bot.core.i18n import verbatim
+from bot.demo.cluster.model import pmxcfs, votes
+from tests.actions.expected.helpers import make_plan
+from tests.actions.qdevice.outage_helpers import outage
+from tests.actions.remove.cleanup_helpers import CONF_WITHOUT_NODE
+from tests.actions.remove.helpers import (
+    CONF_CMD,
+    HA,
+    PVE05,
+    WITH_DEVICE,
+    advisory_texts,
+    blocker_texts,
+    everywhere,
+    gather_facts,
+    lone_survivor,
+    three_members,
+)
+from tests.support.in_process import run
+from tests.support.recorded_nodes import lrm_holding
+
+
+def test_beside_a_qdevice_a_node_that_stays_off_makes_room_for_its_vote() -> None:
+    """Of four nodes that are listed afterwards three are there: with the QDevice that is four votes, not five (seen)."""
+    made = make_plan(
+        "remove pve05",
+        gather_facts({**everywhere(CONF_CMD, WITH_DEVICE), **three_members("pve04"), ("pve04", "*"): verbatim("off")}),
+    )
+    assert made.after is not None
+    assert (made.after.expected, made.after.needed) == (4, 3)
+
+
+def test_where_the_others_are_dead_for_good_too_one_step_shortens_the_list_and_lowers_the_votes() -> None:
+    made = make_plan("remove pve05", gather_facts(lone_survivor(1)))
+    (step,) = made.steps
+    assert (step.on, step.argv[3:]) == ("pve01", ("delnode-and-expect", "pve05", "1"))
+    assert all(f"10.0.1.1{n} answers" in step.guard for n in (2, 3, 4, 5))
+    assert made.after == Votes(present=1, expected=1, needed=1, quorate=True, survives=0)
+    assert made.statement is not None
+    assert made.statement.render("en").endswith("on this network: pve05, pve02, pve03, pve04?")
+    assert made.findings[0].fix is not None
+    assert made.findings[0].fix.render("en") == "If it stops in between, at once on pve01: pvecm expected 1"
+
+
+def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
+    """Of the nodes that are left: pve01 holds its watchdog without services, and dead pve02 has one still listed."""
+    services = json.dumps({"service_status": {"vm:1": {"node": "pve02", "state": "started"}}})
+    held = {("pve01", HA): services, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve01")}
+    made = make_plan("remove pve05", gather_facts({**lone_survivor(1), **held}))
+    assert any(one.text.render("en").startswith("HA is armed on pve01: should the quorum") for one in made.findings)
+
+
+def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
+    """The file is written, and the list of members is still the one before."""
+    before, after = (
+        gather_facts(lone_survivor(1)),
+        gather_facts({**lone_survivor(1), ("pve01", CONF_CMD): CONF_WITHOUT_NODE}),
+    )
+    for report in (failure_report(Args(PVE05), before, after, 0), remove_report.report(Args(PVE05), before, after)):
+        assert report.headline.render("en").startswith("Half done")
+        assert [code.lines for code in report.code] == ["corosync-cfgtool -R; sleep 2; pvecm expected 1"]
+
+
+def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
+    facts = gather_facts(lone_survivor(1))
+    silent = {node: why for node, why in facts.quorum.silent.items() if node != "pve03"}
+    assert blocker_texts(replace(facts, quorum=replace(facts.quorum, silent=silent))) == [
+        "The bot was never told of pve03, so it cannot try whether it is off"
+    ]
+
+
+def test_nobody_is_told_to_bring_back_a_node_that_they_say_is_dead_for_good() -> None:
+    assert not any(text.startswith("While ") for text in advisory_texts(gather_facts(lone_survivor(1))))
+
+
+@pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])
+def test_a_lone_survivor_suspends_the_qdevice_again_after_the_reload(count: int) -> None:
+    nodes = outage(count)
+    assert "remove.no-quorum" in run(nodes, "remove pve02").codes
+    nodes.cluster.change(lambda now: votes.force(votes.suspend_qdevice(now, "pve01"), "pve01", 1))
+    moved = tuple((vmid, "pve01") for vmid in (200, 201, 202))
+    nodes.cluster.change(lambda now: pmxcfs.write(now, "pve01", homes=moved))
+    result = run(nodes, "remove pve02")
+    assert "remove.suspends-qdevice" in result.codes
+    assert result.plan.steps[0].argv[3:] == ("delnode-suspend-and-expect", "pve02", "1")
+    assert result.plan.after == Votes(present=1, expected=1, needed=1, quorate=True, survives=0)
+    assert "QDevice" in result.plan.statement.render("en")
+
+
+def test_several_survivors_are_refused_if_the_qdevice_would_block_quorum() -> None:
+    nodes = outage(5, survivors=2)
+    for node in ("pve01", "pve02"):
+        nodes.cluster.change(partial(votes.suspend_qdevice, node=node))
+    nodes.cluster.change(lambda now: votes.force(now, "pve01", 2))
+    assert run(nodes, "remove pve05").finding("remove.would-lose-quorum").blocks

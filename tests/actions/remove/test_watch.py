@@ -1,0 +1,46 @@
+"""/pve-cluster remove NODE: when it is told that the node came back."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from bot.actions.remove import plan, report
+from bot.actions.remove.facts import Args
+from bot.cluster.host.reachability import Paths, Port, PortState
+from bot.core.action import Json, PerNode, Severity
+from bot.core.names import NodeName
+from tests.actions.remove.cleanup_helpers import cleanup_facts
+from tests.actions.remove.helpers import ALIVE, IDS, KEYS, MEMBERS, PVE05, Answers, gather_facts, head_output
+from tests.support.recorded_nodes import members
+
+ARGS = Args(PVE05)
+
+
+def test_a_removed_node_that_answers_is_told_unless_it_joined_again_or_stands_alone() -> None:
+    lives: Answers = {("pve05", MEMBERS): members("pve05", IDS, quorate=False, online=("pve05",))}
+    alone: Answers = {("pve05", MEMBERS): '{"nodename": "pve05", "version": 0}'}
+    assert report.watch(ARGS, cleanup_facts()) is None
+    found = report.watch(ARGS, cleanup_facts(lives))
+    assert found is not None
+    assert (found.level, found.headline.render("en")) == (Severity.BAD, "pve05 was removed, and answers again")
+    assert report.watch(ARGS, cleanup_facts(alone)) is None
+    assert report.watch(ARGS, gather_facts(lives)) is None, "it is a member again"
+    elsewhere = members("pve05", IDS, quorate=True, online=("pve05",)).replace("pve-lab", "other")
+    assert report.watch(ARGS, cleanup_facts({("pve05", MEMBERS): elsewhere})) is None
+    assert report.watch(Args(PVE05, cleanup=True), cleanup_facts(lives)) is None
+
+
+def test_its_old_addresses_are_tried_also_where_nobody_lists_them_any_more() -> None:
+    """A host that is up and lets nobody log in is heard so alone."""
+    approved: dict[str, Json] = {"addresses": ["10.0.1.15", "10.1.0.15", "10.0.1.14"]}
+    asked = plan.watch_followup_facts(ARGS, cleanup_facts({("pve01", KEYS): head_output(KEYS, "", "")}), approved)[
+        "paths"
+    ]
+    assert sorted(asked) == list(ALIVE)
+    first = NodeName(ALIVE[0])
+    assert {asked[first][at] for at in range(5, len(asked[first]), 3)} == {"10.0.1.15", "10.1.0.15"}
+    refused = {Port("10.1.0.15", 22): PortState.REFUSED}
+    heard = replace(cleanup_facts(), paths=PerNode({first: Paths(ports=refused)}, {}))
+    assert report.watch(ARGS, heard) is not None
+    another_has_it = {Port("10.0.1.14", 22): PortState.OPEN}
+    assert report.watch(ARGS, replace(cleanup_facts(), paths=PerNode({first: Paths(ports=another_has_it)}, {}))) is None

@@ -1,0 +1,282 @@
+"""What holds for all actions, present and future."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Any, get_type_hints
+
+import pytest
+
+from bot.actions.expected.facts import Facts as ExpectedFacts
+from bot.actions.reset.facts import Facts as ResetFacts
+from bot.app.factories.base import all_actions
+from bot.approvals.requirements import REQUESTER
+from bot.commands.help import with_help
+from bot.commands.parser import Command, parse
+from bot.commands.planner import build_plan
+from bot.commands.policy import DEFAULTS, RISKS, requirements_for, risk_of
+from bot.core.action import Action, AnySubcommand, Change, Risk
+from bot.core.i18n import Text
+from bot.core.names import ClusterName
+from bot.core.plan import Plan, parse_plan
+from tests.actions.build_cluster import helpers as build_cluster_helpers
+from tests.actions.create import helpers as create_helpers
+from tests.actions.evacuate import helpers as evacuate_helpers
+from tests.actions.expected import helpers as expected_helpers
+from tests.actions.ha import helpers as ha_helpers
+from tests.actions.join import helpers as join_helpers
+from tests.actions.maintenance import helpers as maintenance_helpers
+from tests.actions.qdevice import helpers as qdevice_helpers
+from tests.actions.qdevice import outage_helpers, qnetd_helpers
+from tests.actions.remove import helpers
+from tests.actions.reset import helpers as reset_helpers
+from tests.support import healthy_cluster
+from tests.support.recorded_nodes import stopped
+
+ACTIONS = with_help(all_actions())
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+CHANGES = [(action, verb) for action, verb in VERBS if verb.change is not None]
+# In these no node takes part, so they have no steps to look at here, and tests of their own: tests/slack/outbound/test_uploads.py.
+WITHOUT_NODES = {("audit", "export")}
+CONFIRMED = {"expected", "reset", "remove", "renew-ca"}  # the worst: their approver types a name
+
+
+@dataclass(frozen=True)
+class Example:
+    """A line that changes something, on facts of real nodes on which nothing forbids it."""
+
+    line: str
+    facts: Any
+
+    @property
+    def command(self) -> Command:
+        return parse(self.line, ACTIONS)
+
+    @property
+    def change(self) -> Change[Any, Any]:
+        found = self.command.verb.change
+        assert found is not None
+        return found
+
+    @property
+    def plan(self) -> Plan:
+        name = ClusterName("pve-lab")
+        return build_plan(self.command, name, self.line, self.facts, requirements_for(self.command, name, ()))
+
+
+def half_stopped() -> ExpectedFacts:
+    """Steps of all kinds: a node is held, the number is set, the node is let go."""
+    return expected_helpers.gather_facts({**expected_helpers.UNREACHABLE, **stopped("pve05")})
+
+
+def stuck() -> ResetFacts:
+    return reset_helpers.gather_facts()
+
+
+# Each option that becomes words of a command, too: tests/commands/test_plan_arguments.py types odd things there.
+IN_NETWORK = f"{qdevice_helpers.SETUP} --network 10.0.1.0/24"
+FOR_20_S = "links test 1 --node pve02 --seconds 20"
+EXAMPLES = [
+    Example("expected 2", expected_helpers.gather_facts()),
+    Example("expected 2", half_stopped()),
+    Example("reset pve05", stuck()),
+    Example(create_helpers.LINE, create_helpers.gather_facts()),
+    Example(join_helpers.OVER_API, join_helpers.gather_facts()),
+    Example(join_helpers.OVER_SSH, join_helpers.gather_facts(line=join_helpers.OVER_SSH)),
+    Example(build_cluster_helpers.LINE, build_cluster_helpers.gather_facts()),
+    Example(build_cluster_helpers.OVER_SSH, build_cluster_helpers.gather_facts(line=build_cluster_helpers.OVER_SSH)),
+    Example("remove pve05", helpers.gather_facts()),
+    Example("remove pve05", helpers.gather_facts(helpers.lone_survivor(1))),
+    Example(qdevice_helpers.SETUP, qdevice_helpers.gather_facts(qdevice_helpers.SETUP)),
+    Example(IN_NETWORK, qdevice_helpers.gather_facts(IN_NETWORK)),
+    Example(
+        qdevice_helpers.REMOVE,
+        qdevice_helpers.gather_facts(qdevice_helpers.REMOVE, qdevice_helpers.pair(qdevice_helpers.WITH_QDEVICE)),
+    ),
+    Example("expected 1", qdevice_helpers.gather_facts("expected 1", outage_helpers.outage())),
+    Example("qdevice restore", qdevice_helpers.gather_facts("qdevice restore", outage_helpers.recovered())),
+    Example(qnetd_helpers.PREPARE, qnetd_helpers.prepare_facts()),
+    Example(qnetd_helpers.SERVER, qnetd_helpers.server_facts()),
+    Example("certs update", healthy_cluster.gather_facts("certs update")),
+    Example("certs update --node pve02", healthy_cluster.gather_facts("certs update --node pve02")),
+    Example("certs renew --node pve02", healthy_cluster.gather_facts("certs renew --node pve02")),
+    Example("certs renew-ca", healthy_cluster.gather_facts("certs renew-ca")),
+    *(Example(line, healthy_cluster.with_acme(line)) for line in healthy_cluster.ACME_LINES),
+    Example("corosync set totem.token=5000", healthy_cluster.gather_facts("corosync set totem.token=5000")),
+    Example(healthy_cluster.ADD, healthy_cluster.gather_facts(healthy_cluster.ADD)),
+    Example("links remove 1", healthy_cluster.gather_facts("links remove 1")),
+    Example("links priority 1=10", healthy_cluster.gather_facts("links priority 1=10")),
+    Example("corosync reload", healthy_cluster.gather_facts("corosync reload")),
+    Example("corosync restart", healthy_cluster.gather_facts("corosync restart")),
+    Example("corosync stop --node pve02", healthy_cluster.gather_facts("corosync stop --node pve02")),
+    Example(
+        "corosync start --node pve02",
+        healthy_cluster.gather_facts("corosync start --node pve02", healthy_cluster.without_corosync("pve02")),
+    ),
+    Example(evacuate_helpers.LINE, evacuate_helpers.default_facts()),
+    Example("links test 1 --node pve02", healthy_cluster.gather_facts("links test 1 --node pve02")),
+    Example(FOR_20_S, healthy_cluster.gather_facts(FOR_20_S)),
+    Example(maintenance_helpers.ENTER, maintenance_helpers.facts()),
+    Example(maintenance_helpers.LEAVE, maintenance_helpers.in_maintenance("vm:300")),
+    Example("ha add 101 --max_restart 2", ha_helpers.facts()),
+    Example("ha remove vm:100", ha_helpers.facts(rules=ha_helpers.RULES)),
+    Example("ha set 100 --state stopped", ha_helpers.facts()),
+    Example("ha disarm", ha_helpers.facts()),
+    Example("ha arm", ha_helpers.facts(**ha_helpers.disarmed())),
+    Example(
+        healthy_cluster.replace_command("token_coefficient: 125", "token_coefficient: 200"),
+        healthy_cluster.gather_facts(
+            healthy_cluster.replace_command("token_coefficient: 125", "token_coefficient: 200")
+        ),
+    ),
+]
+# As long as the memory and the disks of a guest need over a slow network; 15 min and 1 s for every 20 MiB of them.
+LONGER = {"evacuate": 2 * 3600}
+# A step without a guard acts on whatever it finds; here stands why that is right.
+UNGUARDED: dict[tuple[str, ...], str] = {}
+
+every_verb = pytest.mark.parametrize(("action", "verb"), VERBS, ids=[f"{a.name} {v.name}" for a, v in VERBS])
+every_change = pytest.mark.parametrize(("action", "verb"), CHANGES, ids=[f"{a.name} {v.name}" for a, v in CHANGES])
+every_example = pytest.mark.parametrize("example", EXAMPLES, ids=lambda one: one.line)
+
+
+@every_verb
+def test_every_verb_is_in_the_table_of_risks(action: Action, verb: AnySubcommand) -> None:
+    assert (action.name, verb.name) in RISKS
+
+
+def test_the_table_of_risks_names_nothing_that_is_not_there() -> None:
+    assert RISKS.keys() == {(action.name, verb.name) for action, verb in VERBS}
+
+
+def test_a_verb_that_is_not_in_the_table_counts_as_destructive() -> None:
+    command = parse(
+        "status", {"status": Action(name="new", summary=ACTIONS["status"].summary, verbs=ACTIONS["status"].verbs)}
+    )
+    assert risk_of(command) is Risk.DESTRUCTIVE
+
+
+@every_verb
+def test_what_changes_a_cluster_is_no_read_and_what_is_a_read_changes_none(action: Action, verb: AnySubcommand) -> None:
+    assert (RISKS[action.name, verb.name] is Risk.READ) == (verb.change is None)
+
+
+@every_verb
+def test_a_verb_says_that_it_needs_approval_exactly_when_a_second_person_is_asked(
+    action: Action, verb: AnySubcommand
+) -> None:
+    """The table of risks and the words of the verb are two hands that wrote the same: neither is lowered alone."""
+    second = any(slot.group != REQUESTER for slot in DEFAULTS[RISKS[action.name, verb.name]].slots)
+    assert ("needs approval" in verb.summary.render("en")) == second
+    assert ("demande approbation" in verb.summary.render("fr")) == second
+
+
+@pytest.mark.parametrize("risk", [Risk.CHANGE, Risk.DESTRUCTIVE])
+def test_nothing_that_changes_a_cluster_goes_by_itself(risk: Risk) -> None:
+    assert sum(slot.count for slot in DEFAULTS[risk].slots) >= 1
+
+
+@every_verb
+def test_every_verb_says_what_it_does_in_both_languages(action: Action, verb: AnySubcommand) -> None:
+    assert both(action.summary)
+    assert both(verb.summary)
+
+
+@every_change
+def test_every_change_explains_itself_and_has_an_example_here(action: Action, verb: AnySubcommand) -> None:
+    assert action.help is not None
+    assert both(action.help)
+    assert (action.name, verb.name) in WITHOUT_NODES or any(example.command.verb is verb for example in EXAMPLES)
+
+
+@every_change
+def test_every_part_of_a_change_takes_the_arguments_and_the_facts(action: Action, verb: AnySubcommand) -> None:
+    change = verb.change
+    assert change is not None
+    for part in (change.words, change.check, change.plan, change.rests_on, change.undo, change.votes, change.confirm):
+        assert len(inspect.signature(part).parameters) == 2
+    assert set(get_type_hints(verb.facts))
+
+
+@every_example
+def test_nothing_forbids_the_examples(example: Example) -> None:
+    assert [found for found in example.change.check(example.command.args, example.facts) if found.blocks] == []
+
+
+@every_example
+def test_an_approval_rests_on_the_cluster_and_the_version_of_its_file(example: Example) -> None:
+    rests_on = example.plan.rests_on
+    assert rests_on["cluster"] == ("" if example.plan.action in {"create", "build"} else "pve-lab"), "there is none yet"
+    assert isinstance(rests_on["config_version"], int)
+    assert len(rests_on) > 2
+
+
+@every_example
+def test_every_step_is_guarded_by_a_script_that_knows_its_host(example: Example) -> None:
+    assert example.plan.steps
+    for step in example.plan.steps:
+        if step.argv in UNGUARDED:
+            continue
+        assert step.guard.startswith("set -eu\n"), step.argv
+        if step.on == qdevice_helpers.QNETD:  # which is no node, and goes by any name
+            assert f"| grep -qxF {qdevice_helpers.ADDRESS} || {{ echo 'not the host of' " in step.guard
+        else:
+            assert f"is 'host name' \"$(hostname | cut -d. -f1)\" {step.on}\n" in step.guard
+        assert step.guard.endswith("\n")
+
+
+@every_example
+def test_every_step_has_a_time_limit_and_a_program_that_is_no_option(example: Example) -> None:
+    for step in example.plan.steps:
+        assert 0 < step.timeout_s <= LONGER.get(example.plan.action, 900)
+        assert step.argv[0].strip("-") == step.argv[0] != ""
+
+
+@every_example
+def test_all_that_people_are_shown_exists_in_both_languages(example: Example) -> None:
+    for text in shown(example.plan):
+        assert both(text), text
+
+
+@every_example
+def test_a_plan_says_how_to_undo_it_and_what_becomes_of_the_quorum(example: Example) -> None:
+    made = example.plan
+    assert made.undo.render("en")
+    assert made.before is not None
+    assert made.after is not None
+    assert any(word in made.confirm for word in ("pve-lab", "pve05")) or made.action not in CONFIRMED
+
+
+@every_example
+def test_a_stored_plan_is_the_plan(example: Example) -> None:
+    assert parse_plan(example.plan.text).text == example.plan.text
+
+
+@every_example
+def test_the_same_facts_give_the_same_bytes(example: Example) -> None:
+    assert example.plan.text == example.plan.text
+
+
+@every_example
+def test_the_report_of_what_did_not_happen_is_not_good(example: Example) -> None:
+    """Nothing was run here: before and after are the same."""
+    report = example.command.verb.report(example.command.args, example.facts, example.facts)
+    assert report.level.value in {"bad", "unknown", "warning"}
+    assert both(report.headline)
+
+
+def shown(made: Plan) -> Iterator[Text]:
+    yield made.words
+    yield made.undo
+    yield from (step.title for step in made.steps)
+    yield from (found.text for found in made.findings)
+    yield from (found.fix for found in made.findings if found.fix)
+    if made.statement:
+        yield made.statement
+
+
+def both(text: Text) -> bool:
+    """It says something in each language, and not the same."""
+    return bool(text.render("en").strip() and text.render("fr").strip()) and text.render("en") != text.render("fr")

@@ -1,0 +1,35 @@
+"""Everybody there is, for processes that have no Slack: whoever speaks is a full member and may approve."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from bot.approvals.requirements import ApprovalRequirements
+from bot.core.i18n import Language
+from bot.core.identity import Account, MembershipStatus, User
+from bot.services.request_timers import GroupMembers
+
+
+class OpenDirectory:
+    """As `SlackDirectory`."""
+
+    def who(self, account: Account) -> User:
+        return User(account, account.user, account.user, MembershipStatus.MEMBER, "en", frozenset({"ops"}))
+
+    def who_now(self, account: Account) -> User:
+        return self.who(account)
+
+    def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
+        return [self.who(Account("T1", "bob"))]
+
+    def called(self, _group: str) -> GroupMembers:
+        return GroupMembers()
+
+    def require_ours_now(self, _channel: str) -> None:
+        """No channel is shared."""
+
+    def language_of(self, user: str) -> Language:
+        return "en"
+
+    def remembered_language_of(self, user: str) -> Language:
+        return self.language_of(user)

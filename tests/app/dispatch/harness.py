@@ -1,0 +1,219 @@
+"""The outside of bots that run in processes of their own: what people ask and click, what becomes of it, and violence."""
+
+from __future__ import annotations
+
+import os
+import signal
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from itertools import count
+from multiprocessing import get_context
+from multiprocessing.process import BaseProcess
+from pathlib import Path
+from uuid import uuid4
+
+from sqlalchemy import Engine, func, select, update
+
+from bot.approvals.messages import InboundCommand, Interaction, InteractionType
+from bot.approvals.request import OPEN, Request, State
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.policy import Rule
+from bot.commands.processor import CommandProcessor
+from bot.commands.submission import build_request
+from bot.core.identity import Account
+from bot.services.clock import now_us
+from bot.store import SqlInbox, SqlLedger, SqlRequestRepository, open_engine
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import inbox
+from bot.store.repositories.requests import insert_request
+from tests.app.dispatch.directory import OpenDirectory
+from tests.app.dispatch.nodes import FileNodes, NodeBehavior
+from tests.app.dispatch.sample_action import WORK
+from tests.app.dispatch.worker import WorkerSpec, main
+from tests.connectors.ssh.sshd import until
+
+FORKS = get_context("forkserver")
+FORKS.set_forkserver_preload(["tests.app.dispatch.worker", "tests.chaos.crash_points"])
+ALICE, BOB = Account("T1", "alice"), Account("T1", "bob")
+ONE_OTHER = Rule(approvals=(ApproverQuota("ops"),))
+READY_S, DONE_S = 120, 120
+SILENT_US = 2_000_000
+STANDS_S = 1
+STANDS_MOST = 20_000
+
+
+@dataclass
+class Worker:
+    """A bot process. *log*: what it prints. *owner*: the name under which it takes commands."""
+
+    process: BaseProcess
+    log: Path
+    owner: str = ""
+
+    def send(self, number: signal.Signals) -> None:
+        assert self.process.pid is not None
+        if self.process.is_alive():
+            os.kill(self.process.pid, number)
+
+    def ends(self, within_s: float = DONE_S) -> int:
+        self.process.join(within_s)
+        assert self.process.exitcode is not None, f"it does not end\n{self.stands()}"
+        return self.process.exitcode
+
+    def stands(self) -> str:
+        """Where each of its threads is, after the last that it said."""
+        self.send(signal.SIGUSR1)
+        time.sleep(STANDS_S)
+        return self.log.read_text()[-STANDS_MOST:]
+
+
+@dataclass
+class DispatchHarness:
+    """One database, clusters of one node each, and the bots at work on them."""
+
+    task: WorkerSpec
+    engine: Engine
+    workers: list[Worker] = field(default_factory=list)
+    _numbers: Iterator[int] = field(default_factory=lambda: count(1))
+
+    def __post_init__(self) -> None:
+        self._name = uuid4().hex[:6]  # a real node knows the tickets of all tests before
+        self.docket = SqlRequestRepository(self.engine, now_us)
+        self.inbox = SqlInbox(self.engine, now_us, owner="nobody")
+
+    @property
+    def is_alone(self) -> bool:
+        """Whether only one bot may work at a time."""
+        return self.engine.dialect.name == "sqlite"
+
+    def starts(self, run: Callable[..., None] = main, *more: object) -> Worker:
+        """A bot, not ready yet."""
+        here, there = FORKS.Pipe(duplex=False)
+        process = FORKS.Process(target=run, args=(self.task, there, *more))
+        process.start()
+        there.close()
+        worker = Worker(process, self.task.log)
+        self.workers.append(worker)
+        if here.poll(READY_S):
+            try:
+                worker.owner = str(here.recv())
+            except EOFError:
+                process.join(READY_S)
+        return worker
+
+    def kills(self, worker: Worker) -> None:
+        """At once; what it had taken from the inbox is free, as a minute later."""
+        worker.process.kill()
+        worker.ends()
+        self.forgets(worker)
+
+    def forgets(self, worker: Worker) -> None:
+        with write_tx(self.engine) as connection:
+            own = inbox.c.claimed_by == worker.owner
+            connection.execute(update(inbox).where(own).values(claimed_us=0))
+
+    def minute_passes(self) -> None:
+        """For what no bot says it works on."""
+        silent = inbox.c.done_us.is_(None) & (inbox.c.claimed_us < now_us() - SILENT_US)
+        with write_tx(self.engine) as connection:
+            connection.execute(update(inbox).where(silent).values(claimed_us=0))
+
+    def asked(self, cluster: str = "a") -> str:
+        """A new request, as if the bot had just made it: its number."""
+        who = OpenDirectory().who(ALICE)
+        with self.task.reached(cluster) as known:
+            workflow = CommandProcessor({known.name: known}, {WORK.name: WORK}, self.task.rules)
+            answer = workflow.process(f"work --cluster {cluster}", who)
+        assert answer.proposal is not None, answer
+        id_ = f"{self._name}-{next(self._numbers)}"
+        asked = InboundCommand(id_, answer.line, ALICE, "slack", now_us(), "C1")
+        with write_tx(self.engine) as connection:
+            insert_request(
+                connection, build_request(answer.proposal, asked, who, id_, "C1", now_us()), ("C1",), now_us()
+            )
+        return id_
+
+    def clicks(self, id_: str, deed: InteractionType = InteractionType.APPROVE, who: Account = BOB) -> str:
+        """As Slack's edge records it, before anything is done: its key."""
+        key = f"click-{next(self._numbers)}"
+        act = Interaction(deed, id_, "button", self.request(id_).plan_hash, reason="because")
+        self.inbox.put(InboundCommand(key, deed, who, "slack", now_us(), "C1", act=act))
+        return key
+
+    def request(self, id_: str) -> Request:
+        found = self.docket.get(id_)
+        assert found is not None
+        return found
+
+    def approved(self, *clusters: str) -> list[str]:
+        """A request for each of *clusters*, all approved as soon as a bot looks."""
+        ids = [self.asked(cluster) for cluster in clusters]
+        for id_ in ids:
+            self.clicks(id_)
+        return ids
+
+    def approves(self, cluster: str) -> str:
+        """One, until it is approved."""
+        (id_,) = self.approved(cluster)
+        until(lambda: self.request(id_).approved_us is not None, DONE_S)
+        return id_
+
+    def follows(self, id_: str, ticket: str) -> Request:
+        """Until another bot has taken it over; then *ticket* ends well, and so does all."""
+        until(lambda: self.request(id_).fence == 2, DONE_S)
+        self.task.nodes("a").ends(ticket)
+        return self.ends(id_)
+
+    def comes(self, id_: str, *states: State, within_s: float = DONE_S) -> Request:
+        until(lambda: self.request(id_).state in states, within_s)
+        return self.request(id_)
+
+    def ends(self, id_: str, within_s: float = DONE_S) -> Request:
+        return self.comes(id_, *(set(State) - OPEN), State.INDETERMINATE, within_s=within_s)
+
+    def begins(self, ticket: str) -> None:
+        """Until it runs on the node of cluster a. What comes after it takes no time."""
+        nodes = self.task.nodes("a")
+        until(lambda: ticket in nodes.runs(), DONE_S)
+        nodes.changes(NodeBehavior())
+
+    def answers(self) -> None:
+        """Until no click waits any more."""
+        until(lambda: self.waiting() == 0, DONE_S)
+
+    def waiting(self) -> int:
+        """Clicks that have no answer yet."""
+        with read_tx(self.engine) as connection:
+            return int(connection.execute(select(func.count()).where(inbox.c.done_us.is_(None))).scalar_one())
+
+    def is_whole(self) -> bool:
+        return SqlLedger(self.engine, now_us).verify().is_intact
+
+    def close(self) -> None:
+        for worker in self.workers:
+            if worker.process.is_alive():
+                worker.process.kill()
+                worker.process.join()
+        self.engine.dispose()
+
+
+@contextmanager
+def dispatch_harness(
+    folder: Path, url: str, clusters: tuple[str, ...] = ("a",), habits: NodeBehavior | None = None, *rules: Rule
+) -> Iterator[DispatchHarness]:
+    with open_harness(WorkerSpec(folder, url, clusters, rules or (ONE_OTHER,)), habits or NodeBehavior()) as one:
+        yield one
+
+
+@contextmanager
+def open_harness(task: WorkerSpec, habits: NodeBehavior) -> Iterator[DispatchHarness]:
+    for name in task.clusters:
+        FileNodes(task.folder / name).made(habits)
+    (task.folder / "url").write_text(task.url)
+    one = DispatchHarness(task, open_engine(task.url))
+    try:
+        yield one
+    finally:
+        one.close()

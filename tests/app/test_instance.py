@@ -1,0 +1,168 @@
+"""A configuration at work ends in order: nothing that was begun is lost, and who takes over waits for no more than it must."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from base64 import b64encode
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from slack_sdk.web.async_client import AsyncWebClient
+from slack_sdk.web.async_slack_response import AsyncSlackResponse
+from sqlalchemy import Engine
+
+from bot.app.container import SharedResources
+from bot.app.instance import Instance
+from bot.app.web.reloadable import ReloadableApp
+from bot.approvals.messages import InboundCommand
+from bot.config.loader import load
+from bot.demo.slack.server import LocalSlack
+from bot.services.checkpointer import Checkpointer
+from bot.services.clock import now_us
+from bot.services.periodic import ENDED, PeriodicTask
+from bot.store import SqlInbox
+from bot.store.repositories.cards import LEASE_US
+from tests.demo.slack.helpers import running_slack, until
+from tests.slack.bot_helpers import BrokenInbox, config_file
+from tests.slack.card_helpers import NoCardSync
+from tests.slack.harness import SlackHarness
+
+
+@pytest.fixture
+def slack() -> Iterator[LocalSlack]:
+    with running_slack(tiers=False) as slack:
+        yield slack
+
+
+def work_on(folder: Path, slack: LocalSlack, engine: Engine) -> Instance:
+    """Not begun yet; it signs."""
+    (folder / "key").write_text(b64encode(bytes(32)).decode())
+    config, ground = config_file(folder, slack), SharedResources(engine, SqlInbox(engine, now_us), ReloadableApp())
+    config.write_text(f'{config.read_text()}[audit]\nkey = "file:key"\n')
+    return Instance.build(load(config), ground, lambda: None)
+
+
+@dataclass(frozen=True)
+class Sending:
+    """Is sent to by a feed that takes its time, until *gate* opens."""
+
+    gate: threading.Event = field(default_factory=threading.Event)
+    begun: threading.Event = field(default_factory=threading.Event)
+
+    def __call__(self) -> None:
+        self.begun.set()
+        self.gate.wait(60)
+
+
+async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+    """Nobody runs approved requests meanwhile."""
+    work, slow = work_on(tmp_path, slack, engine), Sending()
+    feed, dispatcher = PeriodicTask((slow,), 0.01), work.parts.office.dispatcher
+    work.parts = replace(work.parts, rounds=(dispatcher, feed, PeriodicTask((), 0.01)))
+    await work.run()
+    assert await asyncio.to_thread(slow.begun.wait, 60)
+    resting = asyncio.create_task(work.stop_background_tasks())
+    try:
+        async with asyncio.timeout(20):
+            await asyncio.shield(resting)
+        assert (dispatcher.amiss(), feed.amiss()) == (ENDED, None)
+    finally:
+        slow.gate.set()
+        await resting
+        await work.shut_down()
+    assert feed.amiss() == ENDED
+
+
+async def test_who_takes_over_waits_for_who_signs(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+    """Perhaps by another key: of two bots with one ledger each would say that the other's checkpoints are forged."""
+    work, slow = work_on(tmp_path, slack, engine), Sending()
+    first, *_, last = work.parts.rounds
+    assert first is work.parts.office.dispatcher
+    assert isinstance(last, PeriodicTask)
+    assert Checkpointer.sign_when_due in [getattr(call, "__func__", None) for call in last.calls]
+    work.parts = replace(work.parts, rounds=(first, PeriodicTask((slow,), 0.01)))
+    await work.run()
+    assert await asyncio.to_thread(slow.begun.wait, 60)
+    resting = asyncio.create_task(work.stop_background_tasks())
+    await asyncio.wait([resting], timeout=0.5)
+    is_waiting = not resting.done()
+    slow.gate.set()
+    await resting
+    await work.shut_down()
+    assert is_waiting
+
+
+async def test_all_are_told_to_end_before_any_is_waited_for(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+    work, slow = work_on(tmp_path, slack, engine), Sending()
+    other = PeriodicTask((), 0.01)
+    work.parts = replace(work.parts, rounds=(PeriodicTask((slow,), 0.01), other))
+    await work.run()
+    assert await asyncio.to_thread(slow.begun.wait, 60)
+    ending = asyncio.create_task(work.shut_down())
+    try:
+        await until(lambda: other.amiss() == ENDED, 20)
+    finally:
+        slow.gate.set()
+        await ending
+
+
+class Slow(AsyncWebClient):
+    """Has brought a message to Slack, and waits for its answer until *answered*."""
+
+    def __init__(self, slack: LocalSlack) -> None:
+        super().__init__(slack.bot_token, base_url=f"{slack.url}/api/")
+        self.brought, self.answered = asyncio.Event(), asyncio.Event()
+
+    async def api_call(self, api_method: str, **more: Any) -> AsyncSlackResponse:
+        answer = await super().api_call(api_method, **more)
+        if api_method == "chat.postMessage":
+            self.brought.set()
+            await self.answered.wait()
+        return answer
+
+
+async def test_a_card_that_is_put_up_at_the_end_hangs_once(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
+    with ThreadPoolExecutor(8) as pool:
+        office, client = SlackHarness(slack, engine, pool), Slow(slack)
+        office.hanging = NoCardSync()  # type: ignore[assignment]
+        async with office.open():
+            await office.asks()
+        work = work_on(tmp_path, slack, engine)
+        work.parts = replace(work.parts, hanging=replace(office.new_card_sync(), client=client))
+        work.open()
+        await asyncio.wait_for(client.brought.wait(), 60)
+        asyncio.get_running_loop().call_later(0.2, client.answered.set)
+        await work.shut_down()
+        office.later_us += LEASE_US
+        await office.new_card_sync().sync_due()
+    assert len([one for one in office.messages() if not one.get("ephemeral_to")]) == 1
+
+
+@dataclass(frozen=True)
+class Busy(BrokenInbox):
+    """An inbox that says what waits once *gate* opens; *in_time*: whether it did."""
+
+    gate: threading.Event = field(default_factory=threading.Event)
+    in_time: list[bool] = field(default_factory=list)
+
+    def take(self, limit: int, *, now_us: int) -> list[InboundCommand]:
+        self.in_time.append(self.gate.wait(5))
+        return []
+
+
+async def test_a_busy_database_does_not_keep_others_from_working_while_this_one_ends(
+    tmp_path: Path, slack: LocalSlack, engine: Engine
+) -> None:
+    """Who takes over acknowledges what people type, and hears signals."""
+    work, inbox = work_on(tmp_path, slack, engine), Busy()
+    work.parts = replace(work.parts, desk=replace(work.parts.desk, inbox=inbox))
+    work.open()
+    await until(work.parts.desk._lock.locked)
+    asyncio.get_running_loop().call_later(0.5, inbox.gate.set)
+    await work.shut_down()
+    assert inbox.in_time[0]

@@ -1,0 +1,94 @@
+"""The bot is ready if a command that arrived now would be recorded and answered, not merely if the database can be read."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.app.health import CHECK_INTERVAL_S, Readiness
+from bot.app.web.health import COMPONENTS, REQUIRED_COMPONENTS, Health
+from bot.core.i18n import UserError, verbatim
+from bot.services.clock import now_us
+from bot.store import SqlInbox, SqlLedger, open_engine
+from bot.store.db.engine import read_tx
+from tests.store.ledger.test_chain import without_guards
+
+
+def clock(*seconds: float) -> Callable[[], float]:
+    return iter(seconds).__next__
+
+
+def fill(engine: Engine) -> None:
+    with engine.connect() as connection:  # the pool's one connection, which the inbox then has
+        pages = connection.exec_driver_sql("PRAGMA page_count").scalar_one()
+        connection.exec_driver_sql(f"PRAGMA max_page_count = {pages}")
+
+
+def health(engine: Engine) -> Health:
+    return Readiness(SqlInbox(engine, now_us), now_us)()
+
+
+def test_it_is_ready_and_leaves_nothing_behind(engine: Engine) -> None:
+    found = health(engine)
+    assert (found.is_ready, dict(found.amiss)) == (True, {})
+    assert SqlInbox(engine, now_us).take(5, now_us=now_us()) == []
+    with read_tx(engine) as connection:
+        assert connection.exec_driver_sql("SELECT count(*) FROM inbox").scalar_one() == 0
+
+
+def test_a_database_that_can_only_be_read_is_not_ready(engine: Engine, tmp_path: Path) -> None:
+    only_read = open_engine(f"sqlite:///file:{tmp_path}/bot.db?mode=ro&uri=true")
+    assert "cannot be written" in health(only_read).amiss["database"]
+    only_read.dispose()
+
+
+def test_a_full_disk_is_not_ready(engine: Engine) -> None:
+    fill(engine)
+    assert "no room left" in health(engine).amiss["database"]
+
+
+def test_a_ledger_that_nothing_can_follow_is_not_ready(engine: Engine) -> None:
+    without_guards(engine, "UPDATE audit_head SET seq = seq + 1")
+    found = health(engine)
+    assert "audit verify" in found.amiss["ledger"]
+    assert not found.is_ready
+
+
+def test_a_clock_behind_the_ledger_is_ready_and_told(engine: Engine) -> None:
+    last_us = SqlLedger(engine, now_us).page()[-1].at_us
+    late, on_time = (Readiness(SqlInbox(engine, now_us), lambda us=us: last_us - us)() for us in (90_500_000, 9))  # type: ignore[misc]  # bound in the loop
+    assert late.is_ready
+    assert late.amiss == {"clock": "The machine's clock is 90 s behind the last event of the ledger"}
+    assert on_time.amiss == {}
+
+
+def test_who_asks_often_does_not_have_the_database_written_as_often(engine: Engine) -> None:
+    inbox = SqlInbox(engine, now_us)
+    ready = Readiness(inbox, now_us, monotonic=clock(0, 0, CHECK_INTERVAL_S / 2, CHECK_INTERVAL_S, CHECK_INTERVAL_S))
+    assert ready().is_ready
+    with engine.connect() as connection:
+        connection.exec_driver_sql("PRAGMA query_only = ON")
+    assert ready().is_ready
+    assert "cannot be written" in ready().amiss["database"]
+
+
+def test_a_part_says_why_also_by_refusing(engine: Engine) -> None:
+    def refuses() -> None:
+        raise UserError(verbatim("no key"))
+
+    others = {"slack": lambda: None, "changes": refuses, "dispatcher": lambda: verbatim("it has ended")}
+    found = Readiness(SqlInbox(engine, now_us), now_us, others)()
+    assert found.amiss == {"changes": "no key", "dispatcher": "it has ended"}
+
+
+@pytest.mark.parametrize("part", COMPONENTS)
+def test_only_what_a_command_needs_makes_it_unready_and_each_part_is_named(part: str) -> None:
+    found = Health({part: "why"})
+    assert found.is_ready is (part not in REQUIRED_COMPONENTS)
+    lines = str(found).splitlines()
+    assert lines[0] == ("ready" if found.is_ready else "not ready")
+    assert f"{part}: why" in lines
+    assert len(lines) == 1 + len(COMPONENTS)

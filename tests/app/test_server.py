@@ -1,0 +1,271 @@
+"""A bot that starts, stops, dies and starts again, as a service manager and those who wait for answers see it."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import urllib.request
+from collections.abc import Iterator
+from concurrent.futures import Future, ThreadPoolExecutor, wait
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.app.server import AT_ONCE, INTERNAL_ERROR, start_when_database_ready
+from bot.approvals.labels import STATE_LABELS
+from bot.approvals.messages import InboundCommand
+from bot.approvals.request import State
+from bot.config.loader import load
+from bot.config.schema import RemindersTable
+from bot.core.events import EventType
+from bot.core.i18n import UserError
+from bot.core.identity import Account
+from bot.services.clock import now_us
+from bot.store import SqlInbox, SqlLedger, open_engine, upgrade
+from tests.cli.server import READY_S, Environment, local_environment, serving, start_server
+from tests.cli.shell import Shell
+from tests.connectors.ssh.sshd import until
+from tests.demo.demo_process import Site
+from tests.demo.request_cards import submit_request
+from tests.demo.slack.helpers import running_slack
+from tests.demo.slack.helpers import until as soon
+from tests.slack.bot_helpers import config_file, running_bot
+
+pytestmark = pytest.mark.integration
+
+STUCK = """
+import asyncio, os, signal, threading
+from bot.signals import Told
+
+async def hang():
+    Told.by_signals(ends_within_s=0.1)
+    os.kill(os.getpid(), signal.SIGTERM)
+    await asyncio.to_thread(threading.Event().wait)
+
+asyncio.run(hang())
+"""
+DATABASE = '[database]\nurl = "file:database"'
+
+
+@pytest.fixture
+def outside(tmp_path: Path) -> Iterator[Environment]:
+    with local_environment(tmp_path) as running:
+        yield running
+
+
+@pytest.fixture
+def shell(tmp_path: Path, outside: Environment) -> Shell:
+    shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), DATABASE, outside.tables)
+    (tmp_path / "database").write_text("sqlite:///bot.db")
+    assert shell.run("db upgrade").code == 0
+    return shell
+
+
+def said(shell: Shell) -> str:
+    return (shell.folder / "serve.log").read_text()
+
+
+def rewrite(shell: Shell, old: str, new: str) -> None:
+    shell.config.write_text(shell.config.read_text().replace(old, new))
+
+
+def events(shell: Shell) -> list[dict[str, Any]]:
+    found: list[dict[str, Any]] = json.loads(shell.run("audit list", "--json").stdout)["events"]
+    return found
+
+
+def kinds(shell: Shell) -> list[str]:
+    return [event["kind"] for event in events(shell)]
+
+
+def test_a_second_bot_on_the_same_file_is_refused_and_what_works_beside_it_still_does(shell: Shell) -> None:
+    with serving(shell):
+        second = shell.run("serve")
+        assert second.code == 1
+        assert "Another bot works on sqlite:///" in second.stderr
+        assert "stop it first" in second.stderr
+        assert "Traceback" not in second.stderr
+        assert shell.run("do", "--", "status").code == 0
+        assert shell.run("check", "--slack").code == 0
+        events = json.loads(shell.run("audit list", "--json").stdout)["events"]
+    assert [event["kind"] for event in events].count(EventType.BOT_STARTED) == 1
+
+
+def test_it_says_that_slack_is_connected_before_anybody_asks_whether_it_is_ready(shell: Shell) -> None:
+    with serving(shell) as port, urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics") as answer:
+        assert 'pve_cluster_bot_amiss{part="slack"} 0.0' in answer.read().decode()
+
+
+def test_a_port_in_use_is_said_in_a_sentence_and_nothing_is_started(shell: Shell) -> None:
+    with socket.create_server(("127.0.0.1", 0)) as other:
+        shell.config.write_text(shell.config.read_text().replace("port = 0", f"port = {other.getsockname()[1]}"))
+        ran = shell.run("serve")
+    assert ran.code == 1
+    assert ran.stderr.startswith("http.host and http.port: cannot listen on 127.0.0.1")
+    assert len(ran.stderr.splitlines()) == 1
+    events = json.loads(shell.run("audit list", "--json").stdout)["events"]
+    assert EventType.BOT_STARTED not in [event["kind"] for event in events]
+
+
+def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
+    shell: Shell, outside: Environment
+) -> None:
+    """Not a command that comes meanwhile, nor a request that waits: it is approved, and run, afterwards."""
+    (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
+    with start_server(shell) as bot, ThreadPoolExecutor(3) as people:
+        waiting = submit_request(Site(shell.folder), "ha add 100")
+        rewrite(shell, "[slack]", '[slack]\nlanguage = "fr"')
+        bot.process.send_signal(signal.SIGHUP)
+        answers: list[Future[str]] = []
+        while "another configuration is in force" not in said(shell):
+            answers += [people.submit(outside.types, "help") for _ in range(3)]
+            wait(answers)
+        assert all("'ok': True" in one.result() and "--cluster NAME" in one.result() for one in answers)
+        waiting.click("U0BOB", "approve")
+        waiting.becomes(STATE_LABELS[State.SUCCEEDED].fr, 30)
+    assert kinds(shell).count(EventType.CONFIG_CHANGED) == 2
+    assert kinds(shell).count(EventType.BOT_STARTED) == 1
+
+
+def test_a_bot_that_never_reached_slack_takes_another_configuration_all_the_same(shell: Shell) -> None:
+    """Who gave it a wrong token at first mends that, and tells it."""
+    good, log = shell.config.read_text(), shell.folder / "serve.log"
+    log.touch()
+    shell.config.write_text(good.replace("env:APP_TOKEN", "env:BOT_TOKEN"))
+
+    def mend() -> None:
+        until(lambda: "Slack cannot be reached" in said(shell), READY_S)
+        assert "not_allowed_token_type" in said(shell)
+        shell.config.write_text(good)
+        os.kill(int((shell.folder / "bot.db.lock").read_text()), signal.SIGHUP)
+
+    with ThreadPoolExecutor(1) as somebody:
+        mended = somebody.submit(mend)
+        with serving(shell):
+            mended.result()
+    assert said(shell).count("Ready: ") == 1
+
+
+def test_new_rules_hold_for_what_is_run_also_while_slack_lets_nobody_connect(
+    shell: Shell, outside: Environment
+) -> None:
+    """The connection of before still takes what people press."""
+    (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
+    rules = '[groups.ops]\npeople = ["T0LOCAL/U0BOB"]\n[[policy]]\nactions = ["ha"]\napprovals = [{ group = "ops" }]\n'
+    shell.config.write_text(shell.config.read_text() + rules)
+    with start_server(shell) as bot:
+        waiting = submit_request(Site(shell.folder), "ha add 100")
+        outside.slack.faults.switch("refuse_upgrade", on=True)
+        rewrite(shell, "U0BOB", "U0CAROL")
+        bot.process.send_signal(signal.SIGHUP)
+        until(lambda: kinds(shell).count(EventType.CONFIG_CHANGED) == 2, READY_S)
+        waiting.click("U0BOB", "approve")
+        waiting.becomes(STATE_LABELS[State.SUPERSEDED].en, 30)
+
+
+async def test_a_database_that_is_away_when_another_configuration_takes_over_is_waited_for() -> None:
+    """Only a signal ends that."""
+    answers, stop = (
+        [UserError(INTERNAL_ERROR), UserError(INTERNAL_ERROR), None, UserError(INTERNAL_ERROR), None],
+        asyncio.Event(),
+    )
+
+    async def run() -> None:
+        if away := answers.pop(0):
+            raise away
+
+    async def told_to_end() -> None:
+        stop.set()
+        await run()
+
+    await start_when_database_ready(run, stop, again_s=0)
+    assert len(answers) == 2
+    await start_when_database_ready(told_to_end, stop)
+    assert answers == [None]
+
+
+def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why(
+    shell: Shell, outside: Environment
+) -> None:
+    database = shell.folder / "database"
+    with start_server(shell) as bot:
+        good = shell.config.read_text()
+        for file, bad, why in (
+            (shell.config, good.replace("[http]", "[htpp]"), "htpp"),
+            (shell.config, good.replace("env:BOT_TOKEN", "env:APP_TOKEN"), "Slack does not take the bot token"),
+            (shell.config, good.replace("port = 0", "port = 9"), "stop the bot and start it again"),
+            (database, "sqlite:///other.db", "stop the bot and start it again"),
+        ):
+            before, log = file.read_text(), said(shell)
+            file.write_text(bad)
+            bot.process.send_signal(signal.SIGHUP)
+            until(lambda log=log: "the configuration is not taken" in said(shell)[len(log) :])  # type: ignore[misc]
+            assert why in said(shell)[len(log) :]
+            file.write_text(before)
+        assert "--cluster NAME" in outside.types("help")
+        with urllib.request.urlopen(f"http://127.0.0.1:{bot.port}/metrics") as answer:
+            assert "pve_cluster_bot_config_taken 0.0" in answer.read().decode()
+    refused = [event for event in events(shell) if event["kind"] == EventType.CONFIG_REFUSED]
+    assert "htpp" in str(refused[0]["detail"]["why"])
+    assert len(refused) == 4
+
+
+async def test_a_configuration_that_somebody_still_writes_is_not_taken(tmp_path: Path) -> None:
+    """Cut off between two tables it is whole TOML, only with fewer rules."""
+    with running_slack(tiers=False) as slack:
+        whole = load(config_file(tmp_path, slack))
+        half = whole.model_copy(update={"reminders": RemindersTable(first_h=1)})
+        reads = iter([half, whole])
+        async with running_bot(tmp_path, slack, again=lambda: next(reads)):
+            os.kill(os.getpid(), signal.SIGHUP)
+            ledger = SqlLedger(open_engine(f"sqlite:///{tmp_path}/pve-cluster-bot.db"), now_us)
+            await soon(lambda: len(ledger.page(kind=EventType.CONFIG_REFUSED)) == 1)
+            assert len(ledger.page(kind=EventType.CONFIG_CHANGED)) == 1, "that of its start"
+        ledger.engine.dispose()
+
+
+def test_told_to_end_and_to_change_at_once_it_ends(shell: Shell) -> None:
+    with start_server(shell) as bot:
+        bot.process.send_signal(signal.SIGHUP)
+        bot.process.send_signal(signal.SIGTERM)
+        assert bot.process.wait(READY_S) == 0
+    assert kinds(shell)[-1] == EventType.BOT_STOPPED
+
+
+def test_it_ends_in_time_whatever_hangs() -> None:
+    """What is left then is as after a crash: the next test, and tests/chaos."""
+    ran = subprocess.run([sys.executable, "-c", STUCK], capture_output=True, text=True, timeout=60, check=False)
+    assert ran.returncode == 0
+    assert "the next start goes on with it" in ran.stdout
+
+
+async def test_what_a_killed_bot_had_begun_is_answered_by_the_next_one_at_once(tmp_path: Path) -> None:
+    url = f"sqlite:///{tmp_path}/pve-cluster-bot.db"
+    upgrade(url, now_us)
+    engine = open_engine(url)
+    killed, ledger = SqlInbox(engine, now_us), SqlLedger(engine, now_us)
+    killed.put(
+        InboundCommand(
+            "k", "help", Account("T0LOCAL", "U0ALICE"), "slack", now_us(), "C0OPS", "http://127.0.0.1:9/none"
+        )
+    )
+    assert len(killed.take(5, now_us=now_us())) == 1
+    with running_slack(tiers=False) as slack:
+        async with running_bot(tmp_path, slack):
+            await soon(lambda: len(ledger.page(kind=EventType.COMMAND_ANSWERED)) == 1)
+    assert len(ledger.page(kind=EventType.COMMAND_RECEIVED)) == 1
+    engine.dispose()
+
+
+async def test_a_dozen_windows_that_wait_for_nodes_leave_room_for_answers(tmp_path: Path) -> None:
+    waits = threading.Barrier(AT_ONCE // 2)
+    with running_slack() as slack:
+        async with running_bot(tmp_path, slack), asyncio.timeout(60):
+            await asyncio.gather(*(asyncio.to_thread(waits.wait, 30) for _ in range(waits.parties)))

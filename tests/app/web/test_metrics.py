@@ -1,0 +1,42 @@
+"""What is counted as it happens."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.app.web.metrics import Metrics
+from bot.approvals.messages import InboundCommand
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Transition, Trigger
+from bot.core.identity import Account
+from bot.services.clock import now_us
+from bot.store import SqlRequestRepository
+from tests.slack.bot_helpers import BrokenInbox, make_receiver
+from tests.store.sample_requests import apply_triggers, store_request
+
+
+def value(metrics: Metrics, name: str, **labels: str) -> float | None:
+    return metrics.registry.get_sample_value(f"pve_cluster_bot_{name}", labels)
+
+
+def test_an_approval_counts_with_how_long_it_took_and_a_run_with_its_outcome(engine: Engine) -> None:
+    metrics = Metrics()
+    docket, request = SqlRequestRepository(engine, now_us, moved=metrics.record_transition), store_request(engine, "r1")
+    after_90_s = Transition(Trigger.APPROVE, fields={"approved_us": request.created_us + 90_000_000})
+    docket.change("r1", lambda _now, _at_us: RequestUpdate(moved=after_90_s))
+    assert value(metrics, "approval_seconds_sum") == 90
+    assert value(metrics, "runs_total", outcome="failed") == 0
+    apply_triggers(docket, "r1", Trigger.CLAIM, Trigger.FAIL)
+    assert value(metrics, "runs_total", outcome="failed") == 1
+    assert value(metrics, "approval_seconds_count") == 1
+
+
+async def test_what_could_not_be_recorded_counts_as_such_whatever_went_wrong() -> None:
+    metrics, asked = Metrics(), InboundCommand("k", "status", Account("T1", "U1"), "slack", 1)
+    with ThreadPoolExecutor(1) as threads, pytest.raises(KeyError):
+        await make_receiver(BrokenInbox(), threads, told=metrics.record_ack).receive(asked)
+    assert value(metrics, "ack_seconds_count", recorded="no") == 1
+    assert value(metrics, "ack_seconds_count", recorded="yes") == 0

@@ -1,0 +1,41 @@
+"""What answers over HTTP is replaced, and nobody who asked before that is left without an answer."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+from starlette.types import ASGIApp, Receive, Scope, Send
+
+from bot.app.web.reloadable import ReloadableApp
+
+
+def app(said: list[str], word: str, gate: asyncio.Event) -> ASGIApp:
+    async def answer(_scope: Scope, _receive: Receive, _send: Send) -> None:
+        await gate.wait()
+        said.append(word)
+
+    return answer
+
+
+async def test_the_old_one_answers_what_it_was_asked_and_the_new_one_the_rest() -> None:
+    said: list[str] = []
+    gate, nothing = asyncio.Event(), (lambda *_: None)
+    open_gate = asyncio.Event()
+    open_gate.set()
+    old, new = app(said, "old", gate), app(said, "new", open_gate)
+    front, ask = ReloadableApp(old), lambda: front({}, nothing, nothing)  # type: ignore[arg-type]  # never called
+    first: asyncio.Task[Any] = asyncio.create_task(ask())
+    await asyncio.sleep(0)
+    front.app = new
+    await ask()
+    await front.drain(new, 20)
+    draining = asyncio.create_task(front.drain(old, 20))
+    for _ in range(5):
+        await asyncio.sleep(0)
+    assert said == ["new"]
+    assert not draining.done()
+    gate.set()
+    await draining
+    assert said == ["new", "old"]
+    assert first.done()

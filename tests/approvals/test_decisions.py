@@ -1,0 +1,146 @@
+"""The one decision behind every door: who approves, what, and until when."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.decisions import approval_transition, reconcile_transition
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import State, Trigger, Verdict, Vote
+from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
+from bot.core.i18n import verbatim
+from bot.core.identity import MembershipStatus, User
+from tests.support.builders import ALICE, BOB, CAROL, MINUTE_US, NOON_US, make_plan, make_request, make_user
+from tests.support.decisions import ALICE2, GLASS, TWO, decide_as, make_vote, refusal
+
+
+def test_one_who_may_approve_is_counted() -> None:
+    said = decide_as(InteractionType.APPROVE, BOB)
+    assert said.moved is None
+    assert said.vote == Vote(
+        Verdict.APPROVE, BOB.account, "bob", "bob", make_request().plan_hash, NOON_US, "button", groups=BOB.groups
+    )
+
+
+@pytest.mark.parametrize("person", [ALICE, ALICE2])
+def test_nobody_approves_their_own_request_under_any_account(person: User) -> None:
+    assert "Someone else" in refusal(InteractionType.APPROVE, person)
+
+
+def test_the_requester_confirms_where_that_is_what_it_takes_and_nobody_else_does() -> None:
+    own = make_request(demand=ApprovalRequirements((ApproverQuota(REQUESTER),)))
+    assert decide_as(InteractionType.APPROVE, ALICE, own).vote is not None
+    assert "the requester" in refusal(InteractionType.APPROVE, BOB, own)
+
+
+@pytest.mark.parametrize("deed", InteractionType)
+@pytest.mark.parametrize("standing", [one for one in MembershipStatus if one is not MembershipStatus.MEMBER])
+def test_who_is_not_a_full_member_decides_nothing_and_hears_why(
+    standing: MembershipStatus, deed: InteractionType
+) -> None:
+    assert "mallory" in refusal(deed, make_user("mallory", "ops", "net", standing=standing), glass=GLASS)
+
+
+def test_each_kind_of_stranger_hears_a_reason_of_their_own() -> None:
+    others = [one for one in MembershipStatus if one is not MembershipStatus.MEMBER]
+    assert len({refusal(InteractionType.APPROVE, make_user("mallory", standing=one)) for one in others}) == len(others)
+
+
+def test_who_is_in_no_group_that_it_takes_hears_which_it_takes() -> None:
+    assert refusal(InteractionType.APPROVE, make_user("dan"), make_request(demand=TWO)) == "This takes: ops and net"
+
+
+@pytest.mark.parametrize("person", [BOB, replace(make_user("bob2", "net"), person="bob")])
+def test_a_second_vote_of_one_person_under_any_account_counts_nothing(person: User) -> None:
+    assert "counts once" in refusal(InteractionType.APPROVE, person, make_request(demand=TWO, votes=(make_vote(BOB),)))
+
+
+@pytest.mark.parametrize(("late_us", "counted"), [(-1, True), (0, False), (1, False)])
+def test_the_deadline_is_kept_to_the_microsecond_by_the_clock_given(late_us: int, *, counted: bool) -> None:
+    at_us = NOON_US + 60 * MINUTE_US + late_us
+    for deed in (InteractionType.APPROVE, InteractionType.DENY):
+        if counted:
+            assert decide_as(deed, BOB, at_us=at_us)
+        else:
+            assert refusal(deed, BOB, at_us=at_us) == "Too late: this request is expired"
+
+
+@pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.DENY, InteractionType.BREAK_GLASS])
+@pytest.mark.parametrize("state", [state for state in State if state is not State.PENDING])
+def test_no_vote_is_counted_once_it_is_pending_no_more(state: State, deed: InteractionType) -> None:
+    refusal(
+        deed,
+        ALICE if deed is InteractionType.BREAK_GLASS else BOB,
+        make_request(state=state),
+        glass=GLASS,
+        reason="fire",
+    )
+
+
+def test_a_vote_for_other_bytes_than_those_stored_counts_nothing() -> None:
+    for plan_hash in ("", "0" * 64):
+        assert "not this plan" in refusal(InteractionType.APPROVE, BOB, plan_hash=plan_hash)
+
+
+@pytest.mark.parametrize("typed", ["", "pve", "PVE-PROD", "pve-prod pve-prod"])
+def test_for_the_worst_another_word_than_the_one_asked_for_counts_nothing(typed: str) -> None:
+    assert "Type" in refusal(
+        InteractionType.APPROVE, BOB, make_request(made=make_plan(confirm="pve-prod")), typed=typed
+    )
+
+
+def test_what_was_typed_and_stated_is_kept_with_the_vote() -> None:
+    asked = make_request(made=make_plan(confirm="pve-prod", statement=verbatim("How do you know?")))
+    assert "How do you know?" in refusal(InteractionType.APPROVE, BOB, asked, typed="pve-prod", statement=" ")
+    said = decide_as(InteractionType.APPROVE, BOB, asked, typed=" pve-prod ", statement=" I saw them ").vote
+    assert said is not None
+    assert (said.typed, said.statement) == ("pve-prod", "I saw them")
+
+
+@pytest.mark.parametrize(("hours", "within"), [("Fri 11:00-13:00 UTC", True), ("Fri 13:00-14:00 UTC", False)])
+def test_outside_of_its_hours_nobody_approves_and_anybody_may_deny(hours: str, *, within: bool) -> None:
+    asked = make_request(
+        demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Mon-Sun 00:00-23:59 UTC", hours))
+    )
+    assert decide_as(InteractionType.DENY, BOB, asked).moved is not None
+    if within:
+        assert decide_as(InteractionType.APPROVE, BOB, asked)
+    else:
+        assert hours in refusal(InteractionType.APPROVE, BOB, asked)
+
+
+def test_what_could_not_run_any_more_is_not_approved() -> None:
+    """It would expire at once: its hours end while everybody may still stop it."""
+    asked = make_request(
+        demand=ApprovalRequirements((ApproverQuota(ANYONE),), hours=("Fri 11:00-12:05 UTC",), cooldown_s=600)
+    )
+    assert "10 min after its approval" in refusal(InteractionType.APPROVE, BOB, asked)
+    assert decide_as(InteractionType.APPROVE, BOB, replace(asked, demand=replace(asked.demand, cooldown_s=240)))
+
+
+def test_enough_votes_approve_it_and_set_when_it_may_run() -> None:
+    asked = make_request(demand=replace(TWO, cooldown_s=60, execute_within_s=900))
+    assert approval_transition(asked, (BOB,), NOON_US) is None
+    moved = approval_transition(asked, (BOB, CAROL), NOON_US)
+    assert moved is not None
+    assert moved.move is Trigger.APPROVE
+    assert moved.fields == {
+        "approved_us": NOON_US,
+        "not_before_us": NOON_US + MINUTE_US,
+        "execute_by_us": NOON_US + 16 * MINUTE_US,
+    }
+
+
+@pytest.mark.parametrize(
+    "voters",
+    [
+        (BOB, replace(CAROL, standing=MembershipStatus.DEACTIVATED)),
+        (BOB, replace(CAROL, groups=frozenset())),
+        (BOB, replace(make_user("bob2", "net"), person="bob")),
+        (BOB, replace(ALICE, groups=frozenset({"net"}))),
+        (BOB, replace(ALICE2, groups=frozenset({"net"}))),
+    ],
+)
+def test_who_no_longer_may_or_is_the_same_person_fills_no_place(voters: tuple[User, ...]) -> None:
+    assert approval_transition(make_request(demand=TWO), voters, NOON_US) is None
+    assert reconcile_transition(make_request(demand=TWO), Verdict.DID, voters) is None

@@ -1,0 +1,130 @@
+"""The one decision behind every door: denied, cancelled, stopped, and settled when nobody knows."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.decisions import reconcile_transition
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Progress, State, StepRun, Trigger, Verdict
+from bot.approvals.requirements import REQUESTER, ApprovalRequirements, ApproverQuota
+from bot.core.i18n import Text
+from bot.core.identity import Account, MembershipStatus, User
+from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_plan, make_request, make_user
+from tests.support.decisions import ALICE2, GLASS, TWO, decide_as, make_vote, refusal
+
+
+def test_a_denial_ends_it_at_once_and_its_reason_may_follow_from_who_denied() -> None:
+    moved = decide_as(InteractionType.DENY, BOB).moved
+    assert moved is not None
+    assert moved.move is Trigger.DENY
+    denied = make_request(state=State.DENIED, ended_by="bob")
+    fields = decide_as(InteractionType.EXPLAIN, BOB, denied, reason="not on a Friday").fields
+    assert fields is not None
+    assert "not on a Friday" in str(fields["why"])
+    refusal(InteractionType.EXPLAIN, CAROL, denied, reason="me too")
+    refusal(InteractionType.EXPLAIN, BOB, make_request(), reason="too early")
+
+
+def test_a_reason_that_follows_a_stop_leaves_it_a_stop() -> None:
+    moved = decide_as(InteractionType.STOP, BOB, make_request(state=State.APPROVED)).moved
+    assert moved is not None
+    assert moved.why is not None
+    stopped = make_request(state=State.DENIED, ended_by="bob", approved_us=NOON_US, why=moved.why)
+    fields = decide_as(InteractionType.EXPLAIN, BOB, stopped, reason="not on a Friday").fields
+    assert fields is not None
+    why = fields["why"]
+    assert isinstance(why, Text)
+    assert why.render("en") == f"{moved.why.render('en')}: not on a Friday"
+
+
+@pytest.mark.parametrize("deed", [InteractionType.DENY, InteractionType.DID, InteractionType.DID_NOT])
+def test_who_could_not_approve_it_neither_denies_nor_settles_it(deed: InteractionType) -> None:
+    state = State.PENDING if deed is InteractionType.DENY else State.INDETERMINATE
+    for person in (ALICE, ALICE2):
+        refusal(deed, person, make_request(state=state))
+    refusal(deed, make_user("dan"), make_request(state=state, demand=TWO))
+
+
+@pytest.mark.parametrize("state", State)
+def test_only_who_asked_cancels_and_only_until_it_runs(state: State) -> None:
+    assert "Only who asked" in refusal(InteractionType.CANCEL, BOB, make_request(state=state))
+    for person in (ALICE, ALICE2):
+        if state in {State.PENDING, State.APPROVED}:
+            moved = decide_as(InteractionType.CANCEL, person, make_request(state=state)).moved
+            assert moved is not None
+            assert moved.move is Trigger.CANCEL
+        else:
+            refusal(InteractionType.CANCEL, person, make_request(state=state))
+
+
+@pytest.mark.parametrize("deed", InteractionType)
+def test_at_the_shell_one_takes_back_ones_own_request_and_does_nothing_else(deed: InteractionType) -> None:
+    login = User(Account("os", "alice"), "alice", "alice", MembershipStatus.OPERATOR, "en", frozenset({"ops"}))
+    if deed is InteractionType.CANCEL:
+        moved = decide_as(deed, login).moved
+        assert moved is not None
+        assert moved.move is Trigger.CANCEL
+    else:
+        assert "At the shell" in refusal(
+            deed, login, make_request(demand=ApprovalRequirements((ApproverQuota(REQUESTER),))), glass=GLASS
+        )
+    assert "At the shell" in refusal(deed, replace(login, person="bob"))
+
+
+@pytest.mark.parametrize("person", [ALICE, BOB])
+def test_who_asked_and_who_may_approve_stop_it_until_its_last_step_has_begun(person: User) -> None:
+    moved = decide_as(InteractionType.STOP, person, make_request(state=State.APPROVED)).moved
+    assert moved is not None
+    assert moved.move is Trigger.STOP
+    running = make_request(state=State.RUNNING, made=make_plan(steps=2))
+    assert decide_as(InteractionType.STOP, person, running).fields == {"stop_by": person.name}
+    last = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED))
+    assert "no way back" in refusal(InteractionType.STOP, person, replace(running, steps=last))
+
+
+@pytest.mark.parametrize("state", [state for state in State if state not in {State.APPROVED, State.RUNNING}])
+def test_what_does_not_run_and_is_not_about_to_cannot_be_stopped(state: State) -> None:
+    refusal(InteractionType.STOP, BOB, make_request(state=state))
+
+
+def test_a_stranger_to_the_request_does_not_stop_it() -> None:
+    refusal(InteractionType.STOP, make_user("dan"), make_request(state=State.APPROVED, demand=TWO))
+
+
+@pytest.mark.parametrize(("deed", "did"), [(InteractionType.DID, True), (InteractionType.DID_NOT, False)])
+def test_an_unknown_outcome_is_settled_by_as_many_people_as_an_approval_takes(
+    deed: InteractionType, *, did: bool
+) -> None:
+    unknown = make_request(state=State.INDETERMINATE, demand=TWO)
+    said = decide_as(deed, BOB, unknown).vote
+    assert said is not None
+    assert reconcile_transition(unknown, said.verdict, (BOB,)) is None
+    moved = reconcile_transition(unknown, said.verdict, (BOB, CAROL))
+    assert moved is not None
+    assert (moved.move, moved.fields) == (Trigger.RECONCILE, {"did": did})
+    assert moved.why is not None
+    assert "bob, carol" in moved.why.render("en")
+
+
+def test_who_approved_it_still_says_once_whether_it_did() -> None:
+    unknown = make_request(state=State.INDETERMINATE, votes=(make_vote(BOB), make_vote(CAROL, Verdict.DID)))
+    assert decide_as(InteractionType.DID, BOB, unknown).vote is not None
+    assert "counts once" in refusal(InteractionType.DID, CAROL, unknown)
+
+
+def test_who_thinks_better_of_whether_it_did_may_say_so_again_and_again() -> None:
+    unknown = make_request(state=State.INDETERMINATE, demand=TWO)
+    for number, deed in enumerate(
+        [InteractionType.DID, InteractionType.DID_NOT, InteractionType.DID, InteractionType.DID_NOT], 1
+    ):
+        said = decide_as(deed, BOB, unknown).vote
+        assert said is not None
+        assert said.number == number
+        unknown = replace(unknown, votes=(*unknown.votes, said))
+        assert "counts once" in refusal(deed, BOB, unknown)
+
+
+@pytest.mark.parametrize("state", [state for state in State if state is not State.INDETERMINATE])
+def test_what_is_known_is_not_settled_by_votes(state: State) -> None:
+    refusal(InteractionType.DID, BOB, make_request(state=state))

@@ -1,0 +1,95 @@
+"""What the ledger does not confirm is not run: a row that somebody changed, or wrote, in the database."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.approvals.integrity import RequestEvent, integrity_error
+from bot.approvals.repository import RequestUpdate, events_for_update
+from bot.approvals.request import Progress, Request, State, StepRun, Transition, Trigger, Verdict, Vote
+from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.commands.submission import creation_event
+from bot.core.plan import hash_plan
+from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_plan, make_request
+
+TIMES: dict[str, Any] = {"approved_us": NOON_US, "not_before_us": NOON_US + 5, "execute_by_us": NOON_US + 9}
+
+
+def vote(who=BOB, plan_hash: str = "") -> Vote:
+    return Vote(
+        Verdict.APPROVE, who.account, who.person, who.name, plan_hash or make_request().plan_hash, NOON_US, "button"
+    )
+
+
+def story(*votes: Vote) -> list[RequestEvent]:
+    happened = [creation_event(make_request())]
+    for one in votes:
+        happened += events_for_update(make_request(), RequestUpdate(str(one.account), vote=one))
+    happened += (
+        events_for_update(make_request(), RequestUpdate(moved=Transition(Trigger.APPROVE, fields=TIMES)))
+        if votes
+        else ()
+    )
+    return [RequestEvent(e.kind, e.actor, e.outcome, e.detail) for e in happened]
+
+
+def approved() -> Request:
+    return replace(make_request(state=State.APPROVED, votes=(vote(),)), **TIMES)
+
+
+def test_a_request_that_is_as_the_ledger_has_it_is_sound() -> None:
+    assert integrity_error(approved(), story(vote())) is None
+    assert integrity_error(make_request(), story()) is None
+
+
+OTHER = make_plan(steps=2)
+FORGED: dict[str, Callable[[Request], Request]] = {
+    "another plan under the old hash": lambda r: replace(r, plan_text=OTHER.text),
+    "another plan with its own hash": lambda r: replace(r, plan_text=OTHER.text, plan_hash=hash_plan(OTHER.text)),
+    "an easier demand": lambda r: replace(r, demand=ApprovalRequirements((ApproverQuota(ANYONE),), approve_within_s=9)),
+    "another person asked": lambda r: replace(r, person="nobody"),
+    "another account asked": lambda r: replace(r, requester=CAROL.account),
+    "a vote that nobody cast": lambda r: replace(r, votes=(*r.votes, vote(CAROL))),
+    "a vote by another account": lambda r: replace(r, votes=(replace(vote(), account=CAROL.account),)),
+    "another cluster": lambda r: replace(r, cluster="other"),
+    "no time to think it over": lambda r: replace(r, not_before_us=NOON_US),
+    "more time to run it": lambda r: replace(r, execute_by_us=NOON_US + 10),
+    "a glass that nobody broke": lambda r: replace(r, by_glass=True),
+    "a step that was never begun": lambda r: replace(r, steps=(StepRun(0, Progress.DONE),)),
+}
+
+
+@pytest.mark.parametrize("forge", FORGED.values(), ids=FORGED)
+def test_whatever_was_changed_in_the_row_is_noticed(forge: Callable[[Request], Request]) -> None:
+    assert integrity_error(forge(approved()), story(vote())) is not None
+
+
+def test_a_row_that_nobody_filed_is_noticed() -> None:
+    assert integrity_error(make_request(state=State.RUNNING), []) is not None
+
+
+def test_an_approval_that_nobody_gave_is_noticed() -> None:
+    assert integrity_error(make_request(state=State.RUNNING), story()) is not None
+
+
+@pytest.mark.parametrize("move", [Trigger.STOP, Trigger.CANCEL, Trigger.EXPIRE, Trigger.SUPERSEDE])
+def test_what_ended_is_not_taken_up_again(move: Trigger) -> None:
+    [ended] = events_for_update(approved(), RequestUpdate(moved=Transition(move)))
+    told = RequestEvent(ended.kind, ended.actor, ended.outcome, ended.detail)
+    assert integrity_error(approved(), [*story(vote()), told]) is not None
+
+
+def test_a_vote_on_another_plan_is_none() -> None:
+    other = vote(plan_hash="0" * 64)
+    assert integrity_error(replace(approved(), votes=(other,)), story(other)) is not None
+
+
+def test_it_says_whose_approval_is_missing() -> None:
+    said = integrity_error(replace(approved(), votes=(vote(), vote(CAROL))), story(vote()))
+    assert said is not None
+    assert CAROL.name in said.render("en")
+    assert ALICE.name not in said.render("en")

@@ -1,0 +1,142 @@
+"""The table of a request's life, and everything that must know each of its states."""
+
+from pathlib import Path
+
+import pytest
+
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.repository import RequestUpdate, events_for_update
+from bot.approvals.request import (
+    BUSY,
+    OPEN,
+    STATE_EVENTS,
+    TRANSITIONS,
+    IllegalTransitionError,
+    Progress,
+    State,
+    StepRun,
+    Transition,
+    Trigger,
+    Verdict,
+    Vote,
+    next_state,
+)
+from bot.core.identity import User
+from tests.support.builders import BOB, CAROL, NOON_US, make_request
+
+ROOT = Path(__file__).parents[2]
+PAGE = ROOT / "docs" / "requests.md"
+ILLEGAL = [(state, move) for state in State for move in Trigger if move not in TRANSITIONS[state]]
+LEGAL = [(state, move, to) for state, moves in TRANSITIONS.items() for move, to in moves.items()]
+
+
+@pytest.mark.parametrize(("state", "move", "to"), LEGAL)
+def test_a_move_of_the_table_leads_where_it_says(state: State, move: Trigger, to: State) -> None:
+    assert next_state(state, move) is to
+
+
+@pytest.mark.parametrize(("state", "move"), ILLEGAL)
+def test_every_other_move_is_illegal_and_makes_no_event(state: State, move: Trigger) -> None:
+    with pytest.raises(IllegalTransitionError, match=move):
+        next_state(state, move)
+    with pytest.raises(IllegalTransitionError):
+        events_for_update(make_request(state=state), RequestUpdate(moved=Transition(move)))
+
+
+def test_the_table_is_the_one_of_the_design() -> None:
+    assert {(str(state), str(to)) for state, _, to in LEGAL} == {
+        *(("pending", to) for to in ("approved", "denied", "cancelled", "expired", "superseded")),
+        *(("approved", to) for to in ("running", "denied", "cancelled", "expired", "superseded")),
+        *(("running", to) for to in ("running", "succeeded", "failed", "aborted", "indeterminate")),
+        ("indeterminate", "reconciled"),
+    }
+
+
+def test_every_state_is_reached_from_pending_but_that_in_which_nobody_was_asked() -> None:
+    reached, waiting = {State.PENDING}, [State.PENDING]
+    while waiting:
+        new = set(TRANSITIONS[waiting.pop()].values()) - reached
+        reached |= new
+        waiting += new
+    assert reached == set(State) - {State.REFUSED}
+
+
+def test_from_every_open_state_an_end_is_reached() -> None:
+    for state in OPEN:
+        assert _ends(state, frozenset())
+
+
+def _ends(state: State, passed: frozenset[State]) -> bool:
+    return state not in OPEN or any(
+        _ends(to, passed | {state}) for to in TRANSITIONS[state].values() if to not in passed
+    )
+
+
+def test_nothing_leaves_an_end() -> None:
+    ends = {state for state in State if state not in OPEN}
+    assert ends == {State(name) for name in ENDS}
+    assert not any(TRANSITIONS[state] for state in ends)
+
+
+ENDS = ("succeeded", "failed", "aborted", "denied", "cancelled", "expired", "superseded", "reconciled", "refused")
+
+
+def test_nothing_runs_but_from_approved() -> None:
+    assert {state for state, move, to in LEGAL if to is State.RUNNING and state is not State.RUNNING} == {
+        State.APPROVED
+    }
+
+
+def test_a_cluster_is_locked_while_a_run_is_live_or_its_outcome_unknown() -> None:
+    assert {State.RUNNING, State.INDETERMINATE} == BUSY
+
+
+@pytest.mark.parametrize("told", [STATE_LABELS, STATE_ICONS, STATE_EVENTS], ids=["word", "mark", "audit kind"])
+def test_each_state_has_one_of_its_own(told: dict[State, object]) -> None:
+    assert set(told) == set(State)
+    assert len({str(value) for value in told.values()}) == len(State)
+
+
+@pytest.mark.parametrize("state", State)
+def test_the_words_of_a_state_are_its_own_in_each_language(state: State) -> None:
+    for language in ("en", "fr"):
+        others = {STATE_LABELS[other].render(language) for other in State if other is not state}
+        assert STATE_LABELS[state].render(language) not in others
+
+
+@pytest.mark.parametrize(("state", "move", "to"), LEGAL)
+def test_a_move_is_told_to_the_ledger_by_the_kind_of_the_state_it_leads_to(
+    state: State, move: Trigger, to: State
+) -> None:
+    (event,) = events_for_update(make_request(state=state), RequestUpdate(moved=Transition(move)))
+    assert (event.kind, event.outcome, event.request_id) == (STATE_EVENTS[to], to, "abc-1")
+
+
+def test_the_output_of_a_step_is_in_the_ledger_by_its_digest_alone() -> None:
+    ended = StepRun(0, Progress.DONE, 1, "boot", 0, "root password: sesame", NOON_US).ended_at(NOON_US + 5)
+    (event,) = events_for_update(make_request(state=State.RUNNING), RequestUpdate(step=ended))
+    assert "sesame" not in str(event)
+    assert event.detail["took_us"] == 5
+
+
+def said(person: User, verdict: Verdict) -> Vote:
+    return Vote(verdict, person.account, person.person, person.name, "", NOON_US, "button")
+
+
+def test_what_was_said_about_running_and_about_the_outcome_is_told_apart() -> None:
+    approval, did = said(BOB, Verdict.APPROVE), said(BOB, Verdict.DID)
+    asked = make_request(votes=(approval, did))
+    assert asked.votes_for(Verdict.APPROVE) == asked.current_votes_for(Verdict.APPROVE) == (approval,)
+    assert asked.votes_for(Verdict.DID) == asked.current_votes_for(Verdict.DID) == (did,)
+
+
+def test_who_has_said_the_contrary_since_says_so_no_more() -> None:
+    asked = make_request(votes=(said(BOB, Verdict.DID), said(CAROL, Verdict.DID), said(BOB, Verdict.DID_NOT)))
+    assert [vote.person for vote in asked.current_votes_for(Verdict.DID)] == ["carol"]
+    assert [vote.person for vote in asked.current_votes_for(Verdict.DID_NOT)] == ["bob"]
+
+
+def test_each_move_is_explained_on_the_page() -> None:
+    rows = [line for line in PAGE.read_text(encoding="utf-8").splitlines() if line.startswith("| ")]
+    explained = {word for row in rows for word in row.split("|")[1].replace(",", " ").split()}
+    assert explained - {"move"} == set(Trigger)

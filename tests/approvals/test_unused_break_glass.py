@@ -1,0 +1,47 @@
+"""A break-glass under which nothing was begun is in nobody's way: there is nothing to review."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.approvals.decisions import BreakGlassPolicy, decide
+from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import State, Transition, Trigger
+from bot.core.i18n import UserError
+from bot.store import verify_database
+from tests.app.dispatch.sample_action import NUMBER
+from tests.support.builders import BOB, NOON_US
+from tests.support.runner_harness import RunnerHarness, world
+
+__all__ = ["world"]
+
+
+@pytest.mark.parametrize(
+    ("planned", "then", "state"),
+    [
+        (NUMBER, NUMBER + 1, State.SUPERSEDED),  # the bot saw another fact
+        (NUMBER + 1, NUMBER + 1, State.ABORTED),  # the node did
+    ],
+)
+def test_what_never_ran_lets_the_glass_be_broken_again(
+    world: RunnerHarness, planned: int, then: int, state: State
+) -> None:
+    world.approved(by_glass=True, number=planned)
+    assert world.runner(number=then).run("a1")
+    assert (world.request().state, world.docket.unreviewed()) == (state, "")
+    assert verify_database(world.engine).problem is None
+    with pytest.raises(UserError, match="nothing to review"):
+        decide(world.request(), Interaction(InteractionType.REVIEW, "a1", "button"), BOB, NOON_US, BreakGlassPolicy())
+
+
+def test_what_was_taken_back_does_too(world: RunnerHarness) -> None:
+    world.approved(by_glass=True)
+    world.docket.change("a1", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CANCEL)))
+    assert world.docket.unreviewed() == ""
+
+
+def test_what_was_begun_is_to_be_reviewed_however_it_ended(world: RunnerHarness) -> None:
+    world.approved(by_glass=True)
+    assert world.runner(meanwhile=lambda: world.sets(stop_by="carol")).run("a1")
+    assert (world.request().state, world.docket.unreviewed()) == (State.ABORTED, "a1")

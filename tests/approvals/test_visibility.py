@@ -1,0 +1,126 @@
+"""Whoever may not see the requests of a cluster decides nothing about them, whatever place is open."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.approvals.messages import InteractionType
+from bot.approvals.request import Request, State, Trigger
+from bot.approvals.requirements import (
+    ANYONE,
+    REQUESTER,
+    ApprovalRequirements,
+    ApproverQuota,
+    can_view,
+    describe_approvers,
+    missing_approvals,
+)
+from bot.commands import policy
+from bot.commands.parser import parse
+from bot.commands.policy import Rule
+from bot.core.action import Risk
+from bot.core.i18n import UserError
+from bot.core.identity import User
+from bot.core.names import ClusterName
+from bot.services.requests_command import ACTION
+from tests.support.builders import ALICE, BOB, CAROL, make_plan, make_request, make_user
+from tests.support.decisions import GLASS, decide_as, refusal
+
+OWNED = ApprovalRequirements((ApproverQuota(ANYONE),), seen_by=(("storage",),))
+HERS = ApprovalRequirements((ApproverQuota(REQUESTER),), seen_by=(("storage",),))
+# Who could, and in which state, were it not closed to them.
+COULD: dict[InteractionType, tuple[User, Request]] = {
+    InteractionType.APPROVE: (BOB, make_request(demand=OWNED)),
+    InteractionType.DENY: (BOB, make_request(demand=OWNED)),
+    InteractionType.EXPLAIN: (BOB, make_request(demand=OWNED, state=State.DENIED, ended_by="bob")),
+    InteractionType.STOP: (BOB, make_request(demand=OWNED, state=State.RUNNING, made=make_plan(steps=2))),
+    InteractionType.DID: (BOB, make_request(demand=OWNED, state=State.INDETERMINATE)),
+    InteractionType.DID_NOT: (BOB, make_request(demand=OWNED, state=State.INDETERMINATE)),
+    InteractionType.BREAK_GLASS: (ALICE, make_request(demand=OWNED)),
+    InteractionType.REVIEW: (BOB, make_request(demand=OWNED, state=State.SUCCEEDED, by_glass=True)),
+}
+
+
+@pytest.mark.parametrize("deed", [deed for deed in InteractionType if deed is not InteractionType.CANCEL])
+def test_nobody_does_anything_to_a_request_that_is_closed_to_them(deed: InteractionType) -> None:
+    person, asked = COULD[deed]
+    said = refusal(deed, person, asked, glass=GLASS, reason="fire")
+    assert said == "Request abc-1 is closed to you: only members of storage decide about it"
+    owner = replace(person, groups=person.groups | {"storage"})
+    assert decide_as(deed, owner, asked, glass=GLASS, reason="fire")
+
+
+@pytest.mark.parametrize(
+    ("deed", "state"), [(InteractionType.APPROVE, State.PENDING), (InteractionType.STOP, State.APPROVED)]
+)
+def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed: InteractionType, state: State) -> None:
+    asked = make_request(demand=HERS, state=state)
+    assert "closed to you" in refusal(deed, ALICE, asked)
+    moved = decide_as(InteractionType.CANCEL, ALICE, asked).moved
+    assert moved is not None
+    assert moved.move is Trigger.CANCEL
+
+
+def test_that_slack_does_not_say_who_is_in_the_group_is_said_as_such() -> None:
+    person = replace(BOB, unknown_groups={"storage": "ratelimited", "net": "ratelimited"})
+    said = refusal(InteractionType.DENY, person, make_request(demand=OWNED))
+    assert "Slack does not say who they are (ratelimited)" in said
+
+
+def test_an_open_place_is_filled_only_by_who_sees_the_request() -> None:
+    owner = make_user("dan", "storage")
+    assert missing_approvals(OWNED, [BOB, CAROL], "alice") == (ApproverQuota(ANYONE),)
+    assert missing_approvals(OWNED, [BOB, owner], "alice") == ()
+    both = replace(OWNED, seen_by=(("ops", "storage"), ("net",)))
+    assert missing_approvals(both, [BOB, CAROL, owner], "alice") == (ApproverQuota(ANYONE),)
+    assert missing_approvals(both, [make_user("eve", "ops", "net")], "alice") == ()
+
+
+def test_the_card_says_to_whom_it_is_kept() -> None:
+    assert describe_approvers(OWNED).render("en") == "any full member but the requester (only members of: storage)"
+    assert describe_approvers(HERS).render("en") == "the requester"
+    both = replace(OWNED, slots=(ApproverQuota("ops", 2),), seen_by=(("net", "ops"), ("storage",)))
+    assert (
+        describe_approvers(both).render("fr")
+        == "2 parmi\u00a0: ops (seulement des membres de\u00a0: net / ops et storage)"
+    )
+
+
+NAMES = ("ops", "net", "storage")
+CLUSTERS = ("pve-prod", "pve-test")
+some = st.frozensets
+rules = st.lists(
+    st.builds(
+        Rule,
+        actions=some(st.sampled_from(["requests", "status", "expected"]), max_size=2),
+        clusters=some(st.sampled_from(CLUSTERS), max_size=1),
+        risks=some(st.sampled_from(Risk), max_size=2),
+        groups=some(st.sampled_from(NAMES), max_size=2),
+    ),
+    max_size=3,
+)
+
+
+@given(rules, some(st.sampled_from(NAMES)), st.sampled_from(CLUSTERS))
+def test_who_is_shown_no_requests_of_a_cluster_is_who_decides_none(
+    made: list[Rule], own: frozenset[str], cluster: str
+) -> None:
+    person, command = make_user("dan", *own), parse("requests", {ACTION.name: ACTION})
+    try:
+        policy.authorize(person, command, ClusterName(cluster), made)
+        is_shown = True
+    except UserError:
+        is_shown = False
+    assert can_view(person, policy.requirements_for(command, ClusterName(cluster), made)) is is_shown
+
+
+def test_taking_events_out_is_closed_by_a_rule_for_all_clusters_only() -> None:
+    """It has what its requester may read, and nothing of the others."""
+    command = parse("requests", {ACTION.name: ACTION})
+    own = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"storage"}))
+    everywhere = Rule(groups=frozenset({"ops"}))
+    assert policy.requirements_for(command, None, [own, everywhere]).seen_by == (("ops",),)

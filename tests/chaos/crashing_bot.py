@@ -1,0 +1,52 @@
+"""`python -m tests.chaos.crashing_bot POINT WORDS`: `python -m bot WORDS`, which kills itself at POINT, counted from a click on.
+
+The product knows nothing of it: what it asks of its ports is wrapped here, in this process, before it starts.
+"""
+
+from __future__ import annotations
+
+import functools
+import runpy
+import sys
+
+from bot.approvals.messages import InboundCommand
+from bot.connectors.ssh.nodes import SshNodes
+from bot.store import SqlInbox, SqlOutbox, SqlRequestRepository
+from tests.chaos.crash_injector import CrashInjector, CrashPoint
+
+PORTS: dict[str, type] = {
+    "put": SqlInbox,
+    "take": SqlInbox,
+    "finish": SqlInbox,
+    "change": SqlRequestRepository,
+    "ask": SshNodes,
+    "boot_id": SshNodes,
+    "start": SshNodes,
+    "trace": SshNodes,
+    "sent": SqlOutbox,
+}
+
+
+def main() -> None:
+    point, words = CrashPoint.read(sys.argv[1]), sys.argv[2:]
+    fuse = CrashInjector(point, is_lit=False)
+    fuse.install(PORTS[point.port])
+    _arm_on_click(fuse)
+    sys.argv = ["bot", *words]
+    runpy.run_module("bot", run_name="__main__", alter_sys=True)
+
+
+def _arm_on_click(fuse: CrashInjector) -> None:
+    """Not by a command that is typed: whoever asks has their card before anybody clicks."""
+    put = SqlInbox.put
+
+    @functools.wraps(put)
+    def wrapped(inbox: SqlInbox, *asked: InboundCommand) -> int:
+        fuse.is_lit = fuse.is_lit or any(one.act for one in asked)
+        return put(inbox, *asked)
+
+    setattr(SqlInbox, put.__name__, wrapped)
+
+
+if __name__ == "__main__":
+    main()

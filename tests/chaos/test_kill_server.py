@@ -1,0 +1,48 @@
+"""The real `serve` killed between a click and the report: run once, nothing lost, nothing stuck. `make chaos` tries all."""
+
+from __future__ import annotations
+
+import random
+from pathlib import Path
+
+import pytest
+
+from tests.chaos.crash_injector import CrashPoint
+from tests.chaos.kill_server import POINTS, check_server_crash
+from tests.chaos.lab_cluster import lab_target
+from tests.chaos.target_cluster import simulated_target
+from tests.lab.lab import Lab
+from tests.lab.requirements import unavailable_reason
+
+NO_LAB = unavailable_reason()
+TOKEN_MS = 1000  # a lost node is noticed in about twice that
+
+FIRST = (
+    ("socket", CrashPoint("put", 1, "after")),
+    ("http", CrashPoint("put", 1, "before")),
+)  # the click itself is half-way
+DRAWN = zip(("socket", "http"), random.Random(7).sample(POINTS[2:], 2), strict=True)
+
+
+@pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
+@pytest.mark.parametrize(("transport", "point"), [*FIRST, *DRAWN], ids=str)
+def test_whatever_point_serve_is_killed_at_all_is_run_once(
+    transport: str, point: CrashPoint, tmp_path: Path, url: str
+) -> None:
+    with simulated_target(tmp_path) as ground:
+        check_server_crash(point, tmp_path, url, ground, transport)
+
+
+@pytest.mark.lab
+@pytest.mark.skipif(bool(NO_LAB), reason=f"the lab cannot run here: {NO_LAB}")
+@pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)
+def test_the_same_on_real_nodes(tmp_path: Path, url: str) -> None:
+    with Lab("bot-served") as lab:
+        lab.up(2, links=1, token=TOKEN_MS)
+        with lab_target(lab, tmp_path) as ground:
+            check_server_crash(CrashPoint("start", 2, "after"), tmp_path, url, ground)
+
+
+@pytest.mark.parametrize("point", POINTS, ids=str)
+def test_a_point_is_read_as_it_is_written(point: CrashPoint) -> None:
+    assert CrashPoint.read(str(point)) == point

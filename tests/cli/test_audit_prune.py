@@ -1,0 +1,168 @@
+"""`audit prune`, `hold` and `release`: killed at any point, nothing is lost, and the next run goes on."""
+
+from __future__ import annotations
+
+import getpass
+import json
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine, event
+
+from tests.cli.shell import NODES, SLACK, TOKENS, Shell, ShellResult
+from tests.cli.test_audit_export import AUDIT, KEY
+
+pytestmark = pytest.mark.integration
+
+ME = f'[people.me]\naccounts = ["T1/U1"]\nlogins = ["{getpass.getuser()}"]\n'
+
+
+@pytest.fixture
+def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Shell:
+    """The environment is the real part here."""
+    for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
+        monkeypatch.setenv(name, value)
+    monkeypatch.delenv("SUDO_UID", raising=False)
+    (tmp_path / "audit.key").write_text(KEY)
+    (tmp_path / "out").mkdir()
+    made = Shell(tmp_path).configure(SLACK, NODES, AUDIT, ME)
+    for command in ("db upgrade", "audit list", "audit checkpoint", "audit list", "audit checkpoint"):
+        assert made.here(capsys, command).code == 0
+    return made
+
+
+def prune(shell: Shell, capsys: pytest.CaptureFixture[str], *words: str) -> ShellResult:
+    return shell.here(capsys, "audit prune", "--to", str(shell.folder / "out"), *(words or ("--keep", "0")), "--json")
+
+
+def seqs(shell: Shell, capsys: pytest.CaptureFixture[str]) -> list[int]:
+    return [one["seq"] for one in shell.here(capsys, "audit list", "--json").json["events"]]
+
+
+def archive(shell: Shell) -> Path:
+    [found] = (shell.folder / "out").glob("*.jsonl")
+    return found
+
+
+@contextmanager
+def dying_at(start: str) -> Iterator[None]:
+    def seen(_connection: object, _cursor: object, statement: str, *_rest: object) -> None:
+        if statement.startswith(start):
+            raise KeyboardInterrupt
+
+    event.listen(Engine, "before_cursor_execute", seen)
+    try:
+        with pytest.raises(SystemExit):
+            yield
+    finally:
+        event.remove(Engine, "before_cursor_execute", seen)
+
+
+def test_the_oldest_events_are_in_a_file_that_proves_itself(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    done = prune(shell, capsys)
+    assert (done.code, done.json["from"], done.json["to"]) == (0, 1, 3)
+    argv = [sys.executable, "-I", str(shell.folder / "out" / "verify_audit.py"), str(archive(shell))]
+    assert subprocess.run(argv, capture_output=True, check=False).returncode == 0
+    assert seqs(shell, capsys) == [4, 5]
+    assert shell.here(capsys, "audit verify").code == 0
+    assert shell.here(capsys, "audit show", "4").code == 0
+    archive(shell).unlink()
+    rest = shell.here(capsys, "audit verify")
+    assert (rest.code, "verify_audit.py" in rest.stderr) == (0, True)
+
+
+@pytest.mark.parametrize("start", ["INSERT INTO audit_archive", "DELETE FROM audit_event", "UPDATE audit_head"])
+def test_a_run_that_is_killed_has_taken_nothing_out_and_the_next_one_goes_on(
+    shell: Shell, capsys: pytest.CaptureFixture[str], start: str
+) -> None:
+    from bot.cli import main
+
+    with dying_at(start):
+        main(["audit", "prune", "--config", str(shell.config), "--to", str(shell.folder / "out"), "--keep", "0"])
+    written = archive(shell).read_bytes()
+    assert shell.here(capsys, "audit verify").code == 0
+    assert prune(shell, capsys).code == 0
+    assert archive(shell).read_bytes() == written
+    assert seqs(shell, capsys)[0] == 4
+    assert shell.here(capsys, "audit verify").code == 0
+
+
+def test_a_file_that_says_something_else_is_not_relied_upon(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    name = shell.folder / "out" / "audit-000000001-000000003.jsonl"
+    name.write_text("{}\n")
+    ran = prune(shell, capsys)
+    assert (ran.code, "does not say what the database says" in ran.stderr) == (1, True)
+    assert seqs(shell, capsys)[0] == 1
+    assert name.read_text() == "{}\n"
+
+
+@pytest.mark.parametrize("to", ["none", "/dev/full", "/proc"])
+def test_a_directory_that_takes_nothing_leaves_all_as_it_is(
+    shell: Shell, capsys: pytest.CaptureFixture[str], to: str
+) -> None:
+    ran = shell.here(capsys, "audit prune", "--to", str(shell.folder / to), "--keep", "0")
+    assert (ran.code, "cannot be written" in ran.stderr) == (1, True)
+    assert seqs(shell, capsys)[0] == 1
+
+
+def test_only_an_owner_may(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    shell.configure(SLACK, NODES, AUDIT)
+    for ran in (
+        prune(shell, capsys),
+        shell.here(capsys, "audit hold", "1", "--reason", "x"),
+        shell.here(capsys, "audit release", "1", "--reason", "x"),
+        shell.here(capsys, "audit erase", "1", "--reason", "x"),
+    ):
+        assert (ran.code, "[people]" in ran.stderr) == (1, True)
+
+
+def test_a_key_that_nobody_knows_any_more_is_named(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    (shell.folder / "audit.key").write_text("AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=")
+    ran = prune(shell, capsys)
+    assert (ran.code, "former_keys" in ran.stderr) == (1, True)
+    (shell.folder / "audit.key").unlink()
+    assert prune(shell, capsys).code == 1
+    (shell.folder / "audit.key").write_text(KEY)
+    assert seqs(shell, capsys)[0] == 1
+
+
+def test_without_a_key_nothing_is_taken_out(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    """Also where the key that signed before is known."""
+    known = shell.here(capsys, "audit checkpoint", "--json").json["public"]
+    shell.configure(SLACK, NODES, f'[audit]\nformer_keys = ["{known}"]\n', ME)
+    ran = prune(shell, capsys)
+    assert (ran.code, "[audit] names no key" in ran.stderr) == (1, True)
+    assert seqs(shell, capsys)[0] == 1
+
+
+def test_words_that_make_no_sense_are_usage(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    for words in (
+        ("--keep", "1", "--before", "2026-01-01"),
+        ("--before", "yesterday"),
+        ("--keep", "-1"),
+        ("--keep", "x"),
+    ):
+        assert prune(shell, capsys, *words).code == 2
+    assert shell.here(capsys, "audit prune", "--keep", "0").code == 2
+    for command in ("hold", "release", "erase"):
+        assert shell.here(capsys, f"audit {command}", "9" * 20, "--reason", "x").code == 2
+        assert shell.here(capsys, f"audit {command}", "1").code == 2
+    for words in (("--keep", "30"), ("--before", "0001-01-01"), ("--before", "1999-12-31")):
+        assert prune(shell, capsys, *words).code == 1
+
+
+def test_what_is_held_stays_and_who_said_so_is_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
+    assert shell.here(capsys, "audit hold", "2", "--reason", "case 7").code == 0
+    ran = prune(shell, capsys)
+    assert (ran.code, "2 is held" in ran.stderr) == (1, True)
+    assert shell.here(capsys, "audit release", "2", "--reason", "closed").code == 0
+    assert prune(shell, capsys).code == 0
+    listed = shell.here(capsys, "audit list", "--json").json["events"]
+    own = {one["kind"]: one for one in listed}
+    assert own["audit.held"]["detail"] == {"what": "2", "why": "case 7"}
+    assert own["audit.released"]["actor"] == f"os/{getpass.getuser()}"
+    assert json.loads(json.dumps(own["audit.pruned"]["detail"]))["count"] == 3

@@ -1,0 +1,80 @@
+"""`do --follow`: each thing that becomes of a request is said once, and how it ended is the exit code."""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Callable
+from contextlib import redirect_stderr
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, Request, State, StepRun, Trigger
+from bot.cli.do import describe_stage, exit_code_of, follow_request
+from bot.cli.progress import progress_bar, status_line
+from bot.core.units import SECOND_US
+from bot.store import SqlRequestRepository
+from tests.store.conftest import now_us
+from tests.store.sample_requests import apply_triggers, store_request
+from tests.support.builders import NOON_US, make_request
+
+
+def steps(request: Request, *runs: StepRun) -> Callable[[SqlRequestRepository], object]:
+    def run(docket: SqlRequestRepository) -> None:
+        for one in runs:
+            docket.change(request.id, lambda _now, _at_us, one=one: RequestUpdate(step=one))  # type: ignore[misc]  # bound in the loop
+
+    return run
+
+
+def test_it_is_followed_from_the_approval_over_its_steps_to_its_end(engine: Engine) -> None:
+    docket, asked = SqlRequestRepository(engine, now_us), store_request(engine)
+    first, second = (StepRun(number, Progress.STARTED, 1, "boot-1", started_us=7) for number in (0, 1))
+    meanwhile = iter(
+        [
+            lambda: apply_triggers(docket, asked.id, Trigger.APPROVE),
+            lambda: apply_triggers(docket, asked.id, Trigger.CLAIM),
+            lambda: steps(asked, first)(docket),
+            lambda: None,
+            lambda: steps(asked, second)(docket),
+            lambda: apply_triggers(docket, asked.id, Trigger.SUCCEED),
+        ]
+    )
+    with redirect_stderr(io.StringIO()) as said, status_line() as tell:
+        ended = follow_request(
+            docket, asked, lambda now: tell(*describe_stage(now, now_us(), "en")), lambda _s: next(meanwhile)()
+        )
+    assert (ended.state, exit_code_of(ended)) == (State.SUCCEEDED, 0)
+    assert [line.partition(":")[0] for line in said.getvalue().splitlines()] == [
+        *["Request abc-1"] * 3,
+        "Step 1 of 2, on pve01",
+        "Step 2 of 2, on pve01",
+        "Request abc-1",
+    ]
+
+
+@pytest.mark.parametrize(
+    ("state", "did", "code"),
+    [
+        (State.FAILED, None, 1),
+        (State.DENIED, None, 1),
+        (State.INDETERMINATE, None, 3),
+        (State.RECONCILED, True, 0),
+        (State.RECONCILED, False, 1),
+    ],
+)
+def test_its_end_is_the_exit_code(state: State, code: int, *, did: bool | None) -> None:
+    assert exit_code_of(make_request(state=state, did=did)) == code
+
+
+def test_of_a_step_the_last_line_and_its_time_are_shown() -> None:
+    run = StepRun(0, Progress.STARTED, 1, said="one\ntwo\n\n", started_us=NOON_US)
+    running = make_request(state=State.RUNNING, steps=(run,))
+    assert describe_stage(running, NOON_US + 12 * SECOND_US, "fr")[1] == "12 s · two"
+
+
+def test_where_there_is_no_terminal_there_is_no_bar() -> None:
+    with redirect_stderr(io.StringIO()) as said, progress_bar("reading") as read:
+        read(10, 5)
+    assert said.getvalue() == ""

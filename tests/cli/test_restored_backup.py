@@ -1,0 +1,37 @@
+"""A database that was put back from a backup: the bot answers and changes nothing, in Slack and at the shell, and says why."""
+
+from __future__ import annotations
+
+import shutil
+from pathlib import Path
+
+from tests.cli.server import local_environment, serving
+from tests.cli.shell import Shell
+from tests.cli.test_audit_export import AUDIT, KEY
+from tests.cli.test_audit_verify import PEOPLE
+
+CHANGE = "remove pve04"
+
+
+def put_back(shell: Shell) -> None:
+    """As it was one checkpoint ago."""
+    own = shell.folder / "pve-cluster-bot.db"
+    assert shell.run("audit checkpoint").code == 0
+    shutil.copy(own, shell.folder / "old.db")
+    assert shell.run("audit checkpoint").code == 0
+    for end in ("-wal", "-shm"):
+        own.with_name(own.name + end).unlink(missing_ok=True)
+    shutil.move(shell.folder / "old.db", own)
+
+
+def test_it_reads_and_changes_nothing(tmp_path: Path) -> None:
+    (tmp_path / "audit.key").write_text(KEY)
+    with local_environment(tmp_path) as outside:
+        shell = Shell(tmp_path, outside.secrets).configure(outside.slack_table(), outside.tables, AUDIT, PEOPLE)
+        assert shell.run("db upgrade").code == 0
+        put_back(shell)
+        with serving(shell):
+            assert "has quorum" in outside.types("status")
+            assert "Nothing can be changed now, only read" in outside.types(CHANGE)
+            assert "was put back from a backup" in shell.run("do", "--", *CHANGE.split()).stderr
+            assert "audit.found_broken" in shell.run("audit list", "--json").stdout

@@ -1,0 +1,174 @@
+"""The script that puts another corosync.conf in its place, in a real shell.
+
+Real corosync and systemd: tests/lab/test_corosync_set.py.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import time
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.changes.conf_lock import EXPIRES_S
+from bot.cluster.changes.conf_swap import IN_FORCE
+from tests.cluster.changes.fake_host import BACK, CONNECTED, NEW, OLD, FakeHost, make_host
+from tests.connectors.ssh.sshd import until
+
+pytestmark = pytest.mark.integration
+
+
+@pytest.fixture
+def host(tmp_path: Path) -> FakeHost:
+    return make_host(tmp_path)
+
+
+def test_the_new_file_is_put_in_its_place_and_the_old_one_is_kept_twice(host: FakeHost) -> None:
+    code, said = host.run()
+    assert (code, host.conf, host.is_clean) == (0, NEW, True)
+    assert f"version 4 {IN_FORCE}" in said
+    assert host.copies == [OLD, OLD]
+    assert host.asked == []
+
+
+def test_what_is_not_byte_for_byte_the_approved_file_is_left_alone(host: FakeHost) -> None:
+    code, said = host.run(old=OLD + "\n")
+    assert (code, host.conf, host.is_clean) == (1, OLD, True)
+    assert "is not the approved one any more" in said
+    assert "nothing was changed" in said
+
+
+def test_the_lock_of_somebody_else_is_waited_for_and_stays_theirs(host: FakeHost) -> None:
+    (host.root / "pve/priv/lock/file-corosync_conf").mkdir()
+    code, said = host.run()
+    assert (code, host.conf) == (1, OLD)
+    assert "somebody else holds" in said
+    assert (host.root / "pve/priv/lock/file-corosync_conf").is_dir()
+
+
+def test_a_lock_that_is_let_go_in_time_is_taken(host: FakeHost) -> None:
+    lock = host.root / "pve/priv/lock/file-corosync_conf"
+    lock.mkdir()
+    host.put("on-sleep", f"rmdir {lock}; rm on-sleep")
+    assert host.run()[0] == 0
+    assert (host.conf, host.is_clean) == (NEW, True)
+
+
+@pytest.mark.parametrize(("age_s", "code"), [(200, 0), (100, 1)])
+def test_pmxcfs_is_asked_to_give_up_the_lock_of_a_dead_one_and_no_other(host: FakeHost, age_s: int, code: int) -> None:
+    lock = host.root / "pve/priv/lock/file-corosync_conf"
+    lock.mkdir()
+    os.utime(lock, (time.time() - age_s,) * 2)
+    (host.root / "bin/touch").write_text(f'#!/bin/sh\n[ "$*" != "-d @0 {lock}" ] || rmdir {lock}\n')
+    (host.root / "bin/touch").chmod(0o755)
+    assert host.run()[0] == code
+
+
+@pytest.mark.parametrize("folder", ["kept", "pve"])
+def test_a_disk_without_room_leaves_the_old_file_whole(host: FakeHost, folder: str) -> None:
+    """`cp` and `printf` fail there as they would; a cut-off file never takes the name."""
+    tool = "cp" if folder == "kept" else "cmp"
+    (host.root / "bin" / tool).write_text("#!/bin/sh\necho 'No space left on device' >&2\nexit 1\n")
+    (host.root / "bin" / tool).chmod(0o755)
+    code, said = host.run()
+    assert (code, host.conf, host.is_clean) == (1, OLD, True)
+    assert (
+        "STOPPED with exit code 1 while " + ("keeping a copy" if folder == "kept" else "writing the new file") in said
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "text"), [("deaf", "4\n"), ("nodes", "2\n"), ("links", CONNECTED.replace(" connected", "", 1))]
+)
+def test_what_does_not_hold_goes_back_under_a_version_of_its_own(host: FakeHost, name: str, text: str) -> None:
+    """The version does not run; a member is lost; a peer is not connected on the link that was wanted."""
+    host.put(name, text)
+    code, said = host.run(links=[0])
+    assert (code, host.conf, host.is_clean) == (1, BACK, True)
+    assert "version 4 does not hold" in said
+    assert IN_FORCE + "\n" not in said.splitlines()
+
+
+def test_a_link_that_connects_late_is_waited_for(host: FakeHost) -> None:
+    host.put("links", "")
+    host.put("on-sleep", f"printf '{CONNECTED}' >links; rm on-sleep".replace("\n", "\\n"))
+    assert host.run(links=[0])[0] == 0
+    assert host.conf == NEW
+
+
+def test_ha_is_disarmed_before_and_armed_after(host: FakeHost) -> None:
+    code, said = host.run(disarms=True)
+    assert (code, host.conf) == (0, NEW)
+    assert host.asked == ["crm-command disarm-ha freeze", "crm-command arm-ha"]
+    assert "HA is told to arm again" in said
+
+
+def test_ha_that_somebody_else_disarmed_stays_as_it_is(host: FakeHost) -> None:
+    host.put("fencing", "disarmed\n")
+    code, _ = host.run(disarms=True)
+    assert (code, host.conf, host.asked) == (0, NEW, [])
+
+
+def test_ha_that_does_not_disarm_stops_it_and_is_armed_again(host: FakeHost) -> None:
+    host.put("stubborn")
+    code, said = host.run(disarms=True)
+    assert (code, host.conf, host.is_clean) == (1, OLD, True)
+    assert "STOPPED with exit code 1 while disarming HA; nothing was changed" in said
+    assert host.asked[-1] == "crm-command arm-ha"
+
+
+def test_ha_is_armed_again_when_it_goes_wrong_also_where_the_first_try_finds_no_quorum(host: FakeHost) -> None:
+    host.put("deaf", "4\n")
+    host.put("no-quorum")
+    assert host.run(disarms=True)[0] == 1
+    assert host.conf == BACK
+    assert host.asked == ["crm-command disarm-ha freeze", "crm-command arm-ha", "crm-command arm-ha"]
+
+
+def test_told_to_end_between_move_and_verify_it_lets_the_lock_go_arms_ha_and_says_where_it_was(host: FakeHost) -> None:
+    """As systemd does it at the time limit."""
+    host.put("deaf", "4\n")
+    host.put("on-sleep", "touch waiting; exec /bin/sleep 0.2")
+    with host.started(disarms=True) as process:
+        until(lambda: host.conf == NEW and (host.root / "waiting").exists())
+        process.send_signal(signal.SIGTERM)
+        said, _ = process.communicate(timeout=60)
+    assert (process.returncode, host.conf, host.is_clean) == (143, NEW, True)
+    assert "while looking whether it holds: version 4 is in its place on all nodes, the old one in" in said
+    assert host.asked[-1] == "crm-command arm-ha"
+
+
+def test_it_is_loaded_a_second_time_where_the_timers_of_the_links_need_it(host: FakeHost) -> None:
+    assert host.run(twice=True)[0] == 0
+    assert (host.conf, host.reloads) == (NEW, 1)
+
+
+def test_it_is_loaded_no_second_time_where_nobody_needs_it(host: FakeHost) -> None:
+    assert host.run()[0] == 0
+    assert (host.conf, host.reloads) == (NEW, 0)
+
+
+def test_where_it_does_not_hold_only_the_old_content_is_loaded_a_second_time(host: FakeHost) -> None:
+    host.put("deaf", "4\n")
+    assert host.run(twice=True)[0] == 1
+    assert (host.conf, host.reloads) == (BACK, 1)
+
+
+def test_what_cannot_be_loaded_a_second_time_goes_back(host: FakeHost) -> None:
+    (host.root / "bin/corosync-cfgtool").write_text("#!/bin/sh\nexit 7\n")
+    code, said = host.run(twice=True)
+    assert (code, host.conf, host.is_clean) == (1, BACK, True)
+    assert f"the old content {IN_FORCE} again" in said
+
+
+def test_on_a_node_that_is_slow_to_answer_no_look_takes_longer_than_the_lock_has_time_for(host: FakeHost) -> None:
+    """pmxcfs gives the lock to others after 120 s; three times it is waited for, at the most, what is in force."""
+    slow = host.root / "bin/corosync-cmapctl"
+    slow.write_text(slow.read_text().replace("[ -e deaf ]", "later 4\n[ -e deaf ]"))
+    host.put("deaf", "4\n")
+    before = host.up_s
+    assert host.run()[0] == 1
+    assert host.conf == BACK
+    assert host.up_s - before < EXPIRES_S / 3 + 10  # of the two, the second holds at its first look

@@ -1,0 +1,37 @@
+"""What corosync says of a file that it is shown: recorded from 3.1.9, and its exit codes from 3.1.7."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.cluster.corosync.conf_test import Candidate
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+SOUND = "notice  [MAIN  ] Corosync Cluster Engine exiting normally\n"
+
+
+def read(exit_: int, said: str) -> Candidate:
+    return Candidate.parse(CommandResult(NodeName("pve01"), exit_, "", said))
+
+
+def test_a_file_that_it_would_start_with_has_nothing_against_it() -> None:
+    assert read(0, SOUND) == Candidate("")
+
+
+@pytest.mark.parametrize(
+    ("exit_", "said", "why"),
+    [
+        (8, "error   [MAIN  ] parse error in config: Unknown quorum model\n", "Unknown quorum model"),
+        (8, "parser error: /tmp/tmp.Xy7:1: Line too long\n", "line 1: Line too long"),
+        (134, "Aborted\n", "exit 134"),
+    ],
+)
+def test_a_file_that_it_refuses_says_why(exit_: int, said: str, why: str) -> None:
+    assert read(exit_, said).why == why
+
+
+@pytest.mark.parametrize(("exit_", "said"), [(127, "corosync: not found\n"), (0, ""), (124, ""), (1, SOUND)])
+def test_another_answer_says_nothing_of_the_file(exit_: int, said: str) -> None:
+    with pytest.raises(ParseError):
+        read(exit_, said)

@@ -1,0 +1,119 @@
+"""What HA says of nodes in maintenance: its manager, each node's own part of it, its journal, its package."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from bot.cluster.ha.log import HaLog, NodeStateChange
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrm, Lrms
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+PVE01 = NodeName("pve01")
+STATUS = {
+    "master_node": "pve02",
+    "node_request": {"pve03": {"maintenance": 1}, "pve01": {}},
+    "node_status": {"pve01": "online", "pve03": "maintenance"},
+    "service_status": {
+        "vm:100": {"node": "pve01", "state": "started", "maintenance_node": "pve03", "uid": "x"},
+        "ct:101": {"node": "pve01", "state": "started"},
+    },
+}
+
+
+def said(stdout: str, exit_: int = 0, stderr: str = "") -> CommandResult:
+    return CommandResult(PVE01, exit_, stdout, stderr, sent_at_us=1_800_000_000_000_000)
+
+
+def test_the_manager_says_who_was_asked_and_what_goes_back_where() -> None:
+    """As pve-ha-manager 5.2.0 writes it down (Manager.pm)."""
+    found = Ha.parse(said(json.dumps(STATUS)))
+    assert (found.master, sorted(found.asked), dict(found.homes)) == ("pve02", ["pve03"], {"vm:100": "pve03"})
+    never = Ha.parse(said("{}"))
+    assert (never.master, sorted(never.asked), dict(never.homes)) == ("", [], {})
+
+
+def lrm(node: str, text: str) -> str:
+    return "".join(f"/etc/pve/nodes/{node}/lrm_status:{line}\n" for line in text.splitlines())
+
+
+def test_each_nodes_part_says_its_mode_and_when_it_wrote() -> None:
+    one = json.dumps({"mode": "maintenance", "state": "maintenance", "timestamp": 1_799_999_990, "results": {}})
+    other = json.dumps({"mode": "active", "state": "wait_for_agent_lock", "timestamp": 1_799_999_000}, indent=1)
+    found = Lrms.parse(said(lrm("pve03", one) + lrm("pve01", other)))
+    assert found.by_node == {
+        "pve03": Lrm("maintenance", "maintenance", 1_799_999_990),
+        "pve01": Lrm("active", "wait_for_agent_lock", 1_799_999_000),
+    }
+    assert [found.in_maintenance(node) for node in ("pve03", "pve01", "pve09")] == [True, False, False]
+    assert [found.is_stale(node) for node in ("pve03", "pve01", "pve09")] == [False, True, True]
+
+
+def test_a_part_that_keeps_its_watchdog_is_known_by_its_state_and_not_by_its_services() -> None:
+    """LRM.pm: it lets go of it only after ten minutes without any service, or in maintenance; silent, it has none any more."""
+    states = {"pve01": "active", "pve02": "wait_for_agent_lock", "pve03": "lost_agent_lock", "pve04": "maintenance"}
+    said_ = {node: Lrm("active", state, at_s=1_000) for node, state in states.items()}
+    assert Lrms(said_, asked_at_s=1_010).watchdog_nodes == {"pve01", "pve03"}
+    assert Lrms(said_, asked_at_s=1_100).watchdog_nodes == frozenset()
+
+
+def test_where_ha_never_ran_no_part_says_anything() -> None:
+    assert Lrms.parse(said("", 1)).by_node == {}
+
+
+@pytest.mark.parametrize(
+    "output",
+    [
+        said("", 2, "grep: /etc/pve/nodes: No such file or directory\n"),
+        said("elsewhere:{}\n"),
+        said(lrm("pve03", "{")),
+        said(lrm("pve03", '{"mode": "active"}')),
+        said(lrm("pve03", "[]")),
+    ],
+)
+def test_what_is_no_state_of_one_is_not_understood(output: CommandResult) -> None:
+    with pytest.raises(ParseError):
+        Lrms.parse(output)
+
+
+def entry(at_us: int, text: str) -> str:
+    return json.dumps({"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": text}) + "\n"
+
+
+def test_the_journal_says_since_when() -> None:
+    text = entry(10, "node 'pve03': state changed from 'online' => 'maintenance'")
+    text += entry(15, "service 'vm:1': state changed from 'started' to 'migrate'  (node = pve03, target = pve01)")
+    text += entry(20, "node 'pve02': state changed from 'unknown' => 'online'")
+    found = HaLog.parse(said(text))
+    assert found.turns == (NodeStateChange(10, "pve03", "maintenance"), NodeStateChange(20, "pve02", "online"))
+    assert [found.maintenance_since_us(node) for node in ("pve03", "pve02", "pve01")] == [10, None, None]
+    later = HaLog.parse(said(text + entry(30, "node 'pve03': state changed from 'maintenance' => 'online'")))
+    assert later.maintenance_since_us("pve03") is None
+    newest_first = entry(40, "node 'pve03': state changed from 'online' => 'maintenance'") + text
+    assert HaLog.parse(said(newest_first)).maintenance_since_us("pve03") == 40
+    assert HaLog.parse(said("", 1)) == HaLog(())
+
+
+@pytest.mark.parametrize("output", [said("", 1, "No journal files were found.\n"), said("{}\n"), said("x\n")])
+def test_another_journal_is_not_understood(output: CommandResult) -> None:
+    with pytest.raises(ParseError):
+        HaLog.parse(output)
+
+
+@pytest.mark.parametrize(
+    ("version", "maintains", "wakes"),
+    [
+        ("3.5.1", False, False),
+        ("3.6.0", True, False),
+        ("4.0.5", True, False),
+        ("4.0.6", True, True),
+        ("5.2.0", True, True),
+    ],
+)
+def test_what_a_package_can_be_told(version: str, maintains: bool, wakes: bool) -> None:  # noqa: FBT001 - a table
+    text = f"Package: pve-ha-manager\nStatus: install ok installed\nVersion: {version}\n"
+    found = HaPackage.parse(said(text))
+    assert (found.has_maintenance, found.accepts_commands_when_idle) == (maintains, wakes)

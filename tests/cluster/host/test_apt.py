@@ -1,0 +1,72 @@
+"""What apt would do: read from what apt-get 2.6.1 and dpkg 1.21.22 print."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.cluster.host import apt
+from bot.cluster.host.apt import AptObstacle, AptTrial
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+HEAD = "Reading package lists...\nBuilding dependency tree...\nReading state information...\n"
+COMES = f"""{HEAD}The following NEW packages will be installed:
+  corosync-qdevice
+0 upgraded, 1 newly installed, 0 to remove and 0 not upgraded.
+Inst corosync-qdevice (3.0.3-1 localhost [amd64])
+Conf corosync-qdevice (3.0.3-1 localhost [amd64])
+"""
+RENEWS = f"""{HEAD}Inst libcmap4 [3.1.7-1] (3.1.9-pve1 Proxmox:12 [amd64]) [corosync:amd64 ]
+Inst corosync [3.1.7-1] (3.1.9-pve1 Proxmox:12 [amd64])
+Inst corosync-qdevice (3.0.3-1 Debian:12.15/oldstable [amd64])
+Conf libcmap4 (3.1.9-pve1 Proxmox:12 [amd64])
+"""
+GOES = f"{HEAD}The following packages will be REMOVED:\n  corosync-qnetd\nRemv needs-qnetd [1]\nRemv corosync-qnetd [3.0.3-1]\n"
+HELD = """E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 11039 (python3)
+E: Unable to acquire the dpkg frontend lock (/var/lib/dpkg/lock-frontend), is another process using it?
+"""
+INTERRUPTED = "E: dpkg was interrupted, you must manually run 'dpkg --configure -a' to correct the problem. \n"
+HALF = "half: corosync-qdevice is half-configured\n"
+
+
+def read(stdout: str, stderr: str = "", code: int = 0) -> AptTrial:
+    return AptTrial.parse(CommandResult(NodeName("pve01"), code, stdout, stderr))
+
+
+def test_what_would_come_be_renewed_or_go() -> None:
+    assert read(COMES) == AptTrial(("corosync-qdevice 3.0.3-1",))
+    assert read(RENEWS) == AptTrial(("corosync-qdevice 3.0.3-1",), ("libcmap4", "corosync"))
+    assert read(GOES).removed == ("needs-qnetd", "corosync-qnetd")
+    assert read(f"{HEAD}Skipping corosync-qdevice, it is already installed and upgrade is not set.\n") == AptTrial()
+
+
+@pytest.mark.parametrize(
+    ("stdout", "stderr", "code", "wanted"),
+    [
+        (COMES, HELD, 100, AptObstacle.LOCKED),
+        (COMES, INTERRUPTED, 100, AptObstacle.UNFINISHED),
+        (HALF + HEAD, "", 0, AptObstacle.UNFINISHED),
+        (HEAD, "E: Unable to locate package corosync-qdevice\n", 100, AptObstacle.UNKNOWN),
+        (HEAD, "E: Package 'corosync-qdevice' has no installation candidate\n", 100, AptObstacle.UNKNOWN),
+        (HEAD, "E: Unable to correct problems, you have held broken packages.\n", 100, AptObstacle.OTHER),
+        (HEAD, f"{HELD}E: Unable to locate package corosync-qdevice\n", 100, AptObstacle.UNKNOWN),
+        (COMES, "", 100, AptObstacle.OTHER),
+    ],
+)
+def test_what_is_in_the_way(stdout: str, stderr: str, code: int, wanted: AptObstacle) -> None:
+    seen = read(stdout, stderr, code)
+    assert seen.obstacle is wanted
+    assert seen.can_proceed == (wanted is AptObstacle.LOCKED)
+
+
+@pytest.mark.parametrize(("stdout", "code"), [("sh: 1: apt-get: not found", 127), ("", 1), ("Inst \n", 0)])
+def test_an_answer_that_is_none_is_not_taken_for_one(stdout: str, code: int) -> None:
+    with pytest.raises(ParseError):
+        read(stdout, code=code)
+
+
+def test_it_never_renews_removes_or_asks() -> None:
+    words = apt.install_argv("corosync-qdevice")
+    assert words[1:3] == ("DEBIAN_FRONTEND=noninteractive", "apt-get")
+    assert {"-y", "--no-remove", "--no-upgrade", "--no-install-recommends"} <= {*words}
+    assert {"DPkg::Lock::Timeout=60", "Dpkg::Options::=--force-confold"} <= {*words}

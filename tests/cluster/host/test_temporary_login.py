@@ -1,0 +1,37 @@
+"""What a host says of the brief logins in its list."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.cluster.host.ssh_keys import AUTHORIZED_KEYS
+from bot.cluster.host.temporary_login import BriefLogins
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+HOST = NodeName("qnetd")
+OURS = 'restrict,from="10.0.0.11",expiry-time="202601021504" ssh-rsa AAAAB3NzaC1yc2E= pve-cluster-bot qdevice pve01\n'
+
+
+def said(stdout: str, code: int = 0, stderr: str = "") -> CommandResult:
+    return CommandResult(HOST, code, stdout, stderr)
+
+
+def test_only_lines_that_end_by_themselves_are_brief() -> None:
+    lasting = OURS.replace(',expiry-time="202601021504"', "").replace("pve01", "pve02")
+    assert BriefLogins.parse(said(OURS + lasting + "odd pve-cluster-bot qdevice pve03\n")).comments == {
+        "pve-cluster-bot qdevice pve01"
+    }
+
+
+@pytest.mark.parametrize("output", [said("", 1), said("", 2, f"grep: {AUTHORIZED_KEYS}: No such file or directory\n")])
+def test_no_line_and_no_list_are_answers(output: CommandResult) -> None:
+    assert BriefLogins.parse(output) == BriefLogins()
+
+
+@pytest.mark.parametrize(
+    "output", [said("", 2, f"grep: {AUTHORIZED_KEYS}: Permission denied\n"), said("", 127, "not found")]
+)
+def test_what_is_no_answer_is_not_taken_for_none(output: CommandResult) -> None:
+    with pytest.raises(ParseError):
+        BriefLogins.parse(output)

@@ -1,0 +1,119 @@
+"""What nodes and the QDevice's host say of certificates, logins and clusters."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bot.cluster.host.ssh_trust import SCRIPT, LoginStatus, SshTrust
+from bot.cluster.quorum.qdevice import NSS_DB, TRANSFER_FILES, QdeviceStore
+from bot.cluster.quorum.qnetd import STORE, Qnetd, QnetdCertificates
+from bot.core.action import CommandResult, ParseError
+from bot.core.names import NodeName
+
+PVE01 = NodeName("pve01")
+# corosync-qnetd 3.0.3, two nodes connected.
+LISTED = """Cluster "lab":
+    Algorithm:\t\tFifty-Fifty split (KAP Tie-breaker)
+    Tie-breaker:\tNode with lowest node ID
+    Node ID 1:
+        Client address:\t\t::ffff:10.88.1.11:49514
+        Configuration version:\t4
+        Configured node list:\t1, 2
+        Membership node list:\t1, 2
+        Vote:\t\t\tACK (ACK)
+"""
+NO_SOCKET = "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): No such file or directory\n"
+
+
+def said(stdout: str = "", stderr: str = "", exit_: int = 0) -> CommandResult:
+    return CommandResult(PVE01, exit_, stdout, stderr)
+
+
+def test_certificates_and_files_on_their_way_are_told_apart() -> None:
+    absent = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in TRANSFER_FILES)
+    assert QdeviceStore.parse(said(f"{NSS_DB}\n", absent, 2)).paths == (NSS_DB,)
+    assert QdeviceStore.parse(said(f"{TRANSFER_FILES[1]}\n", absent, 2)).paths == (TRANSFER_FILES[1],)
+    assert QdeviceStore.parse(said("", absent, 2)).paths == ()
+
+
+@pytest.mark.parametrize(
+    "output",
+    [
+        said("", "ls: cannot open directory: Permission denied\n", 2),
+        said("/etc/other\n"),
+        said("", "", 127),
+        said(f"{NSS_DB}\n", "Transport endpoint is not connected\n", 2),
+    ],
+)
+def test_what_ls_could_not_say_is_not_taken_for_nothing(output: CommandResult) -> None:
+    with pytest.raises(ParseError):
+        QdeviceStore.parse(output)
+
+
+def test_qnetd_lists_the_clusters_that_are_connected() -> None:
+    assert Qnetd.parse(said(LISTED + LISTED.replace("lab", "other"))) == Qnetd(running=True, clusters=("lab", "other"))
+    assert Qnetd.parse(said()) == Qnetd(running=True)
+    assert Qnetd.parse(said("", "sh: 1: corosync-qnetd-tool: not found\n", 127)) == Qnetd(
+        running=False, installed=False
+    )
+    assert Qnetd.parse(said("", NO_SOCKET, 3)) == Qnetd(running=False)
+
+
+@pytest.mark.parametrize("output", [said("Clusters:\n"), said("", "Permission denied\n", 1)])
+def test_an_answer_of_qnetd_that_nobody_knows_is_no_answer(output: CommandResult) -> None:
+    with pytest.raises(ParseError):
+        Qnetd.parse(output)
+
+
+def test_a_signed_certificate_outlives_its_cluster() -> None:
+    assert QnetdCertificates.parse(said(f"{STORE}/cluster-b.crt\n{STORE}/cluster-a.crt\n")).clusters == ("a", "b")
+    assert QnetdCertificates.parse(said("", f"find: ‘{STORE}’: No such file or directory\n", 1)).clusters == ()
+    with pytest.raises(ParseError):
+        QnetdCertificates.parse(said("/etc/passwd\n"))
+
+
+def test_how_a_login_ended_is_told_by_what_ssh_said() -> None:
+    lines = (
+        "10.0.0.1 0|\n"
+        "10.0.0.2 255|No ED25519 host key is known for 10.0.0.2 and you have requested strict checking.\r|Host key verification failed.\r\n"
+        "10.0.0.3 255|root@10.0.0.3: Permission denied (publickey,password).\n"
+        "10.0.0.4 255|ssh: connect to host 10.0.0.4 port 22: No route to host\n"
+        "10.0.0.5 124|\n"
+    )
+    ways = {address: tried.way for address, tried in SshTrust.parse(said(lines)).tried.items()}
+    assert list(ways.values()) == [
+        LoginStatus.OPEN,
+        LoginStatus.UNKNOWN_HOST,
+        LoginStatus.REFUSED,
+        LoginStatus.OTHER,
+        LoginStatus.OTHER,
+    ]
+    with pytest.raises(ParseError):
+        SshTrust.parse(said("what\n"))
+
+
+def test_each_host_is_tried_once_and_a_node_by_its_name_too(tmp_path: Path) -> None:
+    """With an ssh that writes down how it is called, and knows a node by its name alone."""
+    ssh = tmp_path / "ssh"
+    ssh.write_text(
+        f'#!/bin/sh\necho "$*" >>{tmp_path}/calls\ncase "$*" in *HostKeyAlias=pve02*) exit 0;; esac\n'
+        "echo 'Host key verification failed.' >&2; exit 255\n"
+    )
+    ssh.chmod(0o755)
+    argv = SshTrust.argv({"10.0.0.2": "pve02", "10.0.0.9": ""})
+    assert argv[:3] == ("bash", "-c", SCRIPT)
+    ran = subprocess.run(
+        argv, env={"PATH": f"{tmp_path}:/usr/bin:/bin"}, capture_output=True, text=True, check=True, timeout=60
+    )
+    found = SshTrust.parse(said(ran.stdout))
+    assert (found.can_log_in("10.0.0.2"), found.can_log_in("10.0.0.9"), found.can_log_in("10.0.0.7")) == (
+        True,
+        False,
+        False,
+    )
+    calls = (tmp_path / "calls").read_text().splitlines()
+    assert len(calls) == 3
+    assert all("BatchMode=yes" in call and "StrictHostKeyChecking=yes" in call for call in calls)

@@ -1,0 +1,60 @@
+"""What French speakers type is what the grammar means, and no word of it is lost to another."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.actions import load_actions
+from bot.commands.aliases import FRENCH_ACTIONS, FRENCH_SUBCOMMANDS, matches_keyword
+from bot.commands.help import with_help
+from bot.commands.parser import parse
+from bot.core.i18n import UserError
+from bot.services.audit.action import ACTION as AUDIT
+from bot.services.requests_command import ACTION as REQUESTS
+
+ACTIONS = with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUESTS})
+
+
+@pytest.mark.parametrize(
+    ("typed", "english"),
+    [
+        ("statut", "status"),
+        ("Nœuds pve01", "nodes pve01"),
+        ("attendu 2", "expected 2"),
+        ("évacuer pve02 --to pve03", "evacuate pve02 --to pve03"),
+        ("réinitialiser pve04", "reset pve04"),
+        ("liens priorité 1=10", "links priority 1=10"),
+        ("certificats renouveler --node pve01", "certs renew --node pve01"),
+        ("corosync redémarrer", "corosync restart"),
+        ("corosync vérifier", "corosync lint"),
+        ("audit vérifier", "audit verify"),
+        ("audit exporter qui:alice", "audit export who:alice"),
+        ("registre qui:alice depuis:la semaine dernière", "audit who:alice since:la semaine dernière"),
+        ("diagnostic rejoindre pve04", "diagnose join pve04"),
+        ("maintenance entrer pve01", "maintenance enter pve01"),
+        ("aide statut", "help status"),
+    ],
+)
+def test_it_means_the_same_as_in_english(typed: str, english: str) -> None:
+    ours, theirs = parse(typed, ACTIONS), parse(english, ACTIONS)
+    assert (ours.action, ours.verb, ours.args) == (theirs.action, theirs.verb, theirs.args)
+
+
+def test_other_words_keep_their_accents_and_are_refused() -> None:
+    with pytest.raises(UserError, match="é"):
+        parse("retirer évènement", ACTIONS)
+
+
+def test_every_word_leads_somewhere() -> None:
+    names = {word for action in ACTIONS.values() for verb in action.verbs for word in verb.name.split()}
+    assert set(FRENCH_SUBCOMMANDS) <= names
+    assert set(FRENCH_ACTIONS.values()) <= set(ACTIONS)
+
+
+def test_no_french_word_is_an_english_one_or_two_verbs_of_an_action() -> None:
+    assert not set(FRENCH_ACTIONS) & set(ACTIONS)
+    for action in ACTIONS.values():
+        for verb in action.verbs:
+            others = [other.name for other in action.verbs if other is not verb and " " not in other.name]
+            for french in FRENCH_SUBCOMMANDS.get(verb.name, ()):
+                assert not [other for other in others if matches_keyword(french, other)], (action.name, french)

@@ -1,0 +1,101 @@
+"""The help is written from the actions, so every one of them must say what it is in both languages."""
+
+import re
+
+import pytest
+
+from bot.app.factories.base import all_actions
+from bot.commands.help import TOPICS, help_report, with_help
+from bot.commands.parser import parse
+from bot.commands.usage import usage
+from bot.core.action import Report, Severity
+from bot.core.i18n import Text, UserError
+
+ACTIONS = with_help(all_actions())
+VERBS = [(action, verb) for action in ACTIONS.values() for verb in action.verbs]
+
+
+def shown(report: Report, language) -> str:
+    cells = [cell for table in report.tables for row in table.rows for cell in row]
+    texts = [
+        report.headline,
+        *report.next,
+        *cells,
+        *(code.lines for code in report.code),
+        *(cell for _, cell in report.pairs),
+    ]
+    return "\n".join(text.render(language) if isinstance(text, Text) else text for text in texts)
+
+
+@pytest.mark.parametrize(("action", "verb"), VERBS, ids=[f"{a.name}-{v.name}" for a, v in VERBS])
+def test_every_verb_says_what_it_is_in_both_languages(action, verb) -> None:
+    for text in (action.summary, action.help, verb.summary):
+        assert text is not None
+        assert text.render("en").strip()
+        assert text.render("fr").strip()
+        assert text.render("en") != text.render("fr")
+    assert usage(action, verb).startswith(action.name)
+
+
+@pytest.mark.parametrize("name", ACTIONS)
+def test_help_of_an_action_shows_how_every_verb_is_typed(name: str) -> None:
+    text = shown(help_report(ACTIONS, name), "en")
+    for verb in ACTIONS[name].verbs:
+        assert f"/pve-cluster {usage(ACTIONS[name], verb)}" in text
+
+
+@pytest.mark.parametrize("name", ["maintenance", "ha", "evacuate"])
+def test_nobody_is_told_to_disable_what_ha_looks_after_and_the_help_says_why(name: str) -> None:
+    help_ = ACTIONS[name].help
+    assert help_ is not None
+    assert re.search(r"never [^.]*\bdisabled`[^.]*\bstops (it|the guest)\b", help_.render("en"), re.IGNORECASE)
+    assert re.search(r"jamais [^.]*\bdisabled`[^.]*\barrête la machine\b", help_.render("fr"), re.IGNORECASE)
+
+
+@pytest.mark.parametrize(("action", "verb"), VERBS, ids=[f"{a.name}-{v.name}" for a, v in VERBS])
+def test_the_overview_shows_every_verb(action, verb) -> None:
+    typed = [row[0] for row in help_report(ACTIONS, None).tables[0].rows]
+    assert f"/pve-cluster {usage(action, verb)}" in typed
+
+
+def test_the_overview_names_every_action_and_topic() -> None:
+    report = help_report(ACTIONS, None)
+    assert report.level is Severity.NOTE
+    for name in (*ACTIONS, *TOPICS):
+        assert f"/pve-cluster {name}" in shown(report, "en") or f"help {name}" in shown(report, "en")
+    assert "wizard" in shown(report, "fr")
+
+
+@pytest.mark.parametrize("topic", TOPICS)
+def test_a_topic_fits_a_phone_in_both_languages(topic: str) -> None:
+    report = help_report(ACTIONS, topic)
+    for language in ("en", "fr"):
+        lines = report.code[0].lines
+        assert isinstance(lines, Text)
+        assert max(map(len, lines.render(language).splitlines())) <= 78
+
+
+def test_the_seeds_mistakes_are_not_repeated() -> None:
+    text = "\n".join(shown(help_report(ACTIONS, topic), "en") for topic in TOPICS)
+    assert "32 nodes" not in text
+    assert "below 5 ms" in text
+    assert "dedicated corosync" in text.split("Link 1")[0]
+
+
+def test_an_unknown_topic_names_the_nearest() -> None:
+    with pytest.raises(UserError, match="quorum"):
+        help_report(ACTIONS, "quorom")
+
+
+def test_help_needs_no_node() -> None:
+    command = parse("help pvecm status", ACTIONS)
+    report = command.verb.report(command.args, command.verb.facts(), command.verb.facts())
+    assert report.data["action"] == "status"
+
+
+def test_numbered_options_are_named_by_their_first_and_last() -> None:
+    action = ACTIONS["create"]
+    assert usage(action, action.verbs[0]) == (
+        "create NAME --node NODE [--link0 LINK0] … [--link7 LINK7] [--votes VOTES] [--nodeid NODEID] "
+        "[--reason REASON] [--ticket TICKET] [--dry-run]"
+    )

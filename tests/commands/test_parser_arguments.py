@@ -1,0 +1,97 @@
+"""Options under their old names, and places that take all words that are left."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import dataclass, field
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.commands.parser import parse
+from bot.commands.usage import usage
+from bot.core.i18n import UserError
+from bot.core.names import NodeName
+from tests.support.stub_actions import stub_action, stub_subcommand
+
+WORDS = st.sampled_from(["tie", "--help", "--cluster", "--late", "prod", "pve01", "pve02", "—late", "7", "'", "3"])
+
+
+@dataclass(frozen=True)
+class LinkArgs:
+    link0: str = field(default="", kw_only=True)
+    link1: str = field(default="", kw_only=True)
+
+
+@pytest.mark.parametrize("typed", ["--ring1_addr 10.0.2.1", "--ring1-addr=10.0.2.1", "—Ring1_addr 10.0.2.1"])
+def test_the_old_name_of_a_link_is_taken_as_the_new_one_and_known_to_be(typed: str) -> None:
+    command = parse(f"tie {typed}", {"tie": stub_action("tie", stub_subcommand("tie", LinkArgs))})
+    assert command.args == LinkArgs(link1="10.0.2.1")
+    assert [meant for _, meant in command.taken_as] == ["--link1"]
+
+
+def test_a_link_is_not_given_under_both_of_its_names() -> None:
+    with pytest.raises(UserError, match="twice"):
+        parse("tie --link1 a --ring1_addr b", {"tie": stub_action("tie", stub_subcommand("tie", LinkArgs))})
+
+
+@dataclass(frozen=True)
+class RestArgs:
+    first: NodeName
+    others: tuple[NodeName, ...]
+    late: bool = field(default=False, kw_only=True)
+
+
+class Pair(str):
+    SHOWN = "KEY=VALUE"
+
+
+REST = {"tie": stub_action("tie", stub_subcommand("tie", RestArgs))}
+
+
+def test_the_last_place_may_take_all_words_that_are_left() -> None:
+    assert parse("tie pve01 pve02 pve03", REST).args == RestArgs(
+        NodeName("pve01"), (NodeName("pve02"), NodeName("pve03"))
+    )
+    assert usage(REST["tie"], REST["tie"].verbs[0]) == "tie FIRST OTHERS… [--late]"
+
+
+@dataclass(frozen=True)
+class PairArgs:
+    settings: tuple[Pair, ...]
+
+
+def test_a_kind_of_word_may_say_how_it_is_shown() -> None:
+    known = {"tie": stub_action("tie", stub_subcommand("tie", PairArgs))}
+    assert usage(known["tie"], known["tie"].verbs[0]) == "tie KEY=VALUE…"
+    with pytest.raises(UserError, match="KEY=VALUE is missing"):
+        parse("tie", known)
+
+
+NAMES = st.from_regex(r"[a-z][a-z0-9]{0,8}", fullmatch=True)
+
+
+@given(st.lists(NAMES, min_size=2), st.data())
+def test_all_words_that_are_left_arrive_in_their_order_wherever_an_option_stands(
+    names: list[str], data: st.DataObject
+) -> None:
+    typed = list(names)
+    typed.insert(data.draw(st.integers(0, len(names))), "--late")
+    first, *others = map(NodeName, names)
+    assert parse(f"tie {' '.join(typed)}", REST).args == RestArgs(first, tuple(others), late=True)
+
+
+@given(st.lists(WORDS | st.text(max_size=5), max_size=8).map(" ".join))
+def test_any_words_that_are_left_are_what_they_must_be_or_refused(line: str) -> None:
+    with suppress(UserError):
+        args = parse(f"tie {line}", REST).args
+        assert not isinstance(args, RestArgs) or all(NodeName(name) == name for name in (args.first, *args.others))
+
+
+@pytest.mark.parametrize(
+    ("line", "why"), [("tie pve01", "OTHERS is missing"), ("tie pve01 pve02 p_3", "not a node name")]
+)
+def test_each_of_the_words_that_are_left_must_be_one_and_there_must_be_one(line: str, why: str) -> None:
+    with pytest.raises(UserError, match=why):
+        parse(line, REST)

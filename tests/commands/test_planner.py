@@ -1,0 +1,192 @@
+"""From what was asked and seen to a plan, and whether it still stands later."""
+
+from dataclasses import dataclass, replace
+
+import pytest
+
+from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.commands.parser import Command
+from bot.commands.planner import blocked_report, build_plan, change_of, dry_run_report, run_checks, stale_reason
+from bot.core.action import Action, Change, Finding, Json, NoArgs, Report, Risk, Severity, Step, Subcommand, Votes
+from bot.core.i18n import Text, verbatim
+from bot.core.names import ClusterName
+from bot.core.plan import Host, Plan, parse_plan
+from tests.support.builders import PVE01, PVE02
+
+CLUSTER = ClusterName("pve-prod")
+DEMAND = ApprovalRequirements((ApproverQuota(ANYONE),))
+HOST = Host("root@192.0.2.1:22", "SHA256:one")
+
+
+@dataclass(frozen=True)
+class Facts:
+    number: int = 1
+    blocking: bool = False
+
+
+def _found(_args: NoArgs, facts: Facts) -> list[Finding]:
+    return [
+        Finding(Severity.NOTE, verbatim("a note")),
+        Finding(Severity.BAD, verbatim("on fire"), blocks=facts.blocking),
+    ]
+
+
+def _rests_on(_args: NoArgs, facts: Facts) -> dict[str, Json]:
+    return {"cluster": "pve-prod", "number": facts.number}
+
+
+def _steps(_args: NoArgs, _facts: Facts) -> tuple[Step, ...]:
+    return (Step(PVE01, Text(en="turn {what}", fr="tourner {what}").format(what="it"), ("turn", "it"), "true\n"),)
+
+
+CHANGE = Change(
+    words=lambda _args, _facts: verbatim("turn it"),
+    check=_found,
+    plan=_steps,
+    rests_on=_rests_on,
+    undo=lambda _args, _facts: verbatim("turn it back"),
+    votes=lambda _args, _facts: (Votes(3, 5, 3, quorate=True, survives=0), None),
+)
+
+
+def command(change: Change[NoArgs, Facts] | None = CHANGE) -> Command:
+    def report(_args: NoArgs, _before: Facts, _after: Facts) -> Report:
+        return Report(Severity.GOOD, verbatim("turned"))
+
+    verb = Subcommand(name="turn", summary=verbatim("turn"), args=NoArgs, facts=Facts, report=report, change=change)
+    return Command(Action(name="turn", summary=verbatim("turn"), verbs=(verb,)), verb, NoArgs())
+
+
+def planned(
+    facts: Facts = Facts(), demand: ApprovalRequirements = DEMAND, change: Change[NoArgs, Facts] = CHANGE
+) -> Plan:
+    return replace(build_plan(command(change), CLUSTER, "turn", facts, demand), hosts={PVE01: HOST})
+
+
+def test_a_plan_says_all_that_people_must_see() -> None:
+    made = planned()
+    assert (made.cluster, made.line, made.action, made.verb) == ("pve-prod", "turn", "turn", "turn")
+    assert made.risk is Risk.DESTRUCTIVE  # what no table lists
+    assert made.rests_on == {"cluster": "pve-prod", "number": 1}
+    assert made.before is not None
+    assert made.after is None
+
+
+def test_what_blocks_comes_first() -> None:
+    assert [found.blocks for found in run_checks(command(), Facts(blocking=True))] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("own", "typed", "confirm"),
+    [("", False, ""), ("", True, "pve-prod"), ("pve01", True, "pve01"), ("pve01", False, "pve01")],
+)
+def test_the_word_to_type_is_that_of_the_action_or_where_the_policy_wants_one_the_clusters(
+    own: str, confirm: str, *, typed: bool
+) -> None:
+    change = replace(CHANGE, confirm=lambda _args, _facts: own)
+    assert planned(demand=replace(DEMAND, typed=typed), change=change).confirm == confirm
+
+
+def test_a_verb_that_changes_nothing_has_no_plan() -> None:
+    with pytest.raises(TypeError, match="changes nothing"):
+        change_of(command(None))
+
+
+def test_a_plan_that_was_stored_stands_while_nothing_changes() -> None:
+    """Its words are filled in, those of a new one are not yet: that is no difference."""
+    assert stale_reason(parse_plan(planned().text), planned()) is None
+    assert stale_reason(planned(), planned()) is None
+
+
+STEP = planned().steps[0]
+
+
+@pytest.mark.parametrize(
+    ("now", "why"),
+    [
+        (planned(Facts(blocking=True)), "on fire"),
+        (planned(Facts(number=2)), "number"),
+        (replace(planned(), rests_on={"cluster": "pve-prod"}), "number"),
+        (replace(planned(), rests_on={**planned().rests_on, "more": None, "most": 1}), "most"),
+        (replace(planned(), hosts={PVE01: replace(HOST, fingerprint="SHA256:two")}), "pve01"),
+        (replace(planned(), hosts={PVE01: replace(HOST, login="bot@192.0.2.1:22")}), "pve01"),
+        (replace(planned(), hosts={PVE01: HOST, PVE02: HOST}), "pve02"),
+        (replace(planned(), steps=()), "commands"),
+        (replace(planned(), steps=(STEP, STEP)), "commands"),
+        (replace(planned(), steps=(replace(STEP, argv=("turn", "that")),)), "commands"),
+        (replace(planned(), steps=(replace(STEP, guard="false\n"),)), "commands"),
+        (replace(planned(), steps=(replace(STEP, timeout_s=1),)), "commands"),
+        (replace(planned(), steps=(replace(STEP, secret="peer"),)), "commands"),
+        (replace(planned(), steps=(replace(STEP, on=PVE02),)), "commands"),
+    ],
+)
+def test_whatever_it_rests_on_or_sends_overtakes_it_when_it_changes_and_the_reason_names_it(
+    now: Plan, why: str
+) -> None:
+    reason = stale_reason(parse_plan(planned().text), now)
+    assert reason is not None
+    assert why in reason.render("en")
+    assert reason.render("en") != reason.render("fr")
+
+
+def test_a_fact_that_was_nothing_and_is_gone_is_a_change() -> None:
+    before = replace(planned(), rests_on={"cluster": "pve-prod", "qdevice": None})
+    assert stale_reason(before, replace(planned(), rests_on={"cluster": "pve-prod"})) is not None
+
+
+def test_a_refusal_shows_every_finding_and_says_that_nobody_was_asked() -> None:
+    found = run_checks(command(), Facts(blocking=True))
+    report = blocked_report(command(), found)
+    assert report.findings == found
+    assert report.data == {"refused": ["on fire"]}
+    assert "nobody was asked" in report.headline.render("en")
+
+
+@dataclass(frozen=True)
+class OneArg:
+    node: str
+    why: str | None = None
+
+
+def test_a_refusal_names_what_was_typed() -> None:
+    typed = command()
+    verb = replace(typed.verb, args=OneArg)
+    named = replace(typed, verb=verb, args=OneArg("pve03"))
+    assert blocked_report(named, ()).headline.render("en") == "turn pve03 is refused; nobody was asked"
+
+
+@dataclass(frozen=True)
+class Words:
+    link: int
+    pairs: tuple[str, ...]
+
+
+def test_a_refusal_names_each_of_several_words_as_it_was_typed() -> None:
+    typed = command()
+    named = replace(typed, verb=replace(typed.verb, args=Words), args=Words(1, ("pve01=10.0.0.1", "pve02=10.0.0.2")))
+    assert (
+        blocked_report(named, ()).headline.render("en")
+        == "turn 1 pve01=10.0.0.1 pve02=10.0.0.2 is refused; nobody was asked"
+    )
+
+
+def test_a_dry_run_shows_each_command_to_be_copied_and_what_it_is_held_to() -> None:
+    (step,) = planned().steps
+    made = replace(planned(), steps=(replace(step, argv=("sh", "-c", "set -eu\nturn it"), guard="true\n"),))
+    command_, guard = dry_run_report(made, verbatim("two of ops")).code
+    assert command_.lines == "sh -c 'set -eu\nturn it'"
+    assert command_.title.render("en").endswith(" · on pve01")
+    assert guard.lines == "true"
+
+
+def test_a_dry_run_says_what_it_would_run_and_what_it_would_take() -> None:
+    report = dry_run_report(planned(), verbatim("two of ops"))
+    assert report.data == {"steps": [{"on": "pve01", "argv": ["turn", "it"]}]}
+    assert "two of ops" in [cell.render("en") for _, cell in report.pairs if isinstance(cell, Text)]
+
+
+def test_what_was_taken_for_something_else_is_said() -> None:
+    asked = replace(command(), taken_as=(("--ring0_addr", "--link0"),))
+    assert [found.text.render("en") for found in run_checks(asked, Facts())][-1].startswith(
+        "--ring0_addr was taken as --link0"
+    )

@@ -1,0 +1,68 @@
+"""Every checkpoint is in the file, whole, whatever cut a write off; and what is strange there is said."""
+
+from __future__ import annotations
+
+import errno
+import os
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from bot.connectors.anchors import FileAnchor
+from bot.core.i18n import UserError
+from bot.ledger.checkpoint import SignedCheckpoint
+from tests.ledger.test_checkpoint import ONE, SIGNER
+
+
+def signed(number: int) -> SignedCheckpoint:
+    return SIGNER.sign(replace(ONE, number=number))
+
+
+@pytest.fixture
+def anchor(tmp_path: Path) -> FileAnchor:
+    return FileAnchor(tmp_path / "anchors.jsonl")
+
+
+def test_what_was_appended_is_there(anchor: FileAnchor) -> None:
+    assert anchor.last() is None
+    anchor.append([signed(1), signed(2)])
+    anchor.append([signed(3)])
+    assert list(anchor.all()) == [signed(1), signed(2), signed(3)]
+    assert anchor.last() == signed(3)
+
+
+@pytest.mark.parametrize("cut", [1, 20, len(signed(2).line)])
+def test_what_a_crash_cut_off_is_not_there_and_in_nobodys_way(anchor: FileAnchor, cut: int) -> None:
+    anchor.append([signed(1)])
+    with anchor.path.open("a") as file:
+        file.write(signed(2).line[:cut])
+    assert anchor.last() == signed(1)
+    anchor.append([signed(2)])
+    assert list(anchor.all()) == [signed(1), signed(2)]
+
+
+def test_a_strange_line_is_named(anchor: FileAnchor) -> None:
+    anchor.append([signed(1)])
+    with anchor.path.open("a") as file:
+        file.write("nonsense\n")
+    with pytest.raises(UserError, match="line 2"):
+        anchor.last()
+
+
+def test_a_folder_that_is_not_there_is_named(tmp_path: Path) -> None:
+    anchor = FileAnchor(tmp_path / "none" / "anchors.jsonl")
+    with pytest.raises(UserError, match="No such file"):
+        anchor.append([signed(1)])
+    assert anchor.last() is None
+
+
+def test_what_cannot_be_read_is_named(tmp_path: Path) -> None:
+    with pytest.raises(UserError, match="directory"):
+        FileAnchor(tmp_path).last()
+
+
+def test_on_a_full_disk_nothing_is_written_in_part() -> None:
+    """The device that is always full."""
+    with pytest.raises(UserError, match=os.strerror(errno.ENOSPC) + "|Invalid argument"):
+        FileAnchor(Path("/dev/full")).append([signed(1)])

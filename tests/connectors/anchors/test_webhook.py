@@ -1,0 +1,53 @@
+"""A checkpoint is posted as its line; what is not taken is said without the address, which may hold a token."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+import requests
+import responses
+
+from bot.connectors.anchors import WebhookAnchor
+from bot.core.i18n import UserError
+from bot.core.names import Secret
+from tests.ledger.test_checkpoint import ONE, SIGNER
+
+URL = "https://hooks.example.com/services/sesame"
+SIGNED = SIGNER.sign(ONE)
+
+
+@responses.activate
+@pytest.mark.parametrize("status", [200, 201, 204])
+def test_what_is_taken_is_posted_once_as_it_is(status: int) -> None:
+    responses.post(URL, status=status)
+    WebhookAnchor(Secret(URL)).post(SIGNED)
+    [call] = responses.calls
+    assert call.request.body == SIGNED.line.encode()
+    assert json.loads(call.request.body)["number"] == ONE.number
+
+
+@responses.activate
+@pytest.mark.parametrize("status", [301, 400, 404, 429, 500, 503])
+def test_any_other_answer_is_a_refusal(status: int) -> None:
+    responses.post(URL, status=status, headers={"Location": "https://elsewhere.example.com/"})
+    with pytest.raises(UserError, match=str(status)) as refused:
+        WebhookAnchor(Secret(URL)).post(SIGNED)
+    assert "sesame" not in str(refused.value)
+    assert len(responses.calls) == 1
+
+
+@responses.activate
+@pytest.mark.parametrize(
+    "error", [requests.ConnectionError(f"no {URL}"), requests.Timeout(), requests.exceptions.SSLError()]
+)
+def test_no_answer_is_a_refusal_too(error: Exception) -> None:
+    responses.post(URL, body=error)
+    with pytest.raises(UserError, match=r"hooks\.example\.com does not answer") as refused:
+        WebhookAnchor(Secret(URL)).post(SIGNED)
+    assert "sesame" not in str(refused.value)
+
+
+def test_what_is_no_address_is_a_refusal() -> None:
+    with pytest.raises(UserError, match="does not answer"):
+        WebhookAnchor(Secret("sesame")).post(SIGNED)

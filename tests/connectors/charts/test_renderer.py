@@ -1,0 +1,78 @@
+"""Pictures are drawn in a process of their own, once each; `serve` knows nothing of their library."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from io import BytesIO
+from typing import Any
+
+import pytest
+from PIL import Image
+
+from bot.connectors.charts import renderer
+from bot.connectors.charts.renderer import ChartRenderer
+from bot.core.i18n import UserError
+
+PEOPLE = [
+    {"name": "alice 🌴", "is_rest": False},
+    {"name": "山田太郎", "is_rest": False},
+    {"name": "3 others", "is_rest": True},
+]
+
+
+def value(columns: int = 30, people: list[dict[str, Any]] = PEOPLE, **more: Any) -> str:
+    counts = [[column % 3, 1, 0][: len(people)] for column in range(columns)]
+    when = {"labels": [f"{column} Dec" for column in range(columns)], "counts": counts}
+    what = [
+        {"name": "status", "counts": [9, 3, 1][: len(people)]},
+        {"name": "x" * 18, "counts": [0, 1, 0][: len(people)]},
+    ]
+    shown = {"title": "44 events, 5 people", "span": "1 – 30 Dec 2026", "people": people, "when": when, "what": what}
+    return json.dumps({"picture": "activity", **shown, **more})
+
+
+def drawn(png: bytes) -> Image.Image:
+    return Image.open(BytesIO(png))
+
+
+@pytest.mark.parametrize("columns", [1, 48, 120])
+def test_a_picture_is_opaque_so_that_it_reads_alike_on_dark_and_on_light(columns: int) -> None:
+    picture = drawn(ChartRenderer().png(value(columns)))
+    assert (picture.format, picture.width) == ("PNG", 1600)
+    assert picture.convert("RGBA").getchannel("A").getextrema() == (255, 255)
+    assert len(picture.convert("RGB").getcolors(1 << 24) or ()) > 10
+
+
+def test_many_long_names_take_another_row_and_all_stand_on_the_sheet() -> None:
+    long = [{"name": "Maximiliane-Josef…", "is_rest": False} for _ in range(3)]
+    few, many = (drawn(ChartRenderer().png(value(people=people))) for people in (long[:1], [*long]))
+    assert many.height > few.height
+
+
+def test_the_same_picture_is_drawn_once_and_few_are_kept() -> None:
+    kept = ChartRenderer()
+    first = kept.png(value())
+    assert kept.png(value()) is first
+    for title in range(8):
+        kept._drawn[str(title)] = b"x"
+    assert kept.png("7") == b"x"
+    assert value() not in kept._drawn
+
+
+def test_what_cannot_be_drawn_is_refused_with_a_sentence() -> None:
+    with pytest.raises(UserError, match="could not be drawn"):
+        ChartRenderer().png(json.dumps({"picture": "nothing that there is"}))
+
+
+def test_a_bot_that_serves_does_not_load_the_library() -> None:
+    script = "import sys, bot.serving, bot.cli; sys.exit(bool({'matplotlib', 'numpy', 'PIL'} & sys.modules.keys()))"
+    assert subprocess.run([sys.executable, "-c", script], check=False).returncode == 0
+
+
+def test_without_the_library_it_is_said_what_to_install(monkeypatch: pytest.MonkeyPatch) -> None:
+    """It is there wherever this runs."""
+    monkeypatch.setattr(renderer, "find_spec", lambda _name: None)
+    with pytest.raises(UserError, match=r"again as '\.\[postgres,pictures\]'"):
+        ChartRenderer().png(value())

@@ -1,0 +1,12 @@
+"""Receivers as there are in the world."""
+
+from __future__ import annotations
+
+import pytest
+
+from tests.connectors.event_sinks.certificates import TlsFiles, create_tls_files
+
+
+@pytest.fixture(scope="session")
+def ours(tmp_path_factory: pytest.TempPathFactory) -> TlsFiles:
+    return create_tls_files(tmp_path_factory.mktemp("papers"))

@@ -1,0 +1,124 @@
+"""What is new is sent in order; what was not taken is sent again, and a receiver that fails is left alone for a while."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+from itertools import chain, pairwise
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.connectors.event_sinks import EventForwarder, SinkError
+from bot.connectors.event_sinks.forwarder import MAX_BACKOFF_S, MAX_BATCH_BYTES, MAX_BATCH_EVENTS
+from bot.core.i18n import Text
+from bot.ledger.formats import Record
+from tests.connectors.event_sinks.memory_source import MemorySource, numbers
+
+NAME = "webhook.lake"
+
+
+@dataclass
+class Receiver:
+    """*moods*: for each time it is sent something, how many of it arrive all the same before it fails; None: it takes all."""
+
+    says_what_it_keeps: bool = True
+    moods: list[int | None] = field(default_factory=list)
+    got: list[list[int]] = field(default_factory=list)
+
+    def send(self, records: Sequence[Record]) -> None:
+        mood = self.moods.pop(0) if self.moods else None
+        self.got.append(numbers(records)[:mood])
+        if mood is not None:
+            raise SinkError(Text(en="status 500", fr="statut 500"))
+
+
+@dataclass
+class Clock:
+    at: float = 100.0
+
+    def __call__(self) -> float:
+        return self.at
+
+
+def all_sent(feeder: EventForwarder) -> None:
+    while feeder.round():
+        pass
+
+
+def test_everything_new_is_sent_a_batch_after_the_other() -> None:
+    books, receiver = MemorySource.holding(MAX_BATCH_EVENTS * 2 + 3), Receiver()
+    feeder = EventForwarder(NAME, books, receiver)
+    all_sent(feeder)
+    assert [len(one) for one in receiver.got] == [MAX_BATCH_EVENTS, MAX_BATCH_EVENTS, 3]
+    assert [*chain(*receiver.got)] == numbers(books.records)
+    assert (feeder.behind(), feeder.why) == (0, "")
+    feeder.round()
+    assert len(receiver.got) == 3
+
+
+def test_large_events_are_sent_a_few_at_a_time_but_one_at_least() -> None:
+    books, receiver = MemorySource.holding(5, size=MAX_BATCH_BYTES // 2), Receiver()
+    all_sent(EventForwarder(NAME, books, receiver))
+    assert [len(one) for one in receiver.got] == [1, 1, 1, 1, 1]
+    books, receiver = MemorySource.holding(2, size=MAX_BATCH_BYTES * 2), Receiver()
+    all_sent(EventForwarder(NAME, books, receiver))
+    assert receiver.got == [[1], [2]]
+
+
+def test_a_receiver_that_fails_for_an_hour_is_left_alone_longer_and_longer_and_gets_everything() -> None:
+    books, receiver, clock = MemorySource.holding(3), Receiver(moods=[0] * 20), Clock()
+    feeder = EventForwarder(NAME, books, receiver, clock)
+    asked = []
+    while feeder.behind() and clock.at < 10_000:
+        before = len(receiver.got)
+        feeder.round()
+        if len(receiver.got) > before:
+            asked.append(clock.at)
+        assert feeder.why == ("status 500" if feeder.behind() else "")
+        clock.at += 1
+    rests = [later - earlier for earlier, later in pairwise(asked)]
+    assert rests[:3] == [2, 4, 8]
+    assert max(rests) == MAX_BACKOFF_S
+    assert receiver.got[-1] == [1, 2, 3]
+
+
+def test_after_a_success_it_does_not_rest() -> None:
+    books, receiver, clock = MemorySource.holding(1), Receiver(moods=[0]), Clock()
+    feeder = EventForwarder(NAME, books, receiver, clock)
+    feeder.round()
+    clock.at += 2
+    feeder.round()
+    books.records += MemorySource.holding(2).records[1:]
+    feeder.round()
+    assert receiver.got == [[], [1], [2]]
+
+
+@pytest.mark.parametrize(("says", "again"), [(True, [[1], [], [2]]), (False, [[1], [], [1, 2]])])
+def test_a_receiver_that_does_not_say_what_it_keeps_gets_the_last_once_more_after_a_failure(
+    *, says: bool, again: list[list[int]]
+) -> None:
+    books, receiver, clock = MemorySource.holding(1), Receiver(says, moods=[None, 0]), Clock()
+    feeder = EventForwarder(NAME, books, receiver, clock)
+    feeder.round()
+    books.records += MemorySource.holding(2).records[1:]
+    feeder.round()
+    clock.at += 10
+    feeder.round()
+    assert receiver.got == again
+
+
+@given(many=st.integers(1, 30), moods=st.lists(st.none() | st.integers(0, 3), max_size=20), says=st.booleans())
+def test_nothing_is_lost_and_nothing_overtakes_whatever_fails(
+    *, many: int, moods: list[int | None], says: bool
+) -> None:
+    """*moods* that end in a failure after all arrived: that is a lost answer."""
+    books, receiver, clock = MemorySource(MemorySource.holding(many).records), Receiver(says, [*moods]), Clock()
+    feeder = EventForwarder(NAME, books, receiver, clock)
+    while feeder.behind():
+        feeder.round()
+        clock.at += MAX_BACKOFF_S
+    got = [seq for batch in receiver.got for seq in batch]
+    first = list(dict.fromkeys(got))
+    assert first == [*range(1, many + 1)]

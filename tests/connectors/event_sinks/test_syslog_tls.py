@@ -1,0 +1,134 @@
+"""Syslog over TLS, to a real rsyslog: it takes apart what it gets, is killed in the middle, and in the end has everything."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+from shutil import which
+from threading import Event
+from typing import Any
+
+import pytest
+
+from bot.connectors.event_sinks import SinkError, SyslogTlsSink
+from bot.core.events import chain_hash
+from bot.ledger.formats import FORMATTERS, Record
+from tests.connectors.event_sinks.certificates import TlsFiles
+from tests.connectors.event_sinks.memory_source import MemorySource
+from tests.connectors.event_sinks.receiver_crashes import EVENT_COUNT, send_through_crashes
+from tests.connectors.event_sinks.rsyslog import Rsyslog, faulty_receiver, running_rsyslog
+from tests.ledger.formats.builders import record
+from tests.store.postgres import free_port
+
+pytestmark = pytest.mark.integration
+
+needs_rsyslog = pytest.mark.skipif(which("rsyslogd") is None, reason="rsyslog is not installed")
+
+
+def to(port: int, papers: TlsFiles, form: str = "jsonl", **own: Any) -> SyslogTlsSink:
+    return SyslogTlsSink("127.0.0.1", port, FORMATTERS[form], "bot.example.com", ca=papers.ca, **own)
+
+
+@pytest.fixture
+def rsyslog(tmp_path: Path, ours: TlsFiles) -> Iterator[Rsyslog]:
+    with running_rsyslog(tmp_path, ours) as found:
+        yield found
+
+
+@needs_rsyslog
+def test_rsyslog_finds_in_it_what_was_meant(rsyslog: Rsyslog, ours: TlsFiles) -> None:
+    one = record(kind="run.failed", detail={"line": "é\\n“x”\n"}, seq=12)
+    to(rsyslog.port, ours).send([one])
+    [told] = rsyslog.wait(bool)
+    assert (told["facility"], told["severity"], told["kind"]) == ("13", "4", "run.failed")
+    assert (told["at"], told["host"], told["app"]) == (
+        "2026-11-25T13:12:25.678901Z",
+        "bot.example.com",
+        "pve-cluster-bot",
+    )
+    assert '[meta sequenceId="12"]' in told["data"]
+    said = json.loads(told["said"])
+    assert chain_hash(said["prev_hash"], said["body"]) == said["hash"] == one.hash
+
+
+@needs_rsyslog
+@pytest.mark.parametrize("form", ["ocsf", "cef"])
+def test_each_form_arrives_as_it_is(rsyslog: Rsyslog, ours: TlsFiles, form: str) -> None:
+    one = record(detail={"line": "é \U0001f389 \\ | ="}, actor="os/été")
+    to(rsyslog.port, ours, form).send([one])
+    [told] = rsyslog.wait(bool)
+    assert told["said"].removeprefix("\ufeff") == FORMATTERS[form](one)
+
+
+@needs_rsyslog
+def test_rsyslog_killed_in_the_middle_gets_everything(tmp_path: Path, ours: TlsFiles) -> None:
+    port, books, out = free_port(), MemorySource.holding(EVENT_COUNT, size=500), tmp_path / "told.jsonl"
+
+    @contextmanager
+    def start() -> Iterator[subprocess.Popen[bytes]]:
+        with running_rsyslog(tmp_path, ours, port=port) as found:
+            yield found.process
+
+    send_through_crashes(to(port, ours), books, start, lambda: out.read_bytes().count(b"\n") if out.exists() else 0)
+    whole = [line for line in out.read_bytes().splitlines() if line.endswith(b"}") and line.startswith(b'{"severity')]
+    assert {json.loads(json.loads(line)["said"])["seq"] for line in whole} == set(range(1, EVENT_COUNT + 1))
+
+
+@needs_rsyslog
+def test_a_receiver_that_wants_a_certificate_gets_ours(tmp_path: Path, ours: TlsFiles) -> None:
+    with running_rsyslog(tmp_path, ours, mode="x509/certvalid") as rsyslog:
+        for _ in range(50):  # it refuses only after the first bytes could be sent
+            with pytest.raises(SinkError):
+                to(rsyslog.port, ours).send([record()])
+        to(rsyslog.port, ours, certificate=ours.certificate, key=ours.key).send([record()])
+        rsyslog.wait(bool)
+
+
+@needs_rsyslog
+def test_a_stranger_is_not_sent_anything(tmp_path: Path, rsyslog: Rsyslog, ours: TlsFiles) -> None:
+    other = SyslogTlsSink("127.0.0.1", rsyslog.port, FORMATTERS["jsonl"], "bot")
+    with pytest.raises(SinkError, match=r"self-signed|local issuer"):
+        other.send([record()])
+    elsewhere = SyslogTlsSink("localhost", rsyslog.port, FORMATTERS["jsonl"], "bot", ca=ours.ca)
+    with pytest.raises(SinkError, match="localhost"):
+        elsewhere.send([record()])
+    assert rsyslog.told() == []
+
+
+def test_nobody_there_is_told(ours: TlsFiles) -> None:
+    with pytest.raises(SinkError, match="refused"):
+        to(free_port(), ours).check_connection()
+
+
+def test_what_was_left_unread_is_not_sent(ours: TlsFiles) -> None:
+    """A receiver that closes although there is more."""
+    with faulty_receiver(ours, reads=1) as port, pytest.raises(SinkError):
+        to(port, ours).send([record(detail={"output": "x" * 50_000})] * 20)
+
+
+def test_what_came_after_the_receiver_had_closed_is_not_sent(ours: TlsFiles) -> None:
+    """Its kernel takes the end of the stream back only once something more arrives."""
+    closed = Event()
+
+    def late(_record: Record) -> str:
+        assert closed.wait(60)
+        return "too late"
+
+    with faulty_receiver(ours, reads=0, closed=closed) as port, pytest.raises(SinkError):
+        replace(to(port, ours), form=late).send([record()])
+
+
+def test_a_receiver_that_stops_in_silence_is_not_waited_for_without_end(ours: TlsFiles) -> None:
+    with faulty_receiver(ours, reads=None) as port, pytest.raises(SinkError, match="no answer"):
+        replace(to(port, ours), wait_s=0.3).send([record()])
+
+
+def test_a_receiver_that_takes_it_drop_by_drop_is_given_up(ours: TlsFiles) -> None:
+    """Each wait is short: together they would be hours."""
+    large = [record(detail={"output": "x" * 200_000})] * 40
+    with faulty_receiver(ours, reads=1024, drips=True) as port, pytest.raises(SinkError, match="too slowly"):
+        replace(to(port, ours), whole_s=1.0).send(large)

@@ -1,0 +1,100 @@
+"""A web server that is given events: what it did not take it gets again, also when it is killed in the middle."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+import requests
+import responses
+
+from bot.connectors.event_sinks import SinkError, WebhookSink
+from bot.core.names import Secret
+from bot.ledger.formats import FORMATTERS
+from tests.connectors.event_sinks.memory_source import MemorySource
+from tests.connectors.event_sinks.receiver_crashes import EVENT_COUNT, send_through_crashes
+from tests.ledger.formats.builders import record
+from tests.store.postgres import free_port
+
+URL = "https://lake.example.com/in?token=xyzzy"
+HOOK = WebhookSink(Secret(URL), FORMATTERS["jsonl"], Secret("Bearer plugh"))
+
+
+@responses.activate
+def test_a_line_for_each_and_what_they_are() -> None:
+    post = responses.post(URL, status=202)
+    HOOK.send([record(seq=3), record(seq=4)])
+    request = post.calls[0].request
+    assert request.headers["Authorization"] == "Bearer plugh"
+    assert request.headers["Content-Type"] == "application/x-ndjson"
+    assert request.headers["X-Pve-Cluster-Bot-Sequence"] == "3-4"
+    assert isinstance(request.body, bytes)
+    assert [json.loads(line)["seq"] for line in request.body.splitlines()] == [3, 4]
+
+
+@pytest.mark.parametrize("status", [301, 400, 401, 413, 429, 500, 503])
+@responses.activate
+def test_any_other_answer_means_not_taken(status: int) -> None:
+    responses.post(URL, status=status, headers={"Location": "https://elsewhere.example.com/"})
+    with pytest.raises(SinkError) as caught:
+        HOOK.send([record()])
+    assert str(caught.value) == f"lake.example.com answers with status {status}"
+    assert len(responses.calls) == 1
+
+
+@pytest.mark.parametrize(
+    "error", [requests.ConnectionError(URL), requests.Timeout(URL), requests.TooManyRedirects(URL)]
+)
+@responses.activate
+def test_no_answer_is_told_without_the_address(error: Exception) -> None:
+    responses.post(URL, body=error)
+    with pytest.raises(SinkError) as caught:
+        HOOK.send([record()])
+    assert "xyzzy" not in str(caught.value)
+    assert "lake.example.com" in caught.value.text.render("fr")
+
+
+SERVER = """
+import http.server, os, sys
+class Taking(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        with open(sys.argv[2], "ab") as out:
+            for line in body.splitlines(keepends=True):
+                out.write(line)
+                out.flush()
+        self.send_response(204)
+        self.end_headers()
+    def log_message(self, *_): pass
+with open(sys.argv[2], "ab") as out:
+    if out.tell():
+        out.write(b"\\n")  # the one before may have been killed within a line
+http.server.HTTPServer(("127.0.0.1", int(sys.argv[1])), Taking).serve_forever()
+"""
+
+
+@contextmanager
+def taking(port: int, out: Path) -> Iterator[subprocess.Popen[bytes]]:
+    with subprocess.Popen([sys.executable, "-c", SERVER, str(port), str(out)]) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+
+
+def test_a_server_killed_in_the_middle_gets_everything(tmp_path: Path) -> None:
+    port, out = free_port(), tmp_path / "got.jsonl"
+    books = MemorySource.holding(EVENT_COUNT, size=500)
+    hook = WebhookSink(Secret(f"http://127.0.0.1:{port}/in"), FORMATTERS["jsonl"])
+    send_through_crashes(hook, books, lambda: taking(port, out), lambda: lines(out))
+    whole = [line for line in out.read_bytes().splitlines(keepends=True) if line.endswith(b"}\n")]
+    assert {json.loads(line)["seq"] for line in whole if line.startswith(b'{"body"')} == set(range(1, EVENT_COUNT + 1))
+
+
+def lines(file: Path) -> int:
+    return file.read_bytes().count(b"\n") if file.exists() else 0

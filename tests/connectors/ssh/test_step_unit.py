@@ -1,0 +1,86 @@
+"""What a node knows of a ticket, as the real script tells it of files of the test: whatever a step printed, it is told apart."""
+
+from __future__ import annotations
+
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from bot.connectors.ssh import step_unit
+from bot.connectors.ssh.step_unit import FINAL_OUTPUT_BYTES, LIVE_OUTPUT_BYTES
+from bot.core.action import CommandResult
+from bot.core.names import NodeName
+from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket
+
+TICKET = StepTicket("t1-0", NodeName("pve01"), ("true",), "", 5, "SHA256:key", 0)
+UNIT = '#!/bin/sh\nprintf "ActiveState=inactive\\nJob=\\n"\n'
+
+
+def traced(folder: Path, out: str, err: str, result: str = "success exited 0\n") -> StepStatus:
+    tools = folder / "tools"
+    tools.mkdir()
+    (tools / "systemctl").write_text(UNIT)
+    (tools / "systemctl").chmod(0o755)
+    (folder / "t1-0.spent").mkdir()
+    for name, text in (("out", out), ("err", err), ("result", result)):
+        if text:
+            (folder / f"t1-0.{name}").write_text(text)
+    words = [word.replace(NODE_STATE_DIR, str(folder)) for word in step_unit.status_command(TICKET)]
+    env = {"PATH": f"{tools}:/usr/bin:/bin", "LC_ALL": "C"}
+    ran = subprocess.run(words, env=env, capture_output=True, check=False)
+    return step_unit.parse_status(CommandResult(TICKET.node, ran.returncode, ran.stdout.decode(), ran.stderr.decode()))
+
+
+@pytest.mark.parametrize(
+    "out",
+    [
+        "",
+        "\n",
+        "one\ntwo\n",
+        "no end",
+        "--err\nsuccessfully added node 'pve04' to cluster.\n",
+        "a\n\n--err\n\n--out\nb",
+        " --err\n",
+        "é\r\x0b\x85\n",
+    ],
+)
+@pytest.mark.parametrize("err", ["", "--err\n", "--out\n--err\nwhy\n"])
+def test_what_was_printed_arrives_as_it_was(tmp_path: Path, out: str, err: str) -> None:
+    trace = traced(tmp_path, out, err)
+    assert (trace.out, trace.err, trace.result, trace.spent) == (out, err, "success exited 0", True)
+
+
+@pytest.mark.parametrize(("result", "most"), [("", LIVE_OUTPUT_BYTES), ("success exited 0\n", FINAL_OUTPUT_BYTES)])
+def test_of_what_is_too_long_the_last_whole_lines_arrive_and_more_when_it_has_ended(
+    tmp_path: Path, result: str, most: int
+) -> None:
+    """Half a line may be half a secret, which looks like none."""
+    line = "password: hunter2 é\n"
+    trace = traced(tmp_path, line * FINAL_OUTPUT_BYTES, line * FINAL_OUTPUT_BYTES, result)
+    for said in (trace.out, trace.err):
+        assert set(said.splitlines(keepends=True)) == {line}
+        assert most - 2 * len(line.encode()) < len(said.encode()) <= most
+
+
+def test_an_empty_result_file_is_no_result(tmp_path: Path) -> None:
+    (tmp_path / "t1-0.result").touch()
+    trace = traced(tmp_path, "begun\n", "", result="")
+    assert (trace.result, trace.spent, trace.out) == ("", True, "begun\n")
+
+
+def test_the_result_appears_complete_is_synced_and_is_never_replaced(tmp_path: Path) -> None:
+    argv, stdin = step_unit.start_command(TICKET)
+    words = [word.replace(NODE_STATE_DIR, str(tmp_path)).replace(step_unit.SECRETS_DIR, str(tmp_path)) for word in argv]
+    subprocess.run([*words[: words.index("systemd-run")], "true"], input=stdin, check=True)
+
+    def end(result: str, setup: str = ":") -> str:
+        script = f'sync() {{ printf "%s\\n" "$@"; }}; SERVICE_RESULT={result}; {setup}; . {tmp_path}/ended'
+        return subprocess.check_output(["sh", "-c", script, "sh", TICKET.id], text=True)
+
+    file = tmp_path / "t1-0.result"
+    end("success", setup="echo() { false; }")
+    assert not file.exists()
+    assert end("success").split() == [str(file), str(tmp_path)]
+    end("exec-condition")
+    assert [path.read_text() for path in tmp_path.glob("*.result*")] == ["success\n"]

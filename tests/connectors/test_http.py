@@ -1,0 +1,44 @@
+"""A server that never stops talking, or sends elsewhere, holds nobody up."""
+
+from __future__ import annotations
+
+import socket
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+import responses
+
+from bot.connectors.http import PostResult, post
+from bot.core.names import Secret
+
+
+@contextmanager
+def endless() -> Iterator[int]:
+    """Says 200, and then goes on for ever."""
+
+    def talk(server: socket.socket) -> None:
+        with server.accept()[0] as one, suppress(OSError):
+            one.recv(65536)
+            one.sendall(b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
+            while True:
+                one.sendall(b"400\r\n" + b"x" * 1024 + b"\r\n")
+
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        talking = threading.Thread(target=talk, args=(server,))
+        talking.start()
+        yield server.getsockname()[1]
+        talking.join(60)
+        assert not talking.is_alive()
+
+
+def test_what_is_said_without_end_is_not_listened_to() -> None:
+    with endless() as port:
+        assert post(Secret(f"http://127.0.0.1:{port}/"), b"{}", {}).is_success
+
+
+@responses.activate
+def test_nobody_is_followed_elsewhere() -> None:
+    responses.post("https://a.example.com/", status=307, headers={"Location": "https://b.example.com/"})
+    assert post(Secret("https://a.example.com/"), b"{}", {}) == PostResult("a.example.com", 307)
+    assert len(responses.calls) == 1

@@ -1,0 +1,280 @@
+"""What of each fact must be the same on simulated and on real nodes: all but what differs from run to run."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import fields, is_dataclass
+from importlib import import_module
+from pathlib import Path
+from pkgutil import iter_modules
+from typing import Any
+
+import bot.cluster
+from bot.cluster.certs.ca import EMPTY_DIGEST, AuthorityDigest
+from bot.cluster.certs.facts import Certificates, CertificateTexts
+from bot.cluster.conf.diff import IMMUTABLE_KEYS
+from bot.cluster.conf.model import BASE_PORT, CorosyncConf
+from bot.cluster.corosync.cmap import LoadedTotem, RunningConfig
+from bot.cluster.corosync.conf_test import ConfTest
+from bot.cluster.corosync.log import CorosyncLog
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.corosync.service import CorosyncPackage, CorosyncUnit
+from bot.cluster.ha.package import HaPackage
+from bot.cluster.ha.status import Ha, Lrms
+from bot.cluster.health.pinned_host_keys import PinnedHostKeys
+from bot.cluster.host.addresses import Addresses
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.identity import Identity
+from bot.cluster.host.mounts import Mounts
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import Daemons, Services
+from bot.cluster.host.ssh_keys import HostKeys, LoginKeys, OwnKey
+from bot.cluster.host.udp_sockets import UdpSockets
+from bot.cluster.host.versions import Booted, CorosyncVersion, PveVersion
+from bot.cluster.links.state import LinkStats
+from bot.cluster.pve.key_lists import KeyLists
+from bot.cluster.pve.node_dirs import NodeFiles
+from bot.cluster.pve.node_metrics import NodeMetrics
+from bot.cluster.pve.resources import Resources
+from bot.cluster.pve.storages import Storages
+from bot.cluster.quorum.qdevice import QdeviceDaemon
+from bot.cluster.quorum.quorumtool import Quorum
+from bot.commands.gather import NodeReader
+from bot.core.action import CommandResult, Fact, NodeUnreachableError, ParseError, RemoteCommand
+
+ANSWERS = Path(__file__).parents[1] / "data/contract/answers.json"
+Plain = Any  # what JSON can hold
+SILENT, UNREADABLE = "no answer", "not understood"
+
+
+def find_facts() -> dict[str, type[Fact]]:
+    """Every fact that the bot can ask for, by name."""
+    found: dict[str, type[Fact]] = {}
+    for module in iter_modules(bot.cluster.__path__, "bot.cluster."):
+        loaded = import_module(module.name)
+        found |= {kind.__name__: kind for kind in vars(loaded).values() if _is_fact(kind, module.name)}
+    return found
+
+
+def load(path: Path) -> Plain:
+    return json.loads(path.read_text(encoding="utf-8"))
+
+
+def _is_fact(kind: object, module: str) -> bool:
+    return isinstance(kind, type) and kind.__module__ == module and hasattr(kind, "ARGV") and hasattr(kind, "parse")
+
+
+def collect_answers(nodes: NodeReader) -> dict[str, dict[str, Plain]]:
+    """By fact and node: the exit code, and what must agree of the answer."""
+    kinds = find_facts()
+    calls = [RemoteCommand(node, kind.ARGV) for kind in kinds.values() for node in nodes.names]
+    answers = iter(nodes.ask(calls))
+    return {name: {node: _normalize(kind, next(answers)) for node in nodes.names} for name, kind in kinds.items()}
+
+
+def _normalize(kind: type[Fact], answer: CommandResult | NodeUnreachableError) -> Plain:
+    if isinstance(answer, NodeUnreachableError):
+        return SILENT
+    try:
+        return {"exit": answer.exit, "says": NORMALIZERS.get(kind, to_plain)(kind.parse(answer))}
+    except ParseError:
+        return {"exit": answer.exit, "says": UNREADABLE}
+
+
+def to_plain(value: object) -> Plain:
+    """Dataclasses as objects, sets sorted, and every key a string."""
+    if is_dataclass(value):
+        return {field.name: to_plain(getattr(value, field.name)) for field in fields(value)}
+    if isinstance(value, Mapping):
+        return {str(key): to_plain(each) for key, each in value.items()}
+    if isinstance(value, Sequence) and not isinstance(value, str):
+        return [to_plain(each) for each in value]
+    return sorted(value) if isinstance(value, frozenset) else value
+
+
+def _answered(_fact: object) -> Plain:
+    return True
+
+
+def _quorum(fact: Quorum) -> Plain:
+    """A ring's number differs from run to run."""
+    return to_plain(fact.view) and {**to_plain(fact.view), "ring": ""}
+
+
+def _links(fact: LinkStats) -> Plain:
+    """Times and counts differ; whether there are any does not."""
+    if fact.links is None:
+        return None
+    return {
+        f"node {peer}, link {link}": {
+            "connected": stat.connected,
+            "enabled": stat.enabled,
+            "mtu": stat.mtu,
+            "measured": stat.samples > 0,
+            "went down": stat.down_count > 0,
+        }
+        for (peer, link), stat in fact.links.items()
+    }
+
+
+def _running(fact: RunningConfig) -> Plain:
+    return fact.totem and {key: fact.totem[key] for key in sorted(fact.totem) if key in EFFECTIVE}
+
+
+def _loaded(fact: LoadedTotem) -> Plain:
+    """The version, and what nodes must have in common to talk."""
+    return {"version": fact.version, **{key: fact.settings[key] for key in sorted(IMMUTABLE_KEYS & {*fact.settings})}}
+
+
+def _sockets(fact: UdpSockets) -> Plain:
+    """Those of corosync; a machine has others of its own."""
+    return sorted([*one] for one in fact.local if BASE_PORT <= one[1] < BASE_PORT + 8)
+
+
+EFFECTIVE = ("token", "consensus", "join", "max_messages", "token_retransmits_before_loss_const", "token_warning")
+
+
+def _certificates(fact: Certificates) -> Plain:
+    served = fact.served
+    named = {
+        file: [one.issuer, one.issuer == one.subject, sorted(one.names)] for file, one in sorted(fact.by_file.items())
+    }
+    return {"files": named, "served": served and served.file, "signed": fact.signed}
+
+
+def _texts(fact: CertificateTexts) -> Plain:
+    return sorted(fact.by_file)
+
+
+def _digest(fact: AuthorityDigest) -> Plain:
+    return fact.sha256 != EMPTY_DIGEST
+
+
+def _files(fact: NodeFiles) -> Plain:
+    return fact.written_us is not None
+
+
+def _conf(fact: CorosyncConf) -> Plain:
+    """Without the text, which the other facts of the same file hold."""
+    return {key: value for key, value in to_plain(fact).items() if key != "root"}
+
+
+def _identity(fact: Identity) -> Plain:
+    return {"host": fact.host, "conf": fact.conf and _conf(fact.conf), "number": fact.node_id}
+
+
+def _mounts(fact: Mounts) -> Plain:
+    """What a machine has of its own differs from machine to machine."""
+    return to_plain(fact.shared)
+
+
+def _addresses(fact: Addresses) -> Plain:
+    """Interfaces have other names, and those of the kernel have addresses of their own."""
+    own = [(str(one), each.mtu) for each in fact.interfaces for one in each.addresses]
+    return sorted([ip, mtu] for ip, mtu in own if not ip.startswith(("127.", "::1", "fe80")))
+
+
+def _keys(fact: LoginKeys) -> Plain:
+    return [fact.count > 0, fact.has_bot]
+
+
+def _lists(fact: KeyLists) -> Plain:
+    """Whose they are; the keys themselves differ from run to run."""
+    owners = {line.split()[-1] for line in fact.logins} - {fact.bot.split()[-1] if fact.bot else ""}
+    return {
+        "logins": sorted(owners),
+        "hosts": sorted(line.split()[0] for line in fact.hosts),
+        "has the bot": bool(fact.bot),
+    }
+
+
+def _resources(fact: Resources) -> Plain:
+    """Where each guest is, and whether it runs; names and sizes are each machine's own."""
+    guests = {str(id_): [one.kind, one.node, one.status] for id_, one in sorted(fact.guests.items())}
+    return {"guests": guests, "online": sorted(fact.nodes)}
+
+
+def _ha(fact: Ha) -> Plain:
+    """Everything but the times, which differ on every run."""
+    return {one.name: to_plain(getattr(fact, one.name)) for one in fields(fact) if one.compare}
+
+
+def _lrms(fact: Lrms) -> Plain:
+    return {node: [one.mode, one.state] for node, one in sorted(fact.by_node.items())}
+
+
+def _key_comments(fact: HostKeys | OwnKey) -> Plain:
+    """Of whom there is a key."""
+    keys = fact.keys if isinstance(fact, HostKeys) else [fact.key] if fact.key else []
+    return [key.comment for key in keys]
+
+
+def _storages(fact: Storages) -> Plain:
+    """Those that are for some nodes only; what else there is depends on the disks."""
+    return {id_: list(storage.nodes) for id_, storage in fact.by_id.items() if storage.nodes}
+
+
+def _daemon(fact: QdeviceDaemon) -> Plain:
+    return {key: getattr(fact, key) for key in ("running", "installed", "state", "host", "algorithm")}
+
+
+def _log(fact: CorosyncLog) -> Plain:
+    """The links that are down by its last word on them, and whether it logs at all."""
+    last = {(turn.peer_id, turn.link): turn.up for turn in fact.link_events}
+    return {"down": sorted([peer, link] for (peer, link), up in last.items() if not up), "logs": bool(fact.lines)}
+
+
+def _services(fact: Services) -> Plain:
+    """How a unit that runs ended before, and a stopped one, differs from run to run."""
+    return {name: service.active for name, service in sorted(fact.by_name.items())}
+
+
+def _unit(fact: CorosyncUnit) -> Plain:
+    return [fact.load, fact.active]
+
+
+def _conf_test(fact: ConfTest) -> Plain:
+    return not fact.why
+
+
+NORMALIZERS: Mapping[Any, Callable[[Any], Plain]] = {
+    Quorum: _quorum,
+    LinkStats: _links,
+    RunningConfig: _running,
+    LoadedTotem: _loaded,
+    UdpSockets: _sockets,
+    Certificates: _certificates,
+    CertificateTexts: _texts,
+    NodeFiles: _files,
+    AuthorityDigest: _digest,
+    CorosyncConf: _conf,
+    CorosyncLog: _log,
+    QdeviceDaemon: _daemon,
+    CorosyncUnit: _unit,
+    ConfTest: _conf_test,
+    Identity: _identity,
+    Mounts: _mounts,
+    LoginKeys: _keys,
+    KeyLists: _lists,
+    HostKeys: _key_comments,
+    OwnKey: _key_comments,
+    Storages: _storages,
+    Resources: _resources,
+    Ha: _ha,
+    Lrms: _lrms,
+    Addresses: _addresses,
+    CorosyncPackage: _answered,
+    HaPackage: _answered,
+    PveVersion: _answered,
+    CorosyncVersion: _answered,
+    Booted: _answered,
+    Clock: _answered,
+    Services: _services,
+    PmxcfsLog: _answered,
+    Daemons: lambda fact: {unit: fact.by_name[unit].active for unit in ("pvedaemon", "pveproxy", "pvestatd")},
+    NodeMetrics: lambda fact: bool(fact.updated_s),
+    RootDisk: _answered,
+    RootInodes: _answered,
+    PinnedHostKeys: lambda fact: len(fact.blobs),
+}

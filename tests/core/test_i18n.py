@@ -1,0 +1,110 @@
+"""Words in two languages, and names that are safe."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.core.i18n import Text, UserError, join_texts, literal, pluralize, verbatim
+from bot.core.names import ClusterName, NodeName, Secret, Topic, truncate
+
+
+def test_a_sentence_that_names_other_values_in_french_is_refused() -> None:
+    with pytest.raises(ValueError, match="same values"):
+        Text(en="{node} is off", fr="{noeud} est éteint")
+
+
+def test_a_text_within_a_text_is_in_the_same_language() -> None:
+    inner = Text(en="three", fr="trois")
+    assert Text(en="{n} votes", fr="{n} voix").format(n=inner).render("fr") == "trois voix"
+
+
+@pytest.mark.parametrize(
+    ("n", "en", "fr"), [(0, "0 errors", "0 erreur"), (1, "1 error", "1 erreur"), (2, "2 errors", "2 erreurs")]
+)
+def test_each_language_has_its_own_plural(n: int, en: str, fr: str) -> None:
+    said = pluralize(n, en=("error", "errors"), fr=("erreur", "erreurs"))
+    assert (said.render("en"), said.render("fr")) == (en, fr)
+
+
+@pytest.mark.parametrize(
+    ("n", "en", "fr"),
+    [
+        (0, "0 votes are left", "0 voix reste"),
+        (1, "1 vote is left", "1 voix reste"),
+        (2, "2 votes are left", "2 voix restent"),
+    ],
+)
+def test_a_word_in_a_sentence_goes_with_its_number(n: int, en: str, fr: str) -> None:
+    said = Text(en="{n} {n:vote is|votes are} left", fr="{n} voix {n:reste|restent}").format(n=n)
+    assert (said.render("en"), said.render("fr")) == (en, fr)
+
+
+@pytest.mark.parametrize(
+    ("value", "en", "fr"),
+    [(0.649, "0.6", "0,6"), (5.0, "5", "5"), (1234.56, "1,234.6", "1\u202f234,6"), (8006, "8006", "8006")],
+)
+def test_each_language_writes_numbers_in_its_own_way(value: float, en: str, fr: str) -> None:
+    """A whole one may be a port or the number of a guest: it stays as it is."""
+    said = Text(en="{value}", fr="{value}").format(value=value)
+    assert (said.render("en"), said.render("fr")) == (en, fr)
+
+
+def test_french_breaks_no_line_before_its_colon_nor_within_its_quotes() -> None:
+    """What may be a line to copy is shown as it is."""
+    said = Text(en="{a}: “{b}”? cd; ls", fr="{a} : « {b} » ? cd ; ls").format(a=literal("x", "a : b"), b="c : d")
+    assert said.render("fr") == "a : b\u00a0: «\u00a0c : d\u00a0»\u00a0? cd ; ls"
+
+
+def test_texts_in_a_row_keep_their_languages_and_their_values() -> None:
+    one = Text(en="{node} is off", fr="{node} est éteint").format(node="pve01")
+    row = join_texts([one, verbatim("{}")], " {} ")
+    assert (row.render("en"), row.render("fr")) == ("pve01 is off {} {}", "pve01 est éteint {} {}")
+    assert one in row.values.values()
+
+
+def test_a_byte_that_is_no_utf_8_is_shown_and_never_breaks_a_text() -> None:
+    said = verbatim(b"caf\xe9".decode(errors="surrogateescape")).render("en")
+    assert said == "caf\N{REPLACEMENT CHARACTER}"
+    assert said.encode()
+
+
+@pytest.mark.parametrize("name", ["pve01", "PVE-01", "a", "1", "a" * 63])
+def test_a_host_label_is_a_node_name(name: str) -> None:
+    assert NodeName(name) == name
+
+
+@pytest.mark.parametrize(
+    "name", ["", "-a", "a-", "a b", "a.b", "a;b", "$(id)", "../x", "a\n", "пве", "a" * 64, "--help", "a_b", "😀"]
+)
+def test_anything_else_is_not(name: str) -> None:
+    with pytest.raises(UserError):
+        NodeName(name)
+
+
+@given(st.text())
+def test_no_accepted_name_needs_quoting(name: str) -> None:
+    for kind in (NodeName, ClusterName, Topic):
+        try:
+            accepted = kind(name)
+        except UserError:
+            continue
+        assert accepted.replace("-", "").isalnum()
+        assert accepted.isascii()
+        assert not accepted.startswith("-")
+
+
+def test_a_cluster_name_has_fifteen_characters_at_most() -> None:
+    assert ClusterName("a" * 15)
+    with pytest.raises(UserError):
+        ClusterName("a" * 16)
+
+
+def test_what_is_repeated_back_is_short() -> None:
+    assert len(truncate("x" * 100_000)) == 60
+    assert truncate("pve01") == "pve01"
+
+
+def test_a_secret_is_told_only_when_it_is_asked_for() -> None:
+    token = Secret("xoxb-1234")
+    assert token.reveal() == "xoxb-1234"
+    assert {str(token), repr(token), f"{token}", f"{token!r}"} == {"***"}

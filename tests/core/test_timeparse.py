@@ -1,0 +1,153 @@
+"""Words for times, in both languages, in the zone of who says them; and what is no time gets the nearest."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from datetime import UTC, datetime
+from zoneinfo import ZoneInfo
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.core.i18n import UserError
+from bot.core.timeparse import MAX_TIME_US, Calendar, TimeRange, fold, format_iso_utc, local_time, parse_time_range
+from bot.core.units import SECOND_US
+
+PARIS = Calendar(datetime(2026, 11, 25, 14, 3, 11), ZoneInfo("Europe/Paris"))  # noqa: DTZ001 - a wall clock; a Wednesday
+DAY = "2026-11-25 14:03:11"
+
+
+def wall(us: int) -> str:
+    return f"{local_time(us, PARIS.zone):%Y-%m-%d %H:%M:%S}".removesuffix(" 00:00:00")
+
+
+def meant(words: str) -> tuple[str, str]:
+    found = parse_time_range(words, PARIS)
+    return wall(found.start_us), wall(found.end_us)
+
+
+@pytest.mark.parametrize(
+    ("words", "start", "end"),
+    [
+        ("today", "2026-11-25", "2026-11-26"),
+        ("aujourd’hui", "2026-11-25", "2026-11-26"),
+        ("Yesterday", "2026-11-24", "2026-11-25"),
+        ("hier", "2026-11-24", "2026-11-25"),
+        ("avant-hier", "2026-11-23", "2026-11-24"),
+        ("last week", "2026-11-16", "2026-11-23"),
+        ("la semaine dernière", "2026-11-16", "2026-11-23"),
+        ("cette semaine", "2026-11-23", "2026-11-30"),
+        ("le mois dernier", "2026-10-01", "2026-11-01"),
+        ("this month", "2026-11-01", "2026-12-01"),
+        ("l’an dernier", "2025-01-01", "2026-01-01"),
+        ("monday", "2026-11-23", "2026-11-24"),
+        ("mercredi", "2026-11-25", "2026-11-26"),
+        ("mercredi dernier", "2026-11-18", "2026-11-19"),
+        ("last wednesday", "2026-11-18", "2026-11-19"),
+        ("2026-11-03", "2026-11-03", "2026-11-04"),
+        ("3/11/2026", "2026-11-03", "2026-11-04"),
+        ("3.11.2026", "2026-11-03", "2026-11-04"),
+        ("26/11", "2025-11-26", "2025-11-27"),
+        ("1er août", "2026-08-01", "2026-08-02"),
+        ("3 november 2025", "2025-11-03", "2025-11-04"),
+        ("november 3, 2025", "2025-11-03", "2025-11-04"),
+    ],
+)
+def test_a_day_or_a_period_is_all_of_it(words: str, start: str, end: str) -> None:
+    assert meant(words) == (start, end)
+
+
+@pytest.mark.parametrize(
+    ("words", "at"),
+    [
+        ("now", DAY),
+        ("2h", "2026-11-25 12:03:11"),
+        ("2 hours ago", "2026-11-25 12:03:11"),
+        ("il y a 2 heures", "2026-11-25 12:03:11"),
+        ("les 2 dernières heures", "2026-11-25 12:03:11"),
+        ("the last 2 hours", "2026-11-25 12:03:11"),
+        ("une heure", "2026-11-25 13:03:11"),
+        ("90s", "2026-11-25 14:01:41"),
+        ("15 min", "2026-11-25 13:48:11"),
+        ("3j", "2026-11-22 14:03:11"),
+        ("1w", "2026-11-18 14:03:11"),
+        ("1 mois", "2026-10-25 14:03:11"),
+        ("14:00", "2026-11-25 14:00:00"),
+        ("14h30", "2026-11-25 14:30:00"),
+        ("hier à 14h30", "2026-11-24 14:30:00"),
+        ("yesterday at 9:05", "2026-11-24 09:05:00"),
+        ("lundi 9:00", "2026-11-23 09:00:00"),
+        ("2026-11-03T09:00", "2026-11-03 09:00:00"),
+        ("2026-11-03 09:00:12", "2026-11-03 09:00:12"),
+        ("2026-11-03T09:00:12Z", "2026-11-03 10:00:12"),
+        ("2026-11-03T09:00:12+03:00", "2026-11-03 07:00:12"),
+    ],
+)
+def test_a_moment_is_one_moment(words: str, at: str) -> None:
+    assert meant(words) == (at, at)
+
+
+def test_the_29th_of_february_a_month_after_january_is_its_last_day() -> None:
+    calendar = Calendar(datetime(2026, 3, 31, 12), ZoneInfo("UTC"))  # noqa: DTZ001 - a wall clock
+    assert wall_of(parse_time_range("1 month ago", calendar)) == "2026-02-28 12:00:00"
+
+
+def wall_of(found: TimeRange) -> str:
+    return f"{local_time(found.start_us, UTC):%Y-%m-%d %H:%M:%S}"
+
+
+@pytest.mark.parametrize(
+    ("words", "why"),
+    [
+        ("yesteday", "“yesteday” is no time that I know. Did you mean “yesterday”?"),
+        ("la semaine derniere fois", "Did you mean “la semaine derniere”?"),
+        ("zzz", "“zzz” is no time that I know. As in: yesterday, 2h"),
+        ("zzz 14:30", "“zzz” is no time that I know"),
+        ("2026-02-30", "“2026-02-30” is no day of the calendar"),
+        ("11/25/2026", "is no day of the calendar"),
+        ("29 february 2025", "is no day of the calendar"),
+        ("0000-01-01", "is no day of the calendar"),
+        ("25:61", "“25:61” is no time of the day"),
+        ("2026-11-03T09:00+99:00", "is no time of the day"),
+        ("9999999 years ago", "is before all calendars"),
+        ("999999999 days", "is before all calendars"),
+    ],
+)
+def test_what_is_no_time_is_refused_in_both_languages(words: str, why: str) -> None:
+    with pytest.raises(UserError) as refused:
+        parse_time_range(words, PARIS)
+    assert why in refused.value.text.render("en")
+    assert refused.value.text.render("fr") != refused.value.text.render("en")
+
+
+@pytest.mark.parametrize("zone", ["Pacific/Kiritimati", "UTC", "Pacific/Pago_Pago"])
+def test_the_first_and_the_last_day_of_the_calendar_are_days(zone: str) -> None:
+    there = Calendar(PARIS.now, ZoneInfo(zone))
+    assert parse_time_range("0001-01-01", there).start_us == 0
+    assert parse_time_range("9999-12-31", there) == TimeRange(MAX_TIME_US, MAX_TIME_US)
+    assert parse_time_range("9999-12-31T23:59:59", there).start_us > parse_time_range("now", there).start_us
+
+
+@given(st.text(max_size=60))
+def test_whatever_is_typed_is_a_time_or_refused(words: str) -> None:
+    with suppress(UserError):
+        found = parse_time_range(words, PARIS)
+        assert 0 <= found.start_us <= found.end_us <= MAX_TIME_US
+
+
+@given(st.integers(0, 253_402_300_799))
+def test_what_is_written_for_the_next_page_is_read_as_the_same_moment(at_s: int) -> None:
+    assert parse_time_range(format_iso_utc(at_s * 1_000_000), PARIS).start_us == at_s * 1_000_000
+
+
+def test_folding_takes_accents_capitals_and_blanks_away() -> None:
+    assert fold("  La semaine   DERNIÈRE ") == "la semaine derniere"
+    assert fold("nœud d’Éva") == "noeud d'eva"
+
+
+@pytest.mark.parametrize("now", [datetime(2026, 3, 29, 1, 30, tzinfo=UTC), datetime(2026, 10, 25, 1, 30, tzinfo=UTC)])
+def test_an_hour_ago_is_an_hour_ago_also_in_the_night_in_which_the_clock_changes(now: datetime) -> None:
+    """In Paris it is 03:30 an hour after 01:30, and 02:30 for the second time."""
+    now_us = int(now.timestamp()) * SECOND_US
+    assert parse_time_range("1h", Calendar.at(now_us, PARIS.zone)).start_us == now_us - 3600 * SECOND_US

@@ -1,0 +1,45 @@
+"""Pictures on the demo: of a cluster for who asks, and of its votes in the thread of a change that touches them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Any
+
+import pytest
+
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import Card, messages, submit_request, until
+
+pytestmark = pytest.mark.integration
+
+
+@pytest.fixture(scope="module")
+def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
+    with running_demo(tmp_path_factory.mktemp("demo")) as running:
+        yield running
+
+
+def picture(demo: Demo, name: str, thread: str | None = None) -> dict[str, Any]:
+    """As soon as it was shared."""
+
+    def shared() -> dict[str, Any] | None:
+        files = [file for one in messages(demo) if one.get("thread_ts") == thread for file in one.get("files", [])]
+        return next((file for file in files if file["name"] == name), None)
+
+    return until(shared, lambda: str(messages(demo)[-3:]))
+
+
+def test_status_is_answered_at_once_and_its_picture_follows(demo: Demo) -> None:
+    told = demo.types("status --picture")
+    assert "has quorum" in told
+    assert "The picture comes to you in a direct message" in told
+    alt = picture(demo, "cluster.png")["alt_txt"]
+    assert "pve01: online, link 0 up, link 1 up" in alt
+    assert "pve04: offline" in alt
+
+
+def test_the_thread_of_a_removal_shows_the_votes_before_and_after(demo: Demo) -> None:
+    card: Card = submit_request(demo, "remove pve04")
+    alt = picture(demo, "votes.png", card.ts)["alt_txt"]
+    assert "Now: 4 of 5 votes, survives 1 failure" in alt
+    assert "After: " in alt

@@ -1,0 +1,56 @@
+"""The watch as people see it: a node loses power, and one message says so until it is back."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from urllib.request import urlopen
+
+import pytest
+
+from tests.demo.demo_process import Demo, running_demo
+from tests.demo.request_cards import OPS, blocks_text, messages
+
+pytestmark = pytest.mark.integration
+
+WITHIN_S = 60
+
+
+@pytest.fixture(scope="module")
+def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
+    folder = tmp_path_factory.mktemp("watched")
+    (folder / "policy.toml").write_text("[clusters.pve-prod.watch]\nevery_s = 1\n")
+    with running_demo(folder) as running:
+        yield running
+
+
+def told(demo: Demo) -> list[str]:
+    return [blocks_text(one["blocks"]) for one in messages(demo) if one["channel"] == OPS]
+
+
+def becomes(demo: Demo, number: int, words: str) -> str:
+    """The message of that number, as soon as it says so."""
+    end = time.monotonic() + WITHIN_S
+    while len(told(demo)) <= number or words not in told(demo)[number]:
+        assert time.monotonic() < end, told(demo)
+        time.sleep(0.2)
+    return told(demo)[number]
+
+
+def test_a_node_that_loses_power_has_one_message_that_is_closed(demo: Demo) -> None:
+    assert "pve04 is offline" in becomes(demo, 0, "pve04")
+    demo.sim("node", node="pve03", power="off")
+    assert "One more failure ends the quorum" in becomes(demo, 1, "pve03 is offline")
+    demo.sim("node", node="pve03", power="on")
+    assert "It survives 1 more failure" in becomes(demo, 1, "well again after")
+    assert len(told(demo)) == 2
+
+
+def test_monitoring_knows_when_it_last_looked(demo: Demo) -> None:
+    with urlopen(f"http://127.0.0.1:{demo.about['ports']['http']}/metrics") as answer:
+        assert 'pve_cluster_bot_watch_age_seconds{cluster="pve-prod"}' in answer.read().decode()
+
+
+def test_each_incident_is_in_the_ledger(demo: Demo) -> None:
+    events = demo.ask("audit", "list", "--json", "what:incident.began")["events"]
+    assert ["off pve04" in str(one["detail"]["about"]) for one in events] == [True, False]

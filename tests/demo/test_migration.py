@@ -1,0 +1,49 @@
+"""Guests of simulated nodes move as real ones do: by their own commands, and by HA."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.actions.evacuate.scripts import ha_migrate
+from bot.demo.cluster.changes import resolve_program
+from bot.demo.cluster.model.state import ClusterState, Power
+from bot.demo.cluster.output.files import guests
+from bot.demo.cluster.program import ProgramExitError
+
+NOON_S = 1_800_014_400.0
+
+
+def done(now: ClusterState, *argv: str) -> tuple[str, ClusterState]:
+    """On the first node: what it printed, and what is then."""
+    said = ""
+    for stage in resolve_program(argv).stages:
+        printed, now = stage.effect(now, "pve01", NOON_S)
+        said += printed.stdout
+    return said, now
+
+
+def homes(now: ClusterState) -> dict[int, str]:
+    return {id_: node for id_, node, _, _ in guests(now, "pve02")}
+
+
+@pytest.mark.parametrize(
+    ("argv", "id_", "told"),
+    [
+        (("qm", "migrate", "100", "pve02", "--online"), 100, "migration finished successfully"),
+        (("pct", "migrate", "102", "pve02", "--restart"), 102, "migration finished successfully"),
+        (ha_migrate("vm:100", "pve02", 60), 100, "vm:100 is on pve02"),
+    ],
+)
+def test_a_guest_is_where_it_was_sent_for_every_node(argv: tuple[str, ...], id_: int, told: str) -> None:
+    said, now = done(ClusterState(), *argv)
+    assert told in said
+    assert homes(now) == homes(ClusterState()) | {id_: "pve02"}
+
+
+def test_a_guest_that_is_not_there_or_a_target_that_is_off_is_an_error() -> None:
+    with pytest.raises(ProgramExitError) as gone:
+        done(ClusterState(), "qm", "migrate", "200", "pve02")
+    assert "nodes/pve01/qemu-server/200.conf' does not exist" in gone.value.said.stderr
+    with pytest.raises(ProgramExitError) as off:
+        done(ClusterState().with_power("pve02", Power.OFF), "qm", "migrate", "100", "pve02")
+    assert (off.value.said.exit, "migration aborted" in off.value.said.stderr) == (255, True)

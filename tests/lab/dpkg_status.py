@@ -1,0 +1,36 @@
+"""What dpkg and apt know of a node: with all that this machine has installed, each question would take them twice as long."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from pathlib import Path
+
+STATUS = "var/lib/dpkg/status"
+NEEDED = ("apt", "bash", "corosync", "corosync-qdevice", "corosync-qnetd")
+
+
+def build_status(others: Mapping[str, str]) -> str:
+    """The file that dpkg keeps: of this machine's packages `NEEDED` and what they depend on, and *others* in their versions."""
+    texts = (Path("/") / STATUS).read_text().strip().split("\n\n")
+    packages = {name: text for text in reversed(texts) for (name,) in _package_names(text, "Package")}
+    provided = {other: name for name, text in packages.items() for (other,) in _package_names(text, "Provides")}
+    called = {**provided, **{name: name for name in packages}}
+    kept, wanted = dict[str, str](), [*NEEDED]
+    while wanted:
+        name = called[wanted.pop()]
+        if name not in kept:
+            kept[name] = packages[name]
+            depends = [*_package_names(packages[name], "Pre-Depends"), *_package_names(packages[name], "Depends")]
+            wanted += [next(one for one in either if one in called) for either in depends]
+    return "\n\n".join([*kept.values(), *(_package(*one) for one in others.items())]) + "\n"
+
+
+def _package_names(text: str, field: str) -> list[list[str]]:
+    """The names in a field, those between which there is a choice together (deb-control(5))."""
+    found = re.search(rf"^{field}: (.*)", text, re.MULTILINE)
+    return [re.findall(r"(?:^|\|)\s*([^\s:|(]+)", each) for each in found[1].split(",")] if found else []
+
+
+def _package(name: str, version: str) -> str:
+    return f"Package: {name}\nStatus: install ok installed\nArchitecture: all\nVersion: {version}"

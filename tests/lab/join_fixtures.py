@@ -1,0 +1,99 @@
+"""A lab of two members and an empty node beside them, and the bot that joins it: for the tests of `join`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.actions.reset.scripts import separation_argv
+from bot.approvals.request import Request, State
+from bot.config.loader import load
+from bot.core.action import Report, Step
+from bot.core.names import NodeName
+from tests.connectors.ssh.sshd import until
+from tests.lab import removal
+from tests.lab.change_driver import ChangeDriver, assert_state, open_driver
+from tests.lab.conftest import config_file
+from tests.lab.join_cases import NEW
+from tests.lab.lab import Lab
+from tests.lab.network import connector
+
+
+@dataclass(frozen=True)
+class JoinLab:
+    """*folder*: of the bot's configuration."""
+
+    lab: Lab
+    bot: ChangeDriver
+    folder: Path
+
+    @property
+    def told(self) -> Report:
+        """The last report of a run."""
+        return self.bot.reports[-1]
+
+    def approved(self, line: str) -> Request:
+        request = self.bot.file(line)
+        self.bot.approve(request)
+        return request
+
+
+@pytest.fixture(scope="module")
+def parts(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[JoinLab]:
+    folder = tmp_path_factory.mktemp("bot")
+    with open_driver(load(config_file(booted, folder)), connector(booted)) as bot:
+        yield JoinLab(booted, bot, folder)
+
+
+@pytest.fixture
+def joining(parts: JoinLab) -> JoinLab:
+    """Each test finds pve03 alone, as after `reset` and `delnode`."""
+    separate_new_node(parts.lab)
+    return parts
+
+
+def with_step_timeout(bot: ChangeDriver, within_s: int) -> ChangeDriver:
+    """The same one, but that no step of its `join` has longer: what is waited for does not come."""
+    action = bot.workflow.actions["join"]
+    (verb,) = action.verbs
+    assert verb.change is not None
+    plan = verb.change.plan
+
+    def hurried(args: Any, facts: Any) -> tuple[Step, ...]:
+        return tuple(replace(step, timeout_s=min(step.timeout_s, within_s)) for step in plan(args, facts))
+
+    verbs = (replace(verb, change=replace(verb.change, plan=hurried)),)
+    actions = {**bot.workflow.actions, action.name: replace(action, verbs=verbs)}
+    return replace(bot, workflow=replace(bot.workflow, actions=actions))
+
+
+def remove_and_join_again(lab: Lab, bot: ChangeDriver, node: str, line: str) -> None:
+    """As it is told of a node that is listed and is none: off, out of the list, on again, and *line* as before."""
+    lab.kill(node)
+    removal.unplug(lab, node)
+    assert_state(bot.change(f"remove {node}"), State.SUCCEEDED)
+    removal.plug_in(lab, node)
+    lab.start(node)
+    until(
+        lambda: not bot.ask(f"{line} --dry-run").blocked, within_s=60
+    )  # the bot does not knock at once where nobody was
+    assert_state(bot.change(line), State.SUCCEEDED)
+
+
+def separate_new_node(lab: Lab) -> None:
+    lab.heal()
+    lab.start(*(node for node in lab.members if not lab.is_up(node)))
+    if lab.exec(NEW, "test", "-e", "/etc/corosync/corosync.conf").returncode == 0:
+        lab.exec(NEW, "mkdir", "-p", "/var/lib/pve-cluster-bot", check=True)
+        lab.exec(NEW, *separation_argv(NodeName(NEW)), check=True)
+    listed = lab.exec("pve01", "grep", "-q", f"name: {NEW}", "/etc/pve/corosync.conf").returncode == 0
+    if listed:
+        lab.wait_members(2, ["pve01", "pve02"])
+        lab.wait_for("pve01", command="test -w /etc/pve/priv")
+        lab.exec("pve01", "pvecm", "delnode", NEW, check=True)
+    lab.wait_members(2, ["pve01", "pve02"])
+    lab.wait_for("pve01", "pve02", command="test -w /etc/pve/priv")

@@ -1,0 +1,36 @@
+"""Something happens in the midst of a step, as soon as a node says that it has come so far."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+
+from bot.approvals.request import Request, StepRun
+from bot.services.execution.step_monitor import StepMonitor
+from tests.lab.change_driver import ChangeDriver
+from tests.lab.lab import Lab
+
+
+@dataclass(frozen=True)
+class _MidStepMonitor:
+    """A follower that waits for *command* to succeed on *node* before it follows a step."""
+
+    follower: StepMonitor
+    lab: Lab
+    node: str
+    command: str
+    happens: Callable[[Request], object]
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self.follower, name)
+
+    def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
+        self.lab.wait_for(self.node, command=self.command)
+        self.happens(request)
+        return self.follower.follow(request, number, heard)
+
+
+def with_mid_step_hook(
+    bot: ChangeDriver, lab: Lab, node: str, command: str, happens: Callable[[Request], object]
+) -> ChangeDriver:
+    return replace(bot, follower=_MidStepMonitor(bot.follower, lab, node, command, happens))  # type: ignore[arg-type]  # a Follower but for the moment

@@ -1,0 +1,93 @@
+"""A lab of three whose third node is off, and the bots that are asked about it: for the tests of `remove`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import pytest
+
+from bot.approvals.request import Request
+from bot.config.loader import load
+from bot.core.action import Report
+from bot.core.names import ClusterName
+from tests.actions.expected.helpers import RecordedApi, api_status
+from tests.lab import removal
+from tests.lab.change_driver import ChangeDriver, open_driver
+from tests.lab.conftest import config_file
+from tests.lab.lab import Lab
+from tests.lab.network import connector
+from tests.lab.removal import EXECUTOR, FOLDER, MEMBERS, NODE, run
+
+
+@dataclass(frozen=True)
+class RemovalLab:
+    """*ignorant*: a bot that was never told of the third node. *with_api*: one to which its API answers."""
+
+    lab: Lab
+    bot: ChangeDriver
+    ignorant: ChangeDriver
+    with_api: ChangeDriver
+
+    @property
+    def told(self) -> Report:
+        """The last report of a run."""
+        return self.bot.reports[-1]
+
+    def approved(self, line: str) -> Request:
+        request = self.bot.file(line)
+        self.bot.approve(request)
+        return request
+
+
+@pytest.fixture(scope="module")
+def off(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[RemovalLab]:
+    path = config_file(booted, tmp_path_factory.mktemp("bot"))
+    with (
+        open_driver(load(path), connector(booted)) as usual,
+        open_driver(load(_without_the_node(path)), connector(booted)) as ignorant,
+    ):
+        removal.power_off(booted)
+        yield RemovalLab(booted, usual, ignorant, _with_an_api(usual))
+
+
+@pytest.fixture
+def dead(off: RemovalLab) -> RemovalLab:
+    """The third node is off, and listed; nothing is on it."""
+    if not removal.is_listed(off.lab):
+        removal.list_again(off.lab)
+    removal.remove_leftovers(off.lab)
+    run(off.lab, EXECUTOR, f"mkdir -p {FOLDER}/qemu-server")
+    return _ready(off)
+
+
+@pytest.fixture
+def gone(off: RemovalLab) -> RemovalLab:
+    """The third node is off, and removed; everything that a node can leave is there."""
+    if removal.is_listed(off.lab):
+        removal.remove_by_hand(off.lab)
+    removal.create_leftovers(off.lab)
+    return _ready(off)
+
+
+def _ready(off: RemovalLab) -> RemovalLab:
+    """Connections stand, as they do in a bot that runs; nobody lists a guest of the third node any more."""
+    off.lab.wait_for(*MEMBERS, command=f"! grep -q {NODE} /etc/pve/.vmlist")
+    removal.wait_settled(off.lab)
+    off.bot.ask("status")
+    return off
+
+
+def _without_the_node(path: Path) -> Path:
+    text = path.read_text()
+    at = text.index(f'{{ name = "{NODE}"')
+    other = path.with_name("without.toml")
+    other.write_text(text[:at].rstrip(", ") + "]\n")
+    return other
+
+
+def _with_an_api(bot: ChangeDriver) -> ChangeDriver:
+    name = ClusterName("lab")
+    cluster = replace(bot.workflow.clusters[name], api=RecordedApi({NODE: api_status(quorate=False, node=NODE)}))
+    return replace(bot, workflow=replace(bot.workflow, clusters={name: cluster}))

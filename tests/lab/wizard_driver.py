@@ -1,0 +1,39 @@
+"""A cluster of empty hosts, made by the wizard alone: alice answers its pages, bob approves."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from typing import Any
+
+from tests.demo.demo_process import Site
+from tests.demo.request_cards import Card, cards, until
+from tests.demo.test_wizard import ASK, HOSTS, NETWORKS, page, sends
+from tests.lab.create_cases import run
+from tests.lab.lab import Lab
+
+
+@dataclass(frozen=True)
+class CountingSite(Site):
+    """*acts*: what people typed, pressed or sent there."""
+
+    acts: list[str] = field(default_factory=list)
+
+    def sim(self, act: str, **body: Any) -> dict[str, Any]:
+        self.acts.extend([act] if body else [])
+        return super().sim(act, **body)
+
+
+def prepare_hosts(lab: Lab) -> None:
+    """With a certificate, as every host has one from its installation on."""
+    for host in lab.members:
+        run(lab, host, "pvecm updatecerts --silent")
+
+
+def run_wizard(site: CountingSite) -> None:
+    site.types("wizard")
+    for callback in (HOSTS, NETWORKS, ASK):
+        assert sends(site, page(site, callback)) == {}
+    card = Card(site, until(lambda: cards(site) or None)[-1]["ts"])
+    assert card.send(card.open_form("U0BOB"), "U0BOB", "", "")["errors"] == {}
+    card.becomes("done", within_s=300)
+    until(lambda: "3 of 3 votes" in site.types("status") or None)

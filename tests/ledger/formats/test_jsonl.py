@@ -1,0 +1,21 @@
+"""A line of JSON from which the hash can be computed again."""
+
+from __future__ import annotations
+
+import json
+
+from hypothesis import given
+
+from bot.core.events import chain_hash
+from bot.ledger.formats import Record
+from bot.ledger.formats.jsonl import format_jsonl
+from tests.ledger.formats.builders import RECORDS
+
+
+@given(RECORDS)
+def test_it_is_one_line_that_can_be_verified(one: Record) -> None:
+    line = format_jsonl(one)
+    assert line.isascii()
+    assert line.isprintable()
+    told = json.loads(line)
+    assert chain_hash(told["prev_hash"], told["body"]) == told["hash"] == one.hash

@@ -1,0 +1,66 @@
+"""OCSF, held to the schema that its makers publish."""
+
+from __future__ import annotations
+
+import json
+from functools import cache
+from typing import Any
+
+import pytest
+from hypothesis import given
+from jsonschema import Draft202012Validator
+from ocsf_json_schema import OcsfJsonSchemaEmbedded, get_ocsf_schema
+
+from bot.core.events import EventType
+from bot.ledger.formats import Record
+from bot.ledger.formats.ocsf import SCHEMA, format_ocsf
+from tests.ledger.formats.builders import AT_US, RECORDS, record
+
+
+@cache
+def validator() -> Draft202012Validator:
+    return Draft202012Validator(OcsfJsonSchemaEmbedded(get_ocsf_schema(SCHEMA)).get_class_schema("api_activity"))
+
+
+def told(one: Record) -> dict[str, Any]:
+    event: dict[str, Any] = json.loads(format_ocsf(one))
+    return event
+
+
+def test_the_schema_finds_what_is_wrong() -> None:
+    event = told(record()) | {"severity_id": 12}
+    del event["api"]
+    assert len([*validator().iter_errors(event)]) == 2
+
+
+@pytest.mark.parametrize("kind", EventType)
+def test_each_kind_is_an_event_of_the_class(kind: EventType) -> None:
+    assert [*validator().iter_errors(told(record(kind=kind)))] == []
+
+
+@given(RECORDS)
+def test_so_is_whatever_the_ledger_holds(one: Record) -> None:
+    assert [*validator().iter_errors(told(one))] == []
+
+
+def test_who_did_what_where_and_how_it_ended() -> None:
+    event = told(record(kind="run.failed", actor="os/alice", action="reset"))
+    assert (event["actor"]["user"]["uid"], event["src_endpoint"]) == ("os/alice", {"svc_name": "shell"})
+    assert (event["api"]["operation"], event["api"]["request"]["uid"]) == ("reset", "g75kv39nah")
+    assert (event["resources"], event["time"]) == ([{"name": "prod", "type": "cluster"}], AT_US // 1000)
+    assert (event["status_id"], event["severity_id"], event["type_uid"]) == (2, 3, 600303)
+
+
+def test_what_could_not_be_told_is_no_failure() -> None:
+    assert told(record(kind="run.indeterminate"))["status_id"] == 0
+
+
+def test_the_row_can_be_verified_from_it() -> None:
+    one = record(detail={"line": "é\n🎉"})
+    assert told(one)["unmapped"] == {"seq": 7, "prev_hash": one.prev_hash, "hash": one.hash, "body": one.text}
+
+
+def test_a_body_that_is_no_event_goes_out_all_the_same() -> None:
+    event = told(Record(3, "[", "0" * 64, "f" * 64))
+    assert event["unmapped"]["body"] == "["
+    assert event["status_id"] == 0

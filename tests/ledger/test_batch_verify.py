@@ -1,0 +1,80 @@
+"""Many rows at once are taken for sound only if each by itself is."""
+
+from __future__ import annotations
+
+from itertools import pairwise, product
+from typing import Any
+
+import pytest
+
+from bot.core.events import GENESIS, canonical, chain_hash
+from bot.ledger.batch_verify import VerifiedBatch, verify_batch
+from bot.store.ledger.chain import LedgerRow, check_row
+
+FIRST, MANY = 7, 5
+COLUMNS = ("seq", "event_id", "at_us", "kind", "actor", "cluster", "action", "request_id", "outcome")
+ODD = (None, "", "x", "7", b"7", 0, 8, 7.5, True, "0" * 64, "é" * 64, '{"seq":8}', "\ud800")
+
+
+def rows() -> list[tuple[Any, ...]]:
+    made: list[tuple[Any, ...]] = []
+    for seq in range(FIRST, FIRST + MANY):
+        values = (
+            seq,
+            f"e{seq}",
+            seq // 2,
+            "vote.recorded" if seq % 2 else "bot.started",
+            "T/U",
+            None,
+            "é",
+            None,
+            "good",
+        )
+        body = canonical({"v": 1, **dict(zip(COLUMNS, values, strict=True)), "detail": {"seq": 0, "said": ["\n"]}})
+        previous = made[-1][-1] if made else GENESIS
+        made.append((*values, body, previous, chain_hash(previous, body)))
+    return made
+
+
+def with_last(said: str) -> list[tuple[Any, ...]]:
+    """Of the rows the last one says this too, and is hashed so."""
+    *before, last = rows()
+    body = last[9].replace('"said":[', f'"said":[{said},')
+    return [*before, (*last[:9], body, last[10], chain_hash(last[10], body))]
+
+
+def is_each_sound(given: list[tuple[Any, ...]], seq: int) -> bool:
+    before = (*[None] * 2, given[0][2], *[None] * 8, given[0][10])
+    return not any(
+        check_row(LedgerRow(*row), seq + place, last[11], last[2])
+        for place, (last, row) in enumerate(pairwise([before, *given]))
+    )
+
+
+def test_sound_rows_are_told_by_their_hashes() -> None:
+    given = rows()
+    assert verify_batch(given, FIRST, {"vote.recorded"}) == VerifiedBatch(
+        GENESIS, 3, 5, [bytes.fromhex(row[11]) for row in given], given[::2]
+    )
+
+
+@pytest.mark.parametrize("column", range(12))
+def test_what_is_altered_is_no_stretch(column: int) -> None:
+    for place, odd in product(range(MANY), ODD):
+        given = rows()
+        given[place] = (*given[place][:column], odd, *given[place][column + 1 :])
+        if verify_batch(given, FIRST, ()):
+            assert given == rows() or is_each_sound(given, FIRST), (place, odd)
+
+
+def test_what_only_another_reader_of_json_understands_is_no_stretch() -> None:
+    """Who asks for the event later could not read it."""
+    assert verify_batch(with_last("1"), FIRST, ())
+    for said in ("1" * 5_000, "[" * 1_100 + "]" * 1_100, "NaN"):
+        assert verify_batch(with_last(said), FIRST, ()) is None
+
+
+def test_what_is_missing_doubled_or_out_of_order_is_no_stretch() -> None:
+    given = rows()
+    for wrong in ([], given[1:], given[:2] + given[3:], [*given, given[-1]], given[::-1]):
+        assert verify_batch(wrong, FIRST, ()) is None

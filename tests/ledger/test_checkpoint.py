@@ -1,0 +1,81 @@
+"""What a checkpoint says is what was signed, and nobody else's signature counts."""
+
+from __future__ import annotations
+
+import json
+from base64 import b64encode
+from dataclasses import replace
+
+import pytest
+
+from bot.core.i18n import UserError
+from bot.core.names import Secret
+from bot.ledger.checkpoint import Checkpoint, Keyring, Signer, parse_checkpoint, parse_public_key
+
+SIGNER = Signer.of(Secret(b64encode(bytes(range(32))).decode()))
+OTHER = Signer.of(Secret("ab" * 32))
+ONE = Checkpoint("d", 3, 7, "a" * 64, "b" * 64, 1_000, SIGNER.key_id)
+KEYS = Keyring.of([SIGNER.public])
+
+
+def test_what_is_signed_is_known_again_from_its_line() -> None:
+    signed = SIGNER.sign(ONE)
+    assert parse_checkpoint(signed.line) == signed
+    assert KEYS.checkpoint_error(signed) is None
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [
+        {"deployment": "e"},
+        {"number": 4},
+        {"size": 8},
+        {"root": "c" * 64},
+        {"head_hash": "c" * 64},
+        {"at_us": 1_001},
+    ],
+)
+def test_every_field_is_under_the_signature(changed: dict[str, object]) -> None:
+    signed = SIGNER.sign(ONE)
+    forged = replace(signed, checkpoint=replace(ONE, **changed))  # type: ignore[arg-type]  # by name
+    assert KEYS.checkpoint_error(forged) == "signature is wrong"
+
+
+def test_another_key_does_not_count_whatever_it_calls_itself() -> None:
+    assert KEYS.checkpoint_error(OTHER.sign(replace(ONE, key_id=OTHER.key_id))) == "signed by an unknown key"
+    assert KEYS.checkpoint_error(OTHER.sign(ONE)) == "signature is wrong"
+    assert KEYS.checkpoint_error(replace(SIGNER.sign(ONE), signature="no hex")) == "signature is wrong"
+
+
+def test_after_a_rotation_both_keys_count() -> None:
+    both = Keyring.of([SIGNER.public, OTHER.public])
+    assert both.checkpoint_error(SIGNER.sign(ONE)) is None
+    assert both.checkpoint_error(OTHER.sign(replace(ONE, key_id=OTHER.key_id))) is None
+
+
+@pytest.mark.parametrize("words", ["", "-----BEGIN PRIVATE KEY-----", "ab" * 31, "AAAA", "é" * 64])
+def test_what_is_no_key_is_refused_with_how_to_make_one(words: str) -> None:
+    with pytest.raises(UserError, match="openssl rand -base64 32"):
+        Signer.of(Secret(words))
+    with pytest.raises(UserError, match="no public key"):
+        parse_public_key(words)
+
+
+def test_no_repr_shows_the_key() -> None:
+    assert "00010203" not in repr(SIGNER)
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [{"v": 2}, {"number": "3"}, {"number": True}, {"size": 1.5}, {"root": None}, {"more": 1}, {"signature": 7}],
+)
+def test_what_is_no_checkpoint_is_not_read(changed: dict[str, object]) -> None:
+    told = json.loads(SIGNER.sign(ONE).line)
+    with pytest.raises(ValueError, match="checkpoint"):
+        parse_checkpoint(json.dumps({**told, **changed}))
+
+
+@pytest.mark.parametrize("line", ["", "{", "[]", "null", "{}", '{"v":1}'])
+def test_what_is_no_line_is_not_read(line: str) -> None:
+    with pytest.raises(ValueError, match=r"\w"):
+        parse_checkpoint(line)

@@ -1,0 +1,73 @@
+"""What the configuration says, and which events tell of what changed in it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+from bot.app.factories import base
+from bot.core.events import EventType, canonical
+from bot.ledger.config_events import change_events, flatten, reassigned_clusters
+
+NOW = flatten(
+    {
+        "slack": {"language": "en", "bot_token": "env:BOT"},
+        "database": {"url": "postgresql://me@host/name"},
+        "people": {"alice": {"accounts": ["T1/U1"], "logins": ["alice"]}},
+        "policy": [{"risks": ["read"], "groups": ["ops"]}],
+        "clusters": {"prod": {"nodes": [{"name": "pve01"}], "api": None}},
+        "audit": {"every_min": 15, "reading": {"everybody": "clusters"}},
+    }
+)
+
+
+def told(before: dict[str, str] | None, now: dict[str, str]) -> list[tuple[str, Any]]:
+    events = [*change_events(before, now, "bot")]
+    for event in events:
+        canonical(event.detail)
+    return [(event.kind, event.detail.get("changed")) for event in events]
+
+
+def test_the_same_configuration_leaves_no_event() -> None:
+    assert told(NOW, dict(NOW)) == []
+
+
+def test_the_first_one_is_told_whole_and_each_person_is_linked() -> None:
+    kinds = [kind for kind, _ in told(None, NOW)]
+    assert kinds == [EventType.CONFIG_CHANGED, EventType.POLICY_CHANGED, EventType.PERSON_LINKED]
+
+
+def test_a_key_that_changed_is_told_before_and_now() -> None:
+    now = {**NOW, "slack.language": "fr"}
+    assert told(NOW, now) == [(EventType.CONFIG_CHANGED, {"slack.language": {"before": "en", "now": "fr"}})]
+
+
+def test_what_people_need_and_may_is_an_event_of_its_own() -> None:
+    for key in ("policy", "groups.ops.people", "break_glass.group", "audit.reading.everybody"):
+        config, policy = told(NOW, {**NOW, key: "other"})
+        assert config == (EventType.CONFIG_CHANGED, {})
+        assert policy == (EventType.POLICY_CHANGED, {key: {"before": NOW.get(key), "now": "other"}})
+    assert [kind for kind, _ in told(NOW, {**NOW, "audit.every_min": "5"})] == [EventType.CONFIG_CHANGED]
+
+
+def test_who_has_another_account_or_none_any_more_is_told_by_name() -> None:
+    more = {**NOW, "people.alice.accounts": "[T1/U1, T1/U9]", "people.bob.logins": "[bob]"}
+    linked = [event for event in change_events(NOW, more, "bot") if event.kind == EventType.PERSON_LINKED]
+    assert [(event.detail["person"], event.outcome) for event in linked] == [("alice", "linked"), ("bob", "linked")]
+    gone = [event for event in change_events(more, NOW, "bot") if event.kind == EventType.PERSON_LINKED]
+    assert [(event.detail["person"], event.outcome) for event in gone] == [("alice", "linked"), ("bob", "unlinked")]
+
+
+def test_where_the_database_is_stays_out_of_it() -> None:
+    assert "database.url" not in NOW
+
+
+def test_all_of_a_real_configuration_is_stated_without_a_secret() -> None:
+    example = Path(__file__).parents[2] / "config.example.toml"
+    found = base.config_snapshot(base.load_config(example))
+    assert found == base.config_snapshot(base.load_config(example))
+    assert found["slack.bot_token"].startswith(("env:", "file:", "credential:"))
+    assert "pve01" in found["clusters.pve-prod.nodes"]
+    assert found["people.alice.logins"] == "[alice]"
+    renamed = {key.replace("pve-prod", "prod"): value for key, value in found.items()}
+    assert (reassigned_clusters(found, renamed), reassigned_clusters(found, found)) == ({"pve-prod": "prod"}, {})

@@ -1,0 +1,132 @@
+"""Who can write to the database and cannot read the key of [audit] can neither ask for a change nor approve one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from bot.app.factories.signing import MAC_CONTEXT
+from bot.approvals.messages import InboundCommand
+from bot.approvals.request import State
+from bot.core.events import Event, EventType
+from bot.core.identity import Account
+from bot.core.names import Secret
+from bot.ledger.checkpoint import Signer
+from bot.ledger.mac import NO_MAC, RowMac
+from bot.services.clock import now_us
+from bot.store import SqlInbox, SqlLedger, open_engine
+from tests.app.dispatch.nodes import NodeBehavior
+from tests.cli.server import local_environment, serving
+from tests.cli.shell import Shell
+from tests.connectors.ssh.sshd import until
+from tests.support.runner_harness import RunnerHarness, ScriptedNodes
+
+OURS, THEIRS = RowMac(b"ours"), RowMac(b"theirs")
+SAID = Event(EventType.VOTE_RECORDED, "T1/UBOB", "a", "work", "r1", "approve", {"plan_hash": "5e", "at_us": 7})
+
+
+@pytest.fixture
+def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
+    engine = open_engine(sqlite_url)
+    nodes = ScriptedNodes(tmp_path / "a")
+    nodes.made(NodeBehavior(lasts_s=(0.0,)))
+    yield RunnerHarness(engine, nodes, stamp=OURS)
+    engine.dispose()
+
+
+def with_key(world: RunnerHarness, stamp: RowMac) -> RunnerHarness:
+    """At the same database."""
+    return replace(world, stamp=stamp)
+
+
+def body(event: Event) -> dict[str, Any]:
+    return {**vars(event), "seq": 3, "v": 1}
+
+
+def test_what_was_approved_runs_also_at_another_bot_with_the_same_key(world: RunnerHarness) -> None:
+    world.approved()
+    assert with_key(world, RowMac(b"ours")).runner().run("a1")
+    assert world.request().state is State.SUCCEEDED
+
+
+@pytest.mark.parametrize("forger", [NO_MAC, THEIRS], ids=["no stamp", "a stamp by another key"])
+def test_a_forged_request_or_approval_runs_nothing_and_that_is_said(world: RunnerHarness, forger: RowMac) -> None:
+    """All rows and events are there, as the bot would write them."""
+    with_key(world, forger).approved()
+    assert world.runner().run("a1")
+    assert (world.request().state, world.nodes.sent()) == (State.SUPERSEDED, [])
+    assert "has not this bot's stamp" in world.why()
+
+
+def test_a_forged_approval_of_a_true_request_runs_nothing(world: RunnerHarness) -> None:
+    world.asked()
+    forger = with_key(world, NO_MAC)
+    forger.asked = lambda id_="a1", **_nodes: id_  # type: ignore[method-assign]  # it is there already
+    forger.approved()
+    assert world.runner().run("a1")
+    assert (world.request().state, world.nodes.sent()) == (State.SUPERSEDED, [])
+
+
+def test_without_a_key_all_is_as_it_was(world: RunnerHarness) -> None:
+    world.approved()
+    assert with_key(world, NO_MAC).runner().run("a1")
+    assert world.request().state is State.SUCCEEDED
+    assert NO_MAC.sign_event(SAID) is SAID
+
+
+CHANGED: dict[str, Callable[[Event], Event]] = {
+    "request": lambda event: replace(event, request_id="r2"),
+    "plan": lambda event: replace(event, detail={**event.detail, "plan_hash": "6f"}),
+    "person": lambda event: replace(event, actor="T1/UCAROL"),
+    "choice": lambda event: replace(event, outcome="did"),
+    "time": lambda event: replace(event, detail={**event.detail, "at_us": 8}),
+    "kind": lambda event: replace(event, kind=EventType.REQUEST_APPROVED),
+    "stamp": lambda event: replace(event, detail={**event.detail, "stamp": None}),
+}
+
+
+@pytest.mark.parametrize("change", CHANGED.values(), ids=CHANGED)
+def test_a_stamp_is_on_one_vote_alone(change: Callable[[Event], Event]) -> None:
+    stamped = OURS.sign_event(SAID)
+    assert OURS.verify_event(body(stamped), "r1")
+    assert not OURS.verify_event(body(change(stamped)), change(stamped).request_id or "")
+
+
+def test_a_vote_is_not_taken_for_one_on_the_request_under_which_it_was_put() -> None:
+    assert not OURS.verify_event(body(OURS.sign_event(SAID)), "r2")
+
+
+def test_the_key_is_one_of_its_own_and_never_shown() -> None:
+    signer = Signer.of(Secret("01" * 32))
+    key = signer.derive_key(MAC_CONTEXT)
+    assert (len(key), key == bytes.fromhex("01" * 32), key == signer.derive_key(b"other")) == (32, False, False)
+    assert key.hex() not in repr(RowMac(key))
+    assert repr(key) not in repr(RowMac(key))
+
+
+def test_serve_does_what_slack_brings_and_refuses_what_was_written_into_its_inbox(tmp_path: Path) -> None:
+    with local_environment(tmp_path) as outside:
+        shell = Shell(tmp_path, outside.secrets)
+        shell.configure(outside.slack_table(), '[audit]\nkey = "file:audit.key"', outside.tables)
+        (tmp_path / "audit.key").write_text("01" * 32)
+        assert shell.run("db upgrade").code == 0
+        engine = open_engine(f"sqlite:///{tmp_path}/pve-cluster-bot.db")
+        ledger = SqlLedger(engine, now_us)
+        with serving(shell):
+            SqlInbox(engine, now_us).put(
+                InboundCommand("forged", "help", Account("T0LOCAL", "U0ALICE"), "slack", now_us())
+            )
+            assert "--cluster NAME" in outside.types("help")
+            until(lambda: len(ledger.page(kind=EventType.COMMAND_REFUSED)) == 1)
+        assert (
+            len(ledger.page(kind=EventType.COMMAND_RECEIVED)) == len(ledger.page(kind=EventType.COMMAND_ANSWERED)) == 1
+        )
+        engine.dispose()
+        (tmp_path / "audit.key").unlink()
+        for command in (["serve"], ["do", "--", "help"]):
+            ran = shell.run(*command)
+            assert (ran.code, "file:audit.key holds no secret" in ran.stderr) == (1, True)

@@ -1,0 +1,232 @@
+"""An export is verified by its one file and a bare Python; whatever is changed in it is found, and said where."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from sqlalchemy import Engine
+
+from bot.ledger import verify_audit
+from bot.store import SqlCheckpoints
+from tests.conftest import NOON_US
+from tests.support.ledger_export import KEY, SIGNER, STRANGER, ExportFixture, Lines, first, make_export, rewrite_event
+
+
+@pytest.fixture
+def made(engine: Engine, tmp_path: Path) -> ExportFixture:
+    return make_export(engine, tmp_path)
+
+
+def test_a_bare_python_finds_an_export_whole(made: ExportFixture) -> None:
+    made.write()
+    assert made.verify("--pubkey", KEY, "--anchor", str(made.anchors)) == (
+        0,
+        f"whole: events 1 to 11 of the 11 in checkpoint 5, signed by key {SIGNER.key_id}",
+    )
+
+
+def test_without_a_key_the_reader_is_told_to_compare_it(made: ExportFixture) -> None:
+    made.write()
+    code, said = made.verify()
+    assert code == 0
+    assert "compare this key" in said
+
+
+def test_some_events_each_with_its_proof_are_whole_too(made: ExportFixture) -> None:
+    assert len(made.write("r1")) == 6
+    assert made.verify("--pubkey", KEY)[0] == 0
+
+
+def test_a_wrong_usage_ends_with_2() -> None:
+    done = subprocess.run([sys.executable, "-I", verify_audit.__file__], capture_output=True, text=True, check=False)
+    assert done.returncode == 2
+    assert "usage" in done.stderr
+
+
+CHANGES: dict[str, tuple[Callable[[Lines], object], str]] = {
+    "a byte of a body": (lambda t: t[5].update(body=t[5]["body"].replace("good", "goof")), "body altered at 4"),
+    "a body and its hash": (lambda t: rewrite_event(t[5], actor="T1/U2"), "broken link at 5"),
+    "the last body and its hash": (
+        lambda t: rewrite_event(t[-2], actor="T1/U2"),
+        "checkpoint 5 is not of these 11 events",
+    ),
+    "a hash": (lambda t: t[5].update(hash="0" * 64), "body altered at 4"),
+    "a link": (lambda t: t[5].update(prev_hash="0" * 64), "broken link at 4"),
+    "a number": (lambda t: t[5].update(seq=5), "gap: 4 is missing at 5"),
+    "a row less": (lambda t: t.pop(5), "gap: 4 is missing at 5"),
+    "a row twice": (lambda t: t.insert(5, t[5]), "gap: 5 is missing at 4"),
+    "two rows changed places": (lambda t: t.insert(5, t.pop(6)), "gap: 4 is missing at 5"),
+    "the first row less": (lambda t: t.pop(2), "gap: 1 is missing at 2"),
+    "the tail cut": (lambda t: t.pop(-2), "the end says 11 events, there are 10"),
+    "the tail and the end": (lambda t: (t.pop(-2), t[-1].update(events=10)), "tail cut: the checkpoint has 11 events"),
+    "no end": (lambda t: t.pop(), "cut off after event 11"),
+    "something after the end": (lambda t: t.append(t[5]), "something follows the end"),
+    "a second checkpoint": (lambda t: t.insert(5, t[1]), "line 6 does not belong there, after event 3"),
+    "a checkpoint's size": (lambda t: t[1].update(size=10), "signature of checkpoint 5 is wrong"),
+    "a checkpoint's root": (lambda t: t[1].update(root="0" * 64), "signature of checkpoint 5 is wrong"),
+    "a checkpoint's hash": (lambda t: t[1].update(head_hash="0" * 64), "signature of checkpoint 5 is wrong"),
+    "a checkpoint's time": (lambda t: t[1].update(at_us=1), "signature of checkpoint 5 is wrong"),
+    "a checkpoint's number": (lambda t: t[1].update(number=6), "signature of checkpoint 6 is wrong"),
+    "a checkpoint's deployment": (lambda t: t[1].update(deployment="x"), "signature of checkpoint 5 is wrong"),
+    "a checkpoint's key": (lambda t: t[1].update(key_id="0" * 16), "none of those named"),
+    "a checkpoint's signature": (lambda t: t[1].update(signature="00" * 64), "signature of checkpoint 5 is wrong"),
+    "no signature": (lambda t: t[1].pop("signature"), "signature of checkpoint 5 is wrong"),
+    "no checkpoint": (lambda t: t.pop(1), "line 2 does not belong there"),
+    "where it begins": (lambda t: t[0].update(from_seq=2), "the header does not fit"),
+    "another beginning": (lambda t: t[0].update(prev_hash="1" * 64), "broken link at 1"),
+    "a body that is no event": (lambda t: rewrite_event(t[-2], seq=99), "body is of another event at 11"),
+    "another time": (lambda t: rewrite_event(t[-2], at_us=5), "time goes back at 11"),
+    "a version of tomorrow": (lambda t: rewrite_event(t[-2], v=2), "body is no event at 11"),
+    "not one text of one event": (
+        lambda t: t[-2].update(body="{} ", hash=verify_audit.chain_hash(t[-2]["prev_hash"], "{} ")),
+        "body is no event at 11",
+    ),
+}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_whatever_is_changed_is_found_and_named(made: ExportFixture, change: str) -> None:
+    alter, problem = CHANGES[change]
+    code, said = made.altered(alter)
+    assert (code, problem in said) == (1, True), said
+
+
+@pytest.mark.parametrize(
+    ("alter", "problem"),
+    [
+        (lambda t: rewrite_event(first(t), actor="T1/U2"), "not in the signed checkpoint at 2"),
+        (lambda t: first(t)["path"].pop(), "not in the signed checkpoint at 2"),
+        (lambda t: first(t).pop("path"), "no hashes as path at 2"),
+        (lambda t: first(t).update(seq=3), "body is of another event at 3"),
+        (lambda t: t.insert(2, t.pop(3)), "out of order at 2"),
+    ],
+)
+def test_of_some_events_too(made: ExportFixture, alter: Callable[[Lines], object], problem: str) -> None:
+    told = made.write("r1")
+    alter(told)
+    made.put(told)
+    code, said = made.here()
+    assert code == 1
+    assert problem in said
+
+
+def test_who_makes_it_anew_with_a_key_of_their_own_is_found_by_the_key(made: ExportFixture) -> None:
+    told = made.write()
+    signed = STRANGER.sign(made.checkpoints[-1].checkpoint.__class__(**{**_fields(told[1]), "key_id": STRANGER.key_id}))
+    told[1] = {"type": "checkpoint", **signed.document}
+    told[0]["public"] = STRANGER.public.hex()
+    made.put(told)
+    assert made.here(keys=())[0] == 0
+    assert made.here()[0] == 1
+
+
+def _fields(told: dict[str, Any]) -> dict[str, Any]:
+    return {name: told[name] for name in verify_audit.FIELDS}
+
+
+def test_an_anchor_tells_what_the_export_no_longer_has(made: ExportFixture) -> None:
+    """The tail was cut before the export, and what was left was signed anew."""
+    made.write()
+    short = ExportFixture(made.engine, made.folder, made.checkpoints[:3])
+    short.write()
+    made.anchors.write_text("".join(f"{one.line}\n" for one in made.checkpoints))
+    assert short.here(made.anchors)[0] == 0  # it is only older
+    told = [json.loads(line) for line in short.path.read_text().splitlines()]
+    again = SIGNER.sign(made.checkpoints[0].checkpoint.__class__(**{**_fields(told[1]), "number": 9}))
+    told[1] = {"type": "checkpoint", **again.document}
+    short.put(told)
+    code, said = short.here(made.anchors)
+    assert (code, "tail cut: it is beyond these" in said) == (1, True)
+
+
+def test_an_anchor_of_other_rows_is_named_and_so_is_one_that_nobody_signed(made: ExportFixture) -> None:
+    made.write()
+    other = made.checkpoints[1].checkpoint.__class__(**{**_fields(made.checkpoints[1].document), "root": "a" * 64})
+    made.anchors.write_text(SIGNER.sign(other).line + "\n")
+    code, said = made.here(made.anchors)
+    assert (code, "anchor 2 of 5 events: it is not of these" in said) == (1, True)
+    made.anchors.write_text(STRANGER.sign(other).line + "\n")
+    code, said = made.here(made.anchors)
+    assert (code, "signature of checkpoint 2 is wrong" in said) == (1, True)
+
+
+@pytest.mark.parametrize(
+    "content", [b"", b"nonsense\n", b"[]\n", b'{"type":"event"}\n', b'{"type":"header","format":"x"}\n']
+)
+def test_what_is_no_export_cannot_be_told(made: ExportFixture, content: bytes) -> None:
+    made.path.write_bytes(content)
+    assert made.here()[0] == 3
+
+
+def test_a_file_or_key_that_is_not_there_cannot_be_told(made: ExportFixture) -> None:
+    assert made.here()[0] == 3
+    made.write()
+    assert made.here(keys=("nonsense",))[0] == 3
+    assert made.here(made.folder / "none")[0] == 3
+
+
+@pytest.mark.parametrize("to", ["&-", "/dev/full"])
+def test_the_exit_code_is_that_of_the_verdict_also_where_nobody_can_be_told(made: ExportFixture, to: str) -> None:
+    for code in (3, 0):
+        argv = [sys.executable, "-I", verify_audit.__file__, str(made.path), "--pubkey", KEY]
+        done = subprocess.run(
+            ["/bin/sh", "-c", f'"$@" >{to}', "sh", *argv], capture_output=True, text=True, check=False
+        )
+        assert (done.returncode, done.stderr) == (code, "")
+        made.write()
+
+
+@pytest.mark.parametrize("cut", [10, 300, 1500])
+def test_a_file_that_was_cut_off_is_broken(made: ExportFixture, cut: int) -> None:
+    made.write()
+    made.path.write_bytes(made.path.read_bytes()[:-cut])
+    assert made.here()[0] == 1
+
+
+def test_a_receipt_is_verified_alone_also_when_a_screen_folded_it(made: ExportFixture) -> None:
+    receipt = SqlCheckpoints(made.engine, lambda: NOON_US).receipt(4)
+    assert receipt
+    for indent in (None, 2):
+        made.path.write_text(json.dumps(receipt.document, indent=indent))
+        assert made.verify("--pubkey", KEY)[0] == 0
+    assert made.here(keys=())[0] == 3
+    made.path.write_text(json.dumps({**receipt.document, "body_sha256": "0" * 64}))
+    assert made.here() == (1, "broken: event 4 is not in checkpoint 2")
+
+
+@settings(max_examples=25, deadline=None)
+@given(st.binary(min_size=32, max_size=32), st.binary(max_size=80), st.data())
+def test_its_signatures_are_those_of_cryptography(seed: bytes, message: bytes, data: st.DataObject) -> None:
+    key = Ed25519PrivateKey.from_private_bytes(seed)
+    public, signature = key.public_key().public_bytes_raw(), key.sign(message)
+    assert verify_audit.ed25519(public, message, signature)
+    at = data.draw(st.integers(0, 63))
+    forged = bytearray(signature)
+    forged[at] ^= 1 << data.draw(st.integers(0, 7))
+    assert not verify_audit.ed25519(public, message, bytes(forged))
+    assert not verify_audit.ed25519(public, message + b"x", signature)
+    assert not verify_audit.ed25519(public, message, signature[:63])
+
+
+def test_the_vectors_of_rfc_8032_hold() -> None:
+    public = bytes.fromhex("3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c")
+    signature = bytes.fromhex(
+        "92a009a9f0d4cab8720e820b5f642540a2b27b5416503f8fb3762223ebdb69da085ac1e43e15996e458f3613d0f11d8c387b2eaeb4302aeeb00d291612bb0c00"
+    )
+    assert verify_audit.ed25519(public, b"\x72", signature)
+    assert not verify_audit.ed25519(public, b"\x73", signature)
+
+
+def test_it_is_one_file_that_needs_nothing_of_ours() -> None:
+    text = Path(verify_audit.__file__).read_text()
+    imported = {line.split()[1] for line in text.splitlines() if line.startswith(("import ", "from "))}
+    assert imported <= {*sys.stdlib_module_names}

@@ -1,0 +1,11 @@
+"""An action for tests: one step on one node, resting on one number."""
+
+from __future__ import annotations
+
+from bot.core.action import Step
+from bot.core.i18n import verbatim
+from tests.support.counter_action import PVE01, counter_action
+
+TURN = counter_action(
+    "turn", "turned", "turn it back", lambda seen: (Step(PVE01, verbatim("turn it"), ("turn",), guard=str(seen)),)
+)

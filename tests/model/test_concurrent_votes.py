@@ -1,0 +1,90 @@
+"""Two people at the same moment, and moves that cannot be, on both databases."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass, field, replace
+
+import pytest
+
+from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import TRANSITIONS, IllegalTransitionError, State, Transition, Trigger, Verdict
+from bot.core.i18n import UserError
+from bot.core.identity import Account, User
+from bot.store.ledger.chain import SqlLedger
+from tests.model.clock import Clock
+from tests.model.fakes import account
+from tests.model.replay import Replay
+
+
+@dataclass
+class Interrupted:
+    """People who are asked about while something else happens, once."""
+
+    people: Callable[[Account], User]
+    meanwhile: Callable[[], object]
+    asked: list[Account] = field(default_factory=list)
+
+    def who_now(self, account: Account) -> User:
+        self.asked.append(account)
+        if len(self.asked) == 1:
+            self.meanwhile()
+        return self.people(account)
+
+
+@pytest.fixture
+def replay(clock: Clock) -> Iterator[Replay]:
+    replay = Replay(clock.engine, clock.now_us, clock.set, "once")
+    yield replay
+    replay.close()
+
+
+def approval(replay: Replay) -> Interaction:
+    return Interaction(InteractionType.APPROVE, "once", "button", replay.request.plan_hash)
+
+
+def test_two_votes_at_the_same_moment_are_both_counted(replay: Replay) -> None:
+    act = approval(replay)
+    other = Interrupted(replay.people.who_now, lambda: replay.judge.handle(act, account("a")))
+    replace(replay.judge, people=other).handle(act, account("b"))
+    assert replay.request.state is State.APPROVED
+    assert {vote.person for vote in replay.request.votes_for(Verdict.APPROVE)} == {"a", "b"}
+
+
+def test_who_left_while_another_voted_is_not_counted(replay: Replay) -> None:
+    act = approval(replay)
+
+    def voted_and_left() -> None:
+        replay.judge.handle(act, account("m"))
+        replay.people.gone = True
+
+    late = Interrupted(replay.people.who_now, voted_and_left)
+    replace(replay.judge, people=late).handle(act, account("b"))
+    assert replay.request.state is State.PENDING
+
+
+def test_a_denial_needs_to_know_nobody_but_who_denies(replay: Replay) -> None:
+    replay.judge.handle(approval(replay), account("m"))
+    asked = Interrupted(replay.people.who_now, lambda: None)
+    replace(replay.judge, people=asked).handle(Interaction(InteractionType.DENY, "once", "button"), account("b"))
+    assert asked.asked == [account("b")]
+    assert replay.request.state is State.DENIED
+
+
+def test_a_double_click_is_one_vote_and_one_clear_sentence(replay: Replay) -> None:
+    replay.judge.handle(approval(replay), account("a"))
+    before = replay.request
+    with pytest.raises(UserError, match="counts once"):
+        replay.judge.handle(approval(replay), account("a"))
+    assert replay.request == before
+
+
+@pytest.mark.parametrize("move", [move for move in Trigger if move not in TRANSITIONS[State.PENDING]])
+def test_a_move_that_cannot_be_changes_nothing_and_leaves_no_event(replay: Replay, move: Trigger) -> None:
+    ledger = SqlLedger(replay.engine, replay.now_us)
+    before, events = replay.request, len(ledger.page())
+    with pytest.raises(IllegalTransitionError):
+        replay.docket.change("once", lambda _now, _at_us: RequestUpdate(moved=Transition(move), fields={"owner": "me"}))
+    assert replay.request == before
+    assert len(ledger.page()) == events

@@ -1,0 +1,100 @@
+"""What the documents show to be typed or written down is understood: by the bot, its command line and its configuration."""
+
+from __future__ import annotations
+
+import re
+import shlex
+import tomllib
+from pathlib import Path
+from textwrap import dedent
+from typing import Any
+
+import pytest
+import typer
+
+from bot.app.factories.base import all_actions, build_processor
+from bot.approvals.requirements import describe_approvers
+from bot.cli import app
+from bot.commands.help import with_help
+from bot.commands.parser import parse
+from bot.commands.policy import requirements_for
+from bot.config.loader import parse as configured
+from bot.core.names import ClusterName
+
+ROOT = Path(__file__).parents[2]
+UNIT = (ROOT / "deploy" / "pve-cluster-bot.service").read_text(encoding="utf-8")
+PAGES = {page.name: page.read_text(encoding="utf-8") for page in [ROOT / "README.md", *(ROOT / "docs").glob("*.md")]}
+ACTIONS = with_help(all_actions())
+BLOCK = re.compile(r"^( *)```(\w+)\n(.*?)^\1```$", re.MULTILINE | re.DOTALL)
+# At the shell, in a block or at the top of the unit; with sudo as who is meant.
+TYPED = re.compile(r"^(?:#   )?(?:sudo (?:-u \S+ )?)?pve-cluster-bot (.+)$", re.MULTILINE)
+# What the reader puts in the place of the word.
+MEANT = {"ID": "k7m2x9qz4t", "SEQ": "7"}
+
+
+def blocks(text: str, *languages: str) -> list[str]:
+    return [dedent(block) for _, language, block in BLOCK.findall(text) if language in languages]
+
+
+def lines(program: str) -> list[tuple[str, str]]:
+    """What follows *program*, in a block or in a sentence, and the page that has it."""
+    found = re.compile(rf"(?:^ *|`){program} ([^`\n]+)", re.MULTILINE)
+    return sorted({(page, typed) for page, text in PAGES.items() for typed in found.findall(text)})
+
+
+@pytest.mark.parametrize(("page", "typed"), lines("/pve-cluster"))
+def test_the_bot_understands_what_is_typed_in_slack(page: str, typed: str) -> None:
+    words = re.sub(r"\b[A-Z]+\b", lambda word: MEANT.get(word[0], word[0]), typed)
+    assert parse(words, ACTIONS).verb
+
+
+def at_the_shell() -> list[tuple[str, str]]:
+    shown = [(page, block) for page, text in PAGES.items() for block in blocks(text, "sh")]
+    return [(page, typed) for page, text in [*shown, ("the unit", UNIT)] for typed in TYPED.findall(text)]
+
+
+@pytest.mark.parametrize(("page", "typed"), at_the_shell())
+def test_the_command_line_takes_what_is_typed_at_the_shell(page: str, typed: str) -> None:
+    command: Any = typer.main.get_command(app)
+    words = shlex.split(typed.partition(" > ")[0], comments=True)
+    while hasattr(command, "commands"):
+        command = command.commands[words.pop(0)]
+    assert command.make_context(command.name, words)
+
+
+def test_what_is_installed_by_hand_has_all_that_the_bot_can_use() -> None:
+    extras = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]["optional-dependencies"]
+    named = re.findall(r"install .*'\.\[([\w,]+)\]'", "\n".join([UNIT, *PAGES.values()]))
+    assert {frozenset(one.split(",")) for one in named} == {frozenset(extras)}
+
+
+SMALLEST = tomllib.loads(blocks(PAGES["quick-start.md"], "toml")[0])
+PIECES = [(page, block) for page, text in PAGES.items() for block in blocks(text, "toml")]
+
+
+def with_piece(block: str) -> dict[str, Any]:
+    """What a reader has who adds it to the configuration of the quick start."""
+    piece = tomllib.loads(block)
+    clusters = {**SMALLEST["clusters"]}
+    for name, table in piece.get("clusters", {}).items():
+        clusters[name] = {**clusters.get(name, {}), **table}
+    return {**SMALLEST, **piece, "clusters": clusters}
+
+
+@pytest.mark.parametrize(("page", "block"), PIECES)
+def test_each_piece_of_a_configuration_can_be_added_as_it_stands(page: str, block: str) -> None:
+    assert configured(with_piece(block), ROOT, ACTIONS).clusters
+
+
+def promises() -> list[tuple[str, str, str]]:
+    """Of the page on policies: a piece, a command, and who must agree to it."""
+    parts = PAGES["policies.md"].split("\n## ")
+    found = re.compile(r"^`/pve-cluster ([^`]+)` needs \*([^*]+)\*", re.MULTILINE)
+    return [(blocks(part, "toml")[0], typed, who) for part in parts for typed, who in found.findall(part)]
+
+
+@pytest.mark.parametrize(("block", "typed", "who"), promises())
+def test_a_policy_asks_for_whom_the_page_says(block: str, typed: str, who: str) -> None:
+    rules = build_processor(configured(with_piece(block), ROOT), {}).rules
+    needed = requirements_for(parse(typed, ACTIONS), ClusterName("pve-prod"), rules)
+    assert describe_approvers(needed).render("en") == who

@@ -1,0 +1,104 @@
+"""What the documents say, held to what is there."""
+
+import os
+import re
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+import typer
+
+from bot.actions import load_actions
+from bot.actions.certs.scripts import ARCHIVE_PREFIX
+from bot.actions.remove.scripts import ARCHIVES as NODES
+from bot.cli import app
+from bot.cluster.changes.conf_swap import BACKUPS
+from bot.commands.help import with_help
+from bot.commands.node_reads import list_node_reads
+from bot.connectors.ssh.sudoers import sudoers_line
+from bot.core.events import EventType
+from bot.slack.api.manifest import BOT_SCOPES
+
+ROOT = Path(__file__).parents[2]
+PAGES = sorted([ROOT / "README.md", *(ROOT / "docs").glob("*.md")])
+COMMAND = re.compile(r"(?:pve-cluster-bot |[| ]`)((?:serve|demo|check|do|manifest|db|conf|audit) [^`\n>]*)")
+KIND = re.compile(r"`([a-z]+\.[a-z_]+)`")
+LINK = re.compile(r"\]\((?!https?:)([^)#]+)(?:#([^)]+))?\)")
+
+
+def commands() -> Iterator[tuple[str, str]]:
+    """Of the shell; those of the chat, which look alike, are written into their page by the code itself."""
+    for page in (one for one in PAGES if one.name != "words.md"):
+        for found in COMMAND.findall(page.read_text(encoding="utf-8")):
+            yield page.name, found.split("#")[0].strip()
+
+
+@pytest.mark.parametrize(("page", "typed"), sorted(set(commands())))
+def test_every_command_and_option_that_is_shown_exists(page: str, typed: str) -> None:
+    command: Any = typer.main.get_command(app)
+    own, _, _passed_on = typed.partition(" -- ")
+    words = iter(own.split())
+    while hasattr(command, "commands"):
+        command = command.commands[next(words)]
+    options = {option for parameter in command.params for option in parameter.opts}
+    assert set(re.findall(r"--[a-z-]+", own)) <= options
+
+
+def test_the_quick_start_says_how_to_get_the_command_before_it_uses_it() -> None:
+    steps = (ROOT / "docs" / "quick-start.md").read_text(encoding="utf-8")
+    assert 0 <= steps.find('export PATH="$PWD/.venv/bin:$PATH"') < steps.find("pve-cluster-bot db upgrade")
+
+
+def test_the_table_of_actions_names_each_of_them() -> None:
+    text = (ROOT / "README.md").read_text(encoding="utf-8")
+    assert [name for name in with_help(load_actions()) if f"`{name}" not in text] == []
+
+
+@pytest.mark.parametrize("page", [*PAGES, ROOT / "ARCHITECTURE.md", ROOT / "CONTRIBUTING.md"], ids=lambda one: one.name)
+def test_every_link_leads_somewhere(page: Path) -> None:
+    for target, heading in LINK.findall(page.read_text(encoding="utf-8")):
+        assert (page.parent / target).exists(), target
+        if heading:
+            titles = re.findall(r"^#+ (.+)$", (page.parent / target).read_text(encoding="utf-8"), re.MULTILINE)
+            assert heading in {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-") for title in titles}
+
+
+def test_the_narrow_list_is_all_that_is_needed_and_no_more() -> None:
+    text = (ROOT / "docs" / "ssh.md").read_text(encoding="utf-8")
+    listed = [line.strip() for line in text.splitlines() if " NOPASSWD: " in line]
+    assert listed == [sudoers_line("pvebot", one.argv) for one in list_node_reads(load_actions())]
+
+
+def test_what_cleans_up_a_node_takes_the_tickets_and_nothing_that_is_kept(tmp_path: Path) -> None:
+    text = (ROOT / "docs" / "run-once.md").read_text(encoding="utf-8")
+    (line,) = re.findall(r"^(find /var/lib/pve-cluster-bot .*)$", text, re.MULTILINE)
+    kept = {"ended", *(f"{Path(start).name}20260101T000000Z" for start in (ARCHIVE_PREFIX, NODES, BACKUPS))}
+    kept |= {f"{Path(start).name}20260101T000000Z.tar" for start in (ARCHIVE_PREFIX, NODES)}
+    tickets = {f"k7m2x9qz4t-0.{end}" for end in ("guard", "run", "out", "err", "result")}
+    for name in kept | tickets:
+        (tmp_path / name).touch()
+    for name in ("k7m2x9qz4t-0.spent", "backup-20260101T000000Z"):
+        (tmp_path / name).mkdir()
+    for path in tmp_path.iterdir():
+        os.utime(path, (0, 0))
+    subprocess.run(["sh", "-c", line.replace("/var/lib/pve-cluster-bot", str(tmp_path))], check=True)
+    assert {path.name for path in tmp_path.iterdir()} == kept | {"backup-20260101T000000Z"}
+
+
+def test_the_page_of_the_ledger_names_every_kind_of_event_and_no_other() -> None:
+    text = (ROOT / "docs" / "audit.md").read_text(encoding="utf-8")
+    named = [kind for line in text.splitlines() if line.startswith("| `") for kind in KIND.findall(line.split("|")[1])]
+    assert sorted(named) == sorted(EventType)
+
+
+def test_the_page_on_slack_says_what_each_permission_is_for() -> None:
+    text = (ROOT / "docs" / "slack.md").read_text(encoding="utf-8")
+    _, _, table = text.partition("| scope | what for |")
+    named = [
+        scope
+        for line in table.splitlines()
+        for scope in re.findall(r"`([a-z]+:[a-z]+|commands)`", line.split("| ")[1] if line.startswith("| `") else "")
+    ]
+    assert sorted(named) == sorted(BOT_SCOPES)

@@ -1,0 +1,48 @@
+"""What a test has started ends with it, however the test ends."""
+
+import os
+import signal
+import subprocess
+import sys
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+
+from tests.connectors.ssh.sshd import until
+
+pytestmark = pytest.mark.integration
+
+ROOT = Path(__file__).parents[2]
+STARTS = """
+import os, sys, time
+from pathlib import Path
+from tests.program import Program
+
+if __name__ == "__main__":
+    program = Program("http.server", "0", env=dict(os.environ), out=Path(sys.argv[1]), err=Path(sys.argv[1]))
+    print(program.pid, flush=True)
+    if sys.argv[2] == "stays":
+        time.sleep(600)
+"""
+
+
+def stays(_pid: int) -> None:
+    """Nobody ends it from outside."""
+
+
+@pytest.mark.parametrize(
+    ("then", "ends"),
+    [
+        ("stays", lambda pid: os.killpg(pid, signal.SIGTERM)),
+        ("goes", stays),
+    ],
+    ids=["all are told to end", "the test forgot it"],
+)
+def test_nothing_outlives_whoever_started_it(tmp_path: Path, then: str, ends: Callable[[int], None]) -> None:
+    argv = [sys.executable, "-c", STARTS, str(tmp_path / "said"), then]
+    with subprocess.Popen(argv, cwd=ROOT, stdout=subprocess.PIPE, text=True, start_new_session=True) as starter:
+        assert starter.stdout is not None
+        pid = int(starter.stdout.readline())
+        ends(starter.pid)
+    until(lambda: not Path(f"/proc/{pid}").exists())

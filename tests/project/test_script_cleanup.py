@@ -1,0 +1,46 @@
+"""What a script does when it is told to end is not ended with it."""
+
+from __future__ import annotations
+
+import re
+import signal
+import subprocess
+from collections.abc import Iterator
+from importlib import import_module
+from pkgutil import walk_packages
+
+import pytest
+
+import bot
+
+ENDED = re.compile(r"^ended\(\) \{\n(.*?)^\}$", re.MULTILINE | re.DOTALL)
+
+
+def scripts() -> Iterator[tuple[str, str]]:
+    """By the module that has it, each script that cleans up after itself."""
+    for package in ("bot.actions.", "bot.cluster."):
+        for found in walk_packages(bot.__path__, "bot."):
+            if found.name.startswith(package):
+                for name, value in vars(import_module(found.name)).items():
+                    if isinstance(value, str) and "trap ended EXIT" in value:
+                        yield f"{found.name}.{name}", value
+
+
+SCRIPTS = dict(scripts())
+
+
+def test_those_that_change_the_most_are_among_them() -> None:
+    assert {"bot.cluster.changes.conf_swap._SCRIPT", "bot.actions.reset.scripts.SCRIPT"} <= SCRIPTS.keys()
+
+
+@pytest.mark.parametrize("name", SCRIPTS)
+def test_what_cleans_up_outlives_the_signal_that_systemd_sends_to_every_process(name: str) -> None:
+    """systemd goes on until it finds no process that it has not told: also those that the clean-up has begun."""
+    ended = ENDED.search(SCRIPTS[name])
+    assert ended
+    before_its_end, exits = re.split(r"(?<=TERM\n)", ended[1], maxsplit=1)
+    told = 'kill -TERM $$; sh -c "kill -TERM \\$\\$; echo outlived"; exit $code'
+    script = f"ended() {{\n{before_its_end}{told}\n}}\ntrap ended EXIT\ntrap 'exit 143' TERM\nkill -TERM $$\n"
+    said = subprocess.run(["sh", "-c", script], capture_output=True, text=True, timeout=60, check=False)
+    assert exits
+    assert (said.returncode, said.stdout) == (128 + signal.SIGTERM, "outlived\n")

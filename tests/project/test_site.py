@@ -1,0 +1,52 @@
+"""The site of the documentation: it is made without a warning, loads nothing from elsewhere, and has every command."""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+from bot.app.factories.base import all_actions
+from bot.commands.help import with_help
+from bot.commands.usage import usage
+
+pytestmark = pytest.mark.integration
+
+pytest.importorskip("mkdocs", reason="what makes the site is not installed (make docs)")
+ROOT = Path(__file__).parents[2]
+LOADED = re.compile(r"<(?:script|link|img|iframe)[^>]+(?:src|href)=\"?(?:https?:)?//[^>]*")
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> dict[str, str]:
+    """Its pages. --strict: a page that is not in the menu and a link that leads nowhere are errors."""
+    folder = tmp_path_factory.mktemp("site")
+    argv = [sys.executable, "-m", "mkdocs", "build", "--strict", "--quiet", "--site-dir", str(folder)]
+    env = {**os.environ, "NO_MKDOCS_2_WARNING": "1"}
+    ran = subprocess.run(argv, cwd=ROOT, env=env, capture_output=True, text=True, check=False)
+    assert (ran.returncode, ran.stderr) == (0, "")
+    return {str(page.relative_to(folder)): page.read_text(encoding="utf-8") for page in folder.rglob("*.html")}
+
+
+def test_nothing_is_loaded_from_elsewhere(site: dict[str, str]) -> None:
+    assert {name: LOADED.findall(page) for name, page in site.items() if LOADED.search(page)} == {}
+    assert not any('class="mermaid"' in page for page in site.values())  # drawn by a script from elsewhere
+
+
+def test_no_list_is_left_as_text(site: dict[str, str]) -> None:
+    """GitHub begins a list right after a sentence; here it needs an empty line."""
+    assert [name for name, page in site.items() if re.search(r"^(?:- |\d\. )", page, re.MULTILINE)] == []
+
+
+def test_every_command_is_there_as_it_is_typed(site: dict[str, str]) -> None:
+    page = site["words.html"].replace("&lt;", "<").replace("&gt;", ">")
+    typed = [usage(action, verb) for action in with_help(all_actions()).values() for verb in action.verbs]
+    assert [
+        one
+        for one in typed
+        if f"<code>{one.removesuffix(' [--reason REASON] [--ticket TICKET] [--dry-run]')}</code>" not in page
+    ] == []

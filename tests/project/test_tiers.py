@@ -1,0 +1,77 @@
+"""`scripts/test` on a miniature project: which tests a tier selects, and which are retried."""
+
+import os
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+pytestmark = pytest.mark.integration
+ROOT = Path(__file__).parents[2]
+TEST = """
+import pathlib, pytest
+pytestmark = [getattr(pytest.mark, name) for name in {markers}]
+def test_it():
+    runs = pathlib.Path(__file__).with_suffix(".runs")
+    with runs.open("a") as file:
+        file.write("x")
+    assert len(runs.read_text()) > {failures}
+"""
+
+
+@pytest.fixture
+def project(tmp_path):
+    for name in ("scripts/test", "tests/tiers.py", "tests/__init__.py", "pyproject.toml"):
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        shutil.copy(ROOT / name, tmp_path / name)
+    (tmp_path / ".venv").symlink_to(sys.prefix)
+    return tmp_path
+
+
+def add(project, name, *markers, failures=0):
+    path = project / "tests" / f"{name}.py"
+    path.parent.mkdir(exist_ok=True)
+    path.write_text(TEST.format(markers=markers, failures=failures))
+
+
+def run(project, *args, workers=0):
+    env = {"PATH": os.environ["PATH"], "WORKERS": str(workers)}
+    result = subprocess.run([project / "scripts/test", *args], env=env, capture_output=True, text=True, check=False)
+    return result, {path.stem: len(path.read_text()) for path in (project / "tests").rglob("*.runs")}
+
+
+def test_every_test_is_in_exactly_one_tier(project):
+    add(project, "test_plain")
+    add(project, "test_postgres", "postgres")
+    add(project, "test_smoke", "lab", "smoke")
+    add(project, "chaos/test_kill")
+    add(project, "chaos/test_lab", "lab")
+    fast = {"test_plain": 1}
+    ci = {"test_postgres": 1, "test_smoke": 1, "test_kill": 1}
+    assert run(project, "--tier", "fast")[1] == fast
+    assert run(project, "--tier", "ci")[1] == fast | ci
+    assert run(project, "--tier", "full")[1] == fast | ci | {"test_lab": 1}
+
+
+def test_a_retry_is_reported(project):
+    add(project, "test_late", "lab", failures=1)
+    add(project, "test_good", "lab")
+    result, runs = run(project, workers=1)
+    assert (result.returncode, runs) == (0, {"test_late": 2, "test_good": 1})
+    assert result.stdout.endswith("Passed only on retry:\ntests/test_late.py::test_it\n")
+
+
+def test_a_second_failure_fails_the_run(project):
+    add(project, "test_broken", "browser", failures=2)
+    result, runs = run(project)
+    assert (result.returncode, runs) == (1, {"test_broken": 2})
+
+
+@pytest.mark.parametrize(("name", "markers"), [("test_strict", ()), ("chaos/test_strict", ("lab",))])
+def test_other_failures_are_never_retried(project, name, markers):
+    add(project, name, *markers, failures=1)
+    add(project, "test_late", "lab", failures=1)
+    result, runs = run(project)
+    assert (result.returncode, runs) == (1, {"test_strict": 1, "test_late": 1})

@@ -1,0 +1,32 @@
+"""What `pipx install` brings runs where nothing of the checkout is."""
+
+import re
+import subprocess
+import sys
+import sysconfig
+import urllib.request
+from pathlib import Path
+
+import pytest
+
+from tests.support.wheel import install
+
+pytestmark = pytest.mark.integration
+
+PAGE = re.compile(r"http://127\.0\.0\.1:\S+")
+
+
+def test_the_demo_runs_from_the_wheel_in_an_empty_folder(tmp_path: Path) -> None:
+    """Its page, its texts and the migrations are in there."""
+    bot, empty = install(tmp_path / "venv", sys.executable, sysconfig.get_path("purelib")), tmp_path / "empty"
+    empty.mkdir()
+    with subprocess.Popen([bot, "demo", "--no-browser"], cwd=empty, stderr=subprocess.PIPE, text=True) as demo:
+        assert demo.stderr is not None
+        try:
+            (page,) = PAGE.findall(demo.stderr.readline())
+            with urllib.request.urlopen(page) as answer:
+                assert "<html" in answer.read().decode()
+        finally:
+            demo.terminate()
+    assert demo.returncode == 0
+    assert list(empty.iterdir()) == []

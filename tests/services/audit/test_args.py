@@ -1,0 +1,36 @@
+"""The filters of `audit` in Slack, also as somebody types them who comes from the shell."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.commands.help import with_help
+from bot.commands.parser import parse
+from bot.core.i18n import UserError
+from bot.services.audit.action import ACTION
+
+ACTIONS = with_help({ACTION.name: ACTION})
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("audit --since yesterday --who alice", "audit since:yesterday who:alice"),
+        ("audit list --since=last week --mine", "audit since:last week --mine"),
+        ("audit \u2014depuis hier \u2014public", "audit since:hier --public"),
+        ('audit --text "the plug" --node pve01', "audit text:the plug node:pve01"),
+        ("audit export --what run --format csv", "audit export what:run --format csv"),
+        ("audit --cluster pve-prod who:alice", "audit who:alice --cluster pve-prod"),
+    ],
+)
+def test_an_option_of_the_shell_is_the_filter_of_that_name(typed: str, meant: str) -> None:
+    assert parse(typed, ACTIONS) == parse(meant, ACTIONS)
+
+
+def test_only_the_ledger_has_them() -> None:
+    assert parse("help --who", ACTIONS).action.name == "help"
+
+
+def test_who_wants_to_be_shown_several_is_told_how() -> None:
+    with pytest.raises(UserError, match="/pve-cluster audit who:alice"):
+        parse("audit show who:alice", ACTIONS)

@@ -1,0 +1,55 @@
+"""A secret goes to its node once, with the start; whoever only follows the step needs none."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bot.approvals.request import Progress, Request
+from bot.core.i18n import UserError, verbatim
+from bot.core.names import Secret
+from tests.services.execution.test_step_monitor import DONE, WHOLE, FakeNode, follower, started
+
+
+def with_secret() -> Request:
+    asked = started()
+    steps = tuple(replace(step, secret="file:pw") for step in asked.plan.steps)
+    return replace(asked, plan_text=replace(asked.plan, steps=steps).text)
+
+
+def missing(_reference: str) -> Secret:
+    raise UserError(verbatim("file:pw holds no secret"))
+
+
+def test_a_secret_goes_with_the_start_alone() -> None:
+    node = FakeNode({0: WHOLE}, burns=[True])
+    follower(node).start(with_secret(), 0)
+    follower(node).follow(with_secret(), 0, lambda _said: None)
+    assert [ticket.secret and ticket.secret.reveal() for ticket in node.tickets] == ["file:pw"]
+    assert [ticket.secret for ticket in node.burnt] == [None]
+
+
+def test_a_secret_that_is_gone_is_said_before_the_step_begins_and_keeps_nobody_from_following_it() -> None:
+    node = FakeNode({0: DONE})
+    with pytest.raises(UserError, match="holds no secret"):
+        follower(node, missing).boot_id(with_secret(), 0)
+    assert follower(node, missing).follow(with_secret(), 0, lambda _said: None).progress is Progress.DONE
+
+
+ECHOED = replace(DONE, out="file:pw is the password\n", err="for file:pw\n")
+
+
+def test_a_secret_that_its_step_prints_is_shown_to_nobody() -> None:
+    heard: list[str] = []
+    node = FakeNode({0: replace(ECHOED, is_active=True, result=""), 5: ECHOED}, objection="file:pw: no such user")
+    run = follower(node).follow(with_secret(), 0, heard.append)
+    assert heard == ["*** is the password\n\nfor ***\n"]
+    assert run.said == heard[0]
+    assert follower(node).start(with_secret(), 0) == "***: no such user"
+
+
+def test_where_the_secret_is_gone_nothing_of_what_its_step_prints_is_kept() -> None:
+    run = follower(FakeNode({0: ECHOED}), missing).follow(with_secret(), 0, lambda _said: None)
+    assert run.said.startswith("What it printed is not shown")
+    assert run.said.endswith("file:pw holds no secret")

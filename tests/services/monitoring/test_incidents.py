@@ -1,0 +1,145 @@
+"""What is worse than before is told once, when it was seen twice; and so is that it is over."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.core.action import Risk, Severity, Votes
+from bot.core.events import EventType
+from bot.core.i18n import Text, verbatim
+from bot.core.plan import Plan
+from bot.services.monitoring.incidents import (
+    MonitorState,
+    decode_state,
+    expected_issues,
+    transition_events,
+    update_incidents,
+)
+from bot.services.monitoring.snapshot import STATUS, HealthIssue, HealthSnapshot, Verdict
+
+BAD = frozenset({"quorum", "cut 0 pve01 pve02"})
+
+
+def sight(at_us: int, *abouts: str, level: Severity = Severity.WARNING, mute: tuple[str, ...] = ()) -> HealthSnapshot:
+    troubles = tuple(
+        HealthIssue(one, Severity.BAD if one in BAD else Severity.WARNING, Text(one, one)) for one in abouts
+    )
+    return HealthSnapshot(at_us, {STATUS: Verdict(level, Text("it is", "il est"))}, troubles, mute)
+
+
+def after(*looks: Iterable[str], memory: MonitorState | None = None, first_us: int = 1) -> MonitorState:
+    """What is remembered when so many looks saw that."""
+    memory = memory or MonitorState()
+    for number, abouts in enumerate(looks, start=first_us):
+        memory = update_incidents(memory, sight(number, *abouts))
+    return memory
+
+
+def told(memory: MonitorState) -> list[list[tuple[str, bool]]]:
+    """Of each incident: what is in it, and whether that is over."""
+    return [[(line.trouble.about, line.over_us is not None) for line in one.lines] for one in memory.incidents]
+
+
+OFF = ["off pve01"]
+
+
+def test_what_is_seen_once_is_not_told() -> None:
+    assert told(after(OFF, [], OFF, [], OFF)) == []
+
+
+def test_what_is_seen_twice_is_told_once() -> None:
+    assert told(after(OFF, OFF, OFF, OFF)) == [[("off pve01", False)]]
+
+
+def test_it_is_over_when_it_was_missed_twice() -> None:
+    assert told(after(OFF, OFF, [], OFF, [])) == [[("off pve01", False)]]
+    assert told(after(OFF, OFF, [], [])) == [[("off pve01", True)]]
+
+
+def test_what_begins_together_is_one_incident() -> None:
+    both = [*OFF, "margin"]
+    assert told(after(both, both)) == [[("off pve01", False), ("margin", False)]]
+    assert told(after(OFF, both, both)) == [[("off pve01", False), ("margin", False)]]
+
+
+def test_what_begins_later_or_is_worse_has_a_message_of_its_own() -> None:
+    assert len(told(after(OFF, OFF, [*OFF, "off pve02"], [*OFF, "off pve02"]))) == 2
+    assert len(told(after(OFF, [*OFF, "quorum"], [*OFF, "quorum"]))) == 2
+
+
+@pytest.mark.parametrize(
+    ("first", "worse"),
+    [
+        ("margin", "quorum"),
+        ("link 0 pve01 pve02", "cut 0 pve01 pve02"),
+        ("link 0 pve01 pve02", "link 0 pve02"),
+        ("link 0 pve01", "link 0"),
+        ("link 0 pve01", "cut 0"),
+        ("parted 0 pve05 pve06", "link 0"),
+    ],
+)
+def test_what_became_worse_is_not_well_again(first: str, worse: str) -> None:
+    assert told(after([first], [first], [worse], [worse], [worse])) == [[(first, False)], [(worse, False)]]
+
+
+def test_a_node_that_is_left_when_the_link_is_back_has_a_message_of_its_own() -> None:
+    whole, left = ["link 0"], ["link 0 pve07"]
+    assert told(after(whole, whole, left, left)) == [[("link 0", True)], [("link 0 pve07", False)]]
+
+
+@pytest.mark.parametrize("about", ["ends pve01 pve-ssl.pem", "link 0"])
+def test_what_nobody_can_say_is_not_well_again(about: str) -> None:
+    memory = after([about], [about])
+    for at_us in (3, 4, 5):
+        memory = update_incidents(memory, sight(at_us, mute=("pve01",)))
+    for at_us in (6, 7, 8):
+        memory = update_incidents(memory, sight(at_us, level=Severity.UNKNOWN))
+    assert told(memory) == [[(about, False)]]
+
+
+def test_what_a_plan_meant_is_never_told_but_what_comes_after_it_is() -> None:
+    memory = update_incidents(MonitorState(), sight(1, *OFF, "margin", "off pve02"), {"off pve01", "margin"})
+    assert told(after([*OFF, "margin", "off pve02"], memory=memory, first_us=2)) == [[("off pve02", False)]]
+    again = after([], OFF, OFF, memory=memory, first_us=2)
+    assert told(again) == [[("off pve01", False)]]
+
+
+def _plan(action: str, verb: str, after_it: Votes | None) -> Plan:
+    rests = {"node": "pve01"}
+    return Plan("a", "x", action, verb, Risk.DESTRUCTIVE, verbatim("x"), (), verbatim("x"), rests, after=after_it)
+
+
+def test_a_plan_means_the_node_that_it_stops_and_the_margin_that_it_showed() -> None:
+    tight, wide, lost = Votes(2, 3, 2, True, 0), Votes(3, 3, 2, True, 1), Votes(1, 3, 2, False, 0)
+    assert expected_issues([_plan("corosync", "stop", tight)]) == {"off pve01", "margin"}
+    assert expected_issues([_plan("corosync", "restart", wide), _plan("remove", "remove", lost)]) == frozenset()
+
+
+def test_the_ledger_hears_of_each_thing_as_it_begins_and_as_it_ends() -> None:
+    looks = [OFF, [*OFF, "margin"], [*OFF, "margin"], ["margin"], ["margin"], [], []]
+    memory, heard = MonitorState(), []
+    for at_us, abouts in enumerate(looks, start=1):
+        now = update_incidents(memory, sight(at_us, *abouts))
+        heard += [(event.kind, event.detail["about"]) for event in transition_events("a", memory, now)]
+        memory = now
+    began, over = EventType.INCIDENT_BEGAN, EventType.INCIDENT_OVER
+    assert heard == [(began, OFF), (began, ["margin"]), (over, OFF), (over, ["margin"])]
+
+
+ABOUTS = st.sets(st.sampled_from(["off pve01", "off pve02", "margin", "quorum", "qdevice", "link 0 pve01 pve02"]))
+
+
+@given(st.lists(ABOUTS, max_size=12))
+def test_however_it_flaps_nothing_is_told_twice_and_nothing_is_forgotten(looks: list[set[str]]) -> None:
+    memory = MonitorState()
+    for at_us, abouts in enumerate(looks, start=1):
+        memory = update_incidents(memory, sight(at_us, *abouts))
+        assert decode_state(memory.text) == memory
+        lasting = [line.trouble.about for one in memory.incidents for line in one.lines if line.over_us is None]
+        assert len(lasting) == len(set(lasting))
+        if at_us > 1:
+            assert abouts & looks[at_us - 2] <= set(lasting)

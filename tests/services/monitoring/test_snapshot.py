@@ -1,0 +1,151 @@
+"""What one look says is what `status`, `links` and `certs` say; and what is wrong has a name that stays the same."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from string import Formatter
+
+import pytest
+
+from bot.cluster.links.state import LinkStats
+from bot.commands.gather import FactCollector
+from bot.commands.processor import CommandProcessor
+from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Severity
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.snapshot import (
+    _OF,
+    CERTS,
+    LINKS,
+    STATUS,
+    Facts,
+    HealthSnapshot,
+    build_snapshot,
+    decode_snapshot,
+)
+from tests.app.test_audit_coverage import ACTIONS, ALICE
+from tests.support.healthy_cluster import THREE, HealthyNodes
+from tests.support.simulated_nodes import SimulatedNodes
+
+DAY_US = 24 * 3600 * 1_000_000
+OFF = "off pve04"  # as the demo begins
+ENDS = "ends pve02 pveproxy-ssl.pem"
+
+
+def sight_of(cluster: SimulatedCluster) -> HealthSnapshot:
+    return build_snapshot(FactCollector(SimulatedNodes(cluster)).gather(Facts), 7)
+
+
+def abouts(cluster: SimulatedCluster) -> set[str]:
+    return {trouble.about for trouble in sight_of(cluster).troubles}
+
+
+def test_its_verdicts_are_those_of_the_commands() -> None:
+    cluster = SimulatedNodes(SimulatedCluster()).as_cluster()
+    workflow, sight = CommandProcessor({cluster.name: cluster}, ACTIONS), sight_of(SimulatedCluster())
+    for line in (STATUS, LINKS, CERTS):
+        report = workflow.process(line, ALICE).report
+        assert report is not None
+        assert (sight.verdicts[line].level, sight.verdicts[line].text.render("fr")) == (
+            report.level,
+            report.headline.render("fr"),
+        )
+
+
+def test_it_reads_back_as_it_was_written() -> None:
+    assert decode_snapshot(sight_of(SimulatedCluster()).text) == sight_of(SimulatedCluster())
+
+
+@pytest.mark.parametrize(
+    ("off", "wrong"),
+    [
+        ((), {OFF, ENDS}),
+        (("pve03",), {OFF, ENDS, "off pve03", "margin"}),
+        (("qnetd",), {OFF, ENDS, "qdevice", "margin"}),
+        (("pve03", "qnetd", "pve01"), {OFF, ENDS, "off pve03", "off pve01", "quorum"}),
+    ],
+)
+def test_each_thing_that_is_wrong_is_named_once(off: tuple[str, ...], wrong: set[str]) -> None:
+    cluster = SimulatedCluster()
+    for host in off:
+        cluster.power(host, "off")
+    assert abouts(cluster) == wrong
+
+
+@dataclass
+class Earlier(SimulatedNodes):
+    """They are asked so many days before now."""
+
+    days: int = 0
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        return [
+            replace(one, sent_at_us=one.sent_at_us - self.days * DAY_US) if isinstance(one, CommandResult) else one
+            for one in super().ask(calls)
+        ]
+
+
+@pytest.mark.parametrize(("days", "is_told"), [(0, True), (1, False), (10, False)])
+def test_a_certificate_is_watched_once_its_renewal_is_overdue(days: int, *, is_told: bool) -> None:
+    """It ends in 11 days and some hours."""
+    sight = build_snapshot(FactCollector(Earlier(SimulatedCluster(), days=days)).gather(Facts), 7)
+    assert (ENDS in {trouble.about for trouble in sight.troubles}) == is_told
+
+
+def test_a_cut_link_is_named_by_its_ends() -> None:
+    cluster = SimulatedCluster()
+    cluster.link("pve01", 0, up=False)
+    assert abouts(cluster) == {OFF, ENDS, "link 0 pve01 pve02", "link 0 pve01 pve03"}
+
+
+SIX = tuple(f"pve{number:02}" for number in range(1, 7))
+
+
+def of_six(*cut: str) -> Facts:
+    cluster = SimulatedCluster(ClusterState(replace(THREE, nodes=SIX)))
+    for node in cut:
+        cluster.link(node, 0, up=False)
+    facts: Facts = FactCollector(HealthyNodes(cluster, names=tuple(map(NodeName, SIX)))).gather(Facts)
+    return facts
+
+
+def named(facts: Facts) -> set[str]:
+    return {trouble.about for trouble in build_snapshot(facts, 7).troubles if trouble.by == LINKS}
+
+
+def parted(facts: Facts, room: set[int]) -> Facts:
+    """Link 0 is cut between the nodes with these ids and the others."""
+    stats = {
+        node: LinkStats(
+            {
+                (peer, link): replace(one, connected=one.connected and (link > 0 or (id_ in room) is (peer in room)))
+                for (peer, link), one in (known.links or {}).items()
+            }
+        )
+        for id_, (node, known) in enumerate(sorted(facts.stats.by_node.items()), start=1)
+    }
+    return replace(facts, stats=PerNode(stats, {}))
+
+
+def test_of_many_nodes_what_is_down_together_is_one_thing() -> None:
+    assert named(of_six("pve05")) == {"link 0 pve05"}
+    assert named(of_six(*SIX)) == {"link 0"}
+    assert named(parted(of_six(), {5, 6})) == {"parted 0 pve05 pve06"}
+
+
+def test_nobody_who_answers_makes_it_unknown() -> None:
+    cluster = SimulatedCluster()
+    for node in ("pve01", "pve02", "pve03"):
+        cluster.power(node, "off")
+    sight = sight_of(cluster)
+    assert sight.verdicts[STATUS].level is Severity.UNKNOWN
+    assert sight.may_still_have("margin")
+
+
+def test_what_is_watched_can_be_named_from_its_words() -> None:
+    for _, names, texts in _OF:
+        for text in texts:
+            assert text.code
+            assert {*names} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}

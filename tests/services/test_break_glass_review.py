@@ -1,0 +1,94 @@
+"""A break-glass is reviewed by somebody else, as people and policy are at that moment."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.messages import InteractionType
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, State, StepRun, Transition, Trigger
+from bot.approvals.requirements import ANYONE, REQUESTER, ApprovalRequirements, ApproverQuota
+from bot.commands.submission import Submission
+from bot.core.events import Event, EventType
+from bot.core.i18n import UserError
+from bot.core.identity import Account, User
+from bot.services.approval_service import CurrentPolicyView
+from tests.support.approval_harness import ApprovalHarness, make_harness
+from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_request
+
+
+@pytest.fixture(name="court")
+def a_court(engine: Engine) -> ApprovalHarness:
+    return make_harness(engine)
+
+
+def broken(
+    court: ApprovalHarness, demand: ApprovalRequirements, moved: Transition = Transition(Trigger.SUCCEED)
+) -> None:
+    """Alice asked for it and ran it alone."""
+    docket = court.judge.docket
+    docket.file(Submission(make_request(id="abc-2", demand=demand), ()), Event(EventType.COMMAND_ANSWERED, "bot"))  # type: ignore[attr-defined]  # of the store
+    court.rules.demand = demand
+    court.hear(ALICE, InteractionType.BREAK_GLASS, "abc-2", reason="nobody answers")
+    docket.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=Transition(Trigger.CLAIM)))
+    done = StepRun(0, Progress.DONE, started_us=NOON_US, finished_us=NOON_US)
+    docket.change("abc-2", lambda _now, _at_us: RequestUpdate(moved=moved, step=done))
+
+
+@pytest.mark.parametrize(
+    ("then", "now", "asker"),
+    [
+        (ApproverQuota(REQUESTER), ApproverQuota(REQUESTER), ALICE),  # it took nobody else: hours kept her from it
+        (ApproverQuota(ANYONE), ApproverQuota(ANYONE), replace(ALICE, person="al")),  # she has another name since
+        (ApproverQuota("crew"), ApproverQuota("ops"), ALICE),  # the group has
+    ],
+)
+def test_who_broke_the_glass_never_reviews_it_and_another_always_can(
+    court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
+) -> None:
+    broken(court, ApprovalRequirements((then,)))
+    court.rules.demand = ApprovalRequirements((now,))
+    court.people.known["UALICE"] = asker
+    with pytest.raises(UserError, match="This takes"):
+        court.hear(asker, InteractionType.REVIEW, "abc-2")
+    court.hear(BOB, InteractionType.REVIEW, "abc-2")
+    assert court.judge.docket.unreviewed() == ""
+
+
+def test_it_is_shown_as_waiting_for_those_who_can(court: ApprovalHarness) -> None:
+    """App Home and the card read it so."""
+    broken(court, ApprovalRequirements((ApproverQuota(REQUESTER),)))
+    found = court.judge.docket.get("abc-2")
+    assert found is not None
+    today = CurrentPolicyView(court.people.who_now, court.rules)
+    assert today.of(found).demand.slots == (ApproverQuota(ANYONE),)
+
+
+@pytest.mark.parametrize("slot", [ApproverQuota("ops", 2), ApproverQuota("hers")])
+def test_where_she_was_one_of_few_who_could_approve_any_other_member_reviews_it(
+    court: ApprovalHarness, slot: ApproverQuota
+) -> None:
+    broken(court, ApprovalRequirements((slot,)))
+    court.hear(CAROL, InteractionType.REVIEW, "abc-2")
+    assert court.judge.docket.unreviewed() == ""
+
+
+def test_what_became_of_it_any_member_says(court: ApprovalHarness) -> None:
+    """It takes two of ops to approve, she is one of two, and its cluster is locked."""
+    broken(court, ApprovalRequirements((ApproverQuota("ops", 2),)), Transition(Trigger.LOSE))
+    court.hear(ALICE, InteractionType.DID_NOT, "abc-2")
+    found = court.judge.docket.get("abc-2")
+    assert found is not None
+    assert found.state is State.RECONCILED
+
+
+def test_another_account_of_hers_is_nobody_else_also_where_they_were_parted_since(court: ApprovalHarness) -> None:
+    broken(court, ApprovalRequirements((ApproverQuota(ANYONE),)))
+    court.people.known["UALICE"] = replace(ALICE, person="T1/UALICE")  # taken out of her entry
+    court.people.known["UALICE2"] = replace(ALICE, account=Account("T1", "UALICE2"))
+    for account in ("UALICE", "UALICE2"):
+        with pytest.raises(UserError, match="This takes"):
+            court.hear(court.people.known[account], InteractionType.REVIEW, "abc-2")

@@ -1,0 +1,305 @@
+"""Checkpoints reach every place, whatever is away meanwhile."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import replace
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from itertools import count
+from pathlib import Path
+from threading import Thread
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.app.factories import checkpoints
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Transition, Trigger
+from bot.connectors.anchors import FileAnchor, WebhookAnchor
+from bot.core.events import Event, EventType
+from bot.core.i18n import UserError
+from bot.core.names import Secret
+from bot.ledger.checkpoint import SignedCheckpoint, Signer, parse_checkpoint
+from bot.services.checkpointer import Checkpointer, CheckpointMessages
+from bot.slack.views.checkpoints import CheckpointNotices
+from bot.store import (
+    LedgerIntegrityError,
+    RestoreGate,
+    SqlAnchoring,
+    SqlCheckpoints,
+    SqlLedger,
+    SqlOutbox,
+    SqlRequestRepository,
+    StorageError,
+)
+from bot.store.db.engine import write_tx
+from tests.conftest import NOON_US
+from tests.store.ledger.test_chain import without_guards
+from tests.store.ledger.test_checkpoints import COPY, INTO
+from tests.store.sample_requests import store_request
+
+SIGNER = Signer.of(Secret("01" * 32))
+MINUTE_US = 60_000_000
+
+
+class Clock:
+    def __init__(self) -> None:
+        self.at_us = NOON_US
+
+    def __call__(self) -> int:
+        self.at_us += 1
+        return self.at_us
+
+
+@pytest.fixture
+def clock() -> Clock:
+    return Clock()
+
+
+class Receiver:
+    """A real server that answers *statuses* in turn, then 200."""
+
+    def __init__(self) -> None:
+        self.taken: list[str] = []
+        self.statuses: list[int] = []
+        receiver = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                line = self.rfile.read(int(self.headers["Content-Length"])).decode()
+                status = receiver.statuses.pop(0) if receiver.statuses else 200
+                if status == 200:
+                    receiver.taken.append(line)
+                self.send_response(status)
+                self.send_header("Content-Length", "0")
+                self.end_headers()
+
+            def log_message(self, *_words: object) -> None:
+                pass
+
+        self.server = HTTPServer(("127.0.0.1", 0), Handler)
+        self.thread = Thread(target=self.server.serve_forever, kwargs={"poll_interval": 0.01})
+        self.thread.start()
+
+    @property
+    def url(self) -> Secret:
+        return Secret(f"http://127.0.0.1:{self.server.server_port}/hook")
+
+    def close(self) -> None:
+        self.server.shutdown()
+        self.server.server_close()
+        self.thread.join()
+
+
+@pytest.fixture
+def receiver() -> Iterator[Receiver]:
+    made = Receiver()
+    yield made
+    made.close()
+
+
+def notary(engine: Engine, clock: Clock, **places: object) -> Checkpointer:
+    witness = CheckpointNotices(clock, channel="CAUDIT")
+    return Checkpointer(
+        SqlCheckpoints(engine, clock),
+        SqlAnchoring(engine, clock),
+        SqlRequestRepository(engine, clock),
+        SIGNER,
+        15 * MINUTE_US,
+        CheckpointMessages(witness.anchored, witness.receipt, witness.broken),
+        SqlLedger(engine, clock).record,
+        **places,  # type: ignore[arg-type]  # by name
+    )
+
+
+def letters(engine: Engine, clock: Clock) -> list[tuple[str, str]]:
+    """All that waits for Slack, by reader."""
+    box, found = SqlOutbox(engine), []
+    while due := box.due(100, now_us=clock()):
+        for letter in due:
+            found.append((letter.to, str(letter.payload["text"])))
+            box.sent(letter, now_us=clock())
+    return found
+
+
+def test_one_is_signed_every_so_often_also_when_nothing_happens(engine: Engine, clock: Clock) -> None:
+    own = notary(engine, clock)
+    for _ in range(8):  # twice in each interval
+        own.sign_when_due()
+        clock.at_us += 8 * MINUTE_US
+    assert [one.checkpoint.number for one in own.checkpoints.since(0)] == [1, 2, 3, 4]
+    assert len({one.checkpoint.size for one in own.checkpoints.since(0)}) == 1
+
+
+@pytest.mark.parametrize("move", [Trigger.SUCCEED, Trigger.CANCEL])
+def test_one_is_signed_as_soon_as_a_request_is_over(engine: Engine, clock: Clock, move: Trigger) -> None:
+    """A backup in which it is still approved is then seen to be old."""
+    own, docket = notary(engine, clock), SqlRequestRepository(engine, clock)
+    store_request(engine, "abc-1")
+    own.sign_when_due()
+    moves = (Trigger.APPROVE, Trigger.CLAIM) if move is Trigger.SUCCEED else (Trigger.APPROVE,)
+    for one in moves:
+        docket.change("abc-1", lambda _now, _at_us, one=one: RequestUpdate(moved=Transition(one)))  # type: ignore[misc]  # bound in the loop
+    own.sign_when_due()
+    assert len(own.checkpoints.since(0)) == 1
+    docket.change("abc-1", lambda _now, _at_us: RequestUpdate(moved=Transition(move)))
+    for _ in range(3):
+        own.sign_when_due()
+    assert len(own.checkpoints.since(0)) == 2
+
+
+def test_each_is_read_in_the_channel(engine: Engine, clock: Clock) -> None:
+    own = notary(engine, clock)
+    signed = own.sign()
+    [(to, text)] = letters(engine, clock)
+    assert signed
+    assert to == "CAUDIT"
+    assert parse_checkpoint(text.partition("\n")[2]) == signed
+
+
+def test_the_file_gets_all_also_those_it_missed(engine: Engine, clock: Clock, tmp_path: Path) -> None:
+    missing = notary(engine, clock, file=FileAnchor(tmp_path / "none" / "anchors"))
+    made = [missing.sign() for _ in range(3)]
+    with pytest.raises(UserError):
+        missing.write_file()
+    (tmp_path / "none").mkdir()
+    made.append(missing.sign())
+    missing.write_file()
+    missing.write_file()
+    assert list(FileAnchor(tmp_path / "none" / "anchors").all()) == made
+
+
+def test_a_webhook_that_fails_for_an_hour_loses_nothing(engine: Engine, clock: Clock, receiver: Receiver) -> None:
+    own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
+    receiver.statuses = [500] * 12
+    made, tried = [], 0
+    for _ in range(60):
+        made.append(own.sign())
+        try:
+            own.post()
+        except UserError:
+            tried += 1
+        clock.at_us += MINUTE_US
+    while receiver.statuses or len(receiver.taken) < len(made):
+        clock.at_us += 10 * MINUTE_US
+        try:
+            own.post()
+        except UserError:
+            tried += 1
+    assert [parse_checkpoint(line) for line in receiver.taken] == made
+    assert tried == 12
+
+
+def test_what_keeps_checkpoints_from_their_places_is_told_until_they_are_there(
+    engine: Engine, clock: Clock, receiver: Receiver, tmp_path: Path
+) -> None:
+    folder = tmp_path / "later"
+    own = notary(engine, clock, file=FileAnchor(folder / "anchors"), webhook=WebhookAnchor(receiver.url))
+    own.sign()
+    receiver.statuses = [503]
+    for call in (own.write_file, own.post):
+        with pytest.raises(UserError):
+            call()
+    told = str(checkpoints.health_error(own))
+    assert "in the file of [audit]" in told
+    assert "503" in told
+    folder.mkdir()
+    clock.at_us += MINUTE_US
+    own.write_file()
+    own.post()
+    assert checkpoints.health_error(own) is None
+
+
+def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Clock, tmp_path: Path) -> None:
+    """By its number it has all that will ever follow."""
+    anchor = FileAnchor(tmp_path / "anchors")
+    own = notary(engine, clock, file=anchor)
+    signed = own.sign()
+    assert signed
+    anchor.append([SignedCheckpoint(replace(signed.checkpoint, number=10**9), "00" * 64)])
+    with pytest.raises(UserError, match="signature is wrong"):
+        own.write_file()
+    assert "checkpoint 1000000000" in str(checkpoints.health_error(own))
+
+
+def test_a_database_that_is_away_is_told_too(engine: Engine, clock: Clock, tmp_path: Path, sqlite_url: str) -> None:
+    """That it was open is known; that nothing reaches the file must be."""
+    anchor = FileAnchor(tmp_path / "anchors")
+    own = notary(engine, clock, file=anchor, is_open=RestoreGate(engine, anchor.last, SIGNER.keyring).is_open)
+    own.sign()
+    own.write_file()
+    engine.dispose()
+    Path(sqlite_url.removeprefix("sqlite:///")).unlink()
+    with pytest.raises(StorageError):
+        own.write_file()
+    assert "in the file of [audit]" in str(checkpoints.health_error(own))
+
+
+def test_after_a_failure_it_waits_longer_each_time(engine: Engine, clock: Clock, receiver: Receiver) -> None:
+    own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
+    own.sign()
+    receiver.statuses = [503] * 6
+    waits = []
+    for _ in range(6):
+        begun = clock.at_us
+        with pytest.raises(UserError, match="503"):
+            _when_due(own, clock)
+        waits.append((clock.at_us - begun) // 1_000_000)
+    assert waits[1:] == [5, 10, 20, 40, 80]
+
+
+def _when_due(own: Checkpointer, clock: Clock) -> None:
+    for _ in count():
+        own.post()
+        clock.at_us += 1_000_000
+
+
+def test_one_that_only_begins_gets_everything_from_the_first_on(
+    engine: Engine, clock: Clock, receiver: Receiver
+) -> None:
+    made = [notary(engine, clock).sign() for _ in range(150)]
+    own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
+    assert own.post()
+    assert len(receiver.taken) == 1, "a bot that is to end would go on until it has them all"
+    while own.post():
+        pass
+    assert [parse_checkpoint(line) for line in receiver.taken] == made
+
+
+def test_a_ledger_that_was_changed_is_told_once_and_not_signed(engine: Engine, clock: Clock) -> None:
+    own = notary(engine, clock)
+    own.sign()
+    own.record(Event(EventType.BOT_STARTED, "bot"), ())
+    letters(engine, clock)
+    without_guards(engine, "UPDATE audit_event SET actor = 'nobody' WHERE seq = 3")
+    for _ in range(3):
+        with pytest.raises(LedgerIntegrityError, match="columns differ from the body at 3"):
+            own.sign()
+    told = SqlLedger(engine, clock).page(kind=EventType.AUDIT_FOUND_BROKEN)
+    assert [one.outcome for one in told] == ["broken"]
+    assert [to for to, text in letters(engine, clock) if "at 3" in text] == ["CAUDIT"]
+
+
+@pytest.mark.parametrize("signature", ["x'00'", "CAST(x'ff' AS TEXT)"])
+def test_a_checkpoint_that_anybody_could_add_ends_no_signing_in_silence(
+    engine: Engine, clock: Clock, signature: str
+) -> None:
+    own = notary(engine, clock)
+    own.sign()
+    with write_tx(engine) as connection:
+        copy = COPY.format("size", "head_hash", "at_us").replace("signature", signature)
+        connection.exec_driver_sql(f"INSERT {INTO} {copy}")
+    with pytest.raises(LedgerIntegrityError):
+        own.sign_when_due()
+    assert len(SqlLedger(engine, clock).page(kind=EventType.AUDIT_FOUND_BROKEN)) == 1
+
+
+def test_nothing_is_signed_or_written_while_the_database_is_in_doubt(
+    engine: Engine, clock: Clock, tmp_path: Path
+) -> None:
+    anchor = FileAnchor(tmp_path / "anchors")
+    own = notary(engine, clock, file=anchor, is_open=lambda: False)
+    for one in own.periodic_jobs:
+        one()
+    assert own.checkpoints.since(0) == []
+    assert anchor.last() is None

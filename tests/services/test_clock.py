@@ -1,0 +1,29 @@
+"""Time never goes back, and stands nowhere still: what waits for its time gets it, whatever somebody does to the clock."""
+
+from __future__ import annotations
+
+from sqlalchemy import Engine
+
+from bot.core.events import Event, EventType
+from bot.services.clock import SteadyClock, advance_to, now_us
+from bot.store import SqlLedger, last_event_us
+
+HOUR_US = 3_600_000_000
+
+
+def test_where_the_clock_jumps_back_time_goes_on_and_later_is_the_clock_s_again() -> None:
+    up = [7]
+    steady = SteadyClock(lambda: up[0])
+    assert steady.after(HOUR_US) == HOUR_US
+    up[0] += 5
+    assert steady.after(5) == HOUR_US + 5
+    up[0] += 5
+    assert steady.after(HOUR_US + 20) == HOUR_US + 20
+
+
+def test_who_opens_a_ledger_goes_on_from_its_last_event(engine: Engine) -> None:
+    """As after a start on a machine whose clock was set back."""
+    ahead_us = now_us() + 60_000_000
+    SqlLedger(engine, lambda: ahead_us).record(Event(EventType.BOT_STARTED, "bot"))
+    advance_to(last_event_us(engine))
+    assert ahead_us <= now_us() < ahead_us + HOUR_US

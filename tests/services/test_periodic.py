@@ -1,0 +1,90 @@
+"""Who makes rounds says why what they are for is not done."""
+
+from __future__ import annotations
+
+import threading
+
+from bot.core.i18n import UserError, verbatim
+from bot.services.periodic import ENDED, JOB_FAILED, STUCK, STUCK_S, InterruptibleSleep, PeriodicTask
+from tests.connectors.ssh.sshd import until
+
+
+def test_a_failure_is_told_until_a_round_goes_well() -> None:
+    ends: list[Exception] = [KeyError("a mistake"), UserError(verbatim("no room"))]
+
+    def call() -> None:
+        if ends:
+            raise ends[-1]
+
+    rounds = PeriodicTask((call, lambda: None), 0.01)
+    assert rounds.amiss() == ENDED
+    rounds.start()
+    until(lambda: rounds.amiss() == verbatim("no room"))
+    ends.pop()
+    until(lambda: rounds.amiss() == JOB_FAILED)
+    ends.pop()
+    until(lambda: rounds.amiss() is None)
+    rounds.close()
+    assert rounds.amiss() == ENDED
+
+
+def test_what_stops_because_the_bot_ends_is_no_mistake() -> None:
+    pause, made = InterruptibleSleep(), list[str]()
+    pause.end()
+    rounds = PeriodicTask((lambda: made.append("round"), lambda: pause.sleep(0)), 0.01)
+    rounds.start()
+    until(lambda: len(made) > 1)
+    why = rounds.amiss()
+    rounds.close()
+    assert why is None
+
+
+def test_a_round_that_takes_too_long_is_told() -> None:
+    gate, begun, at_s = threading.Event(), threading.Event(), [0.0]
+
+    def hangs() -> None:
+        begun.set()
+        gate.wait()
+
+    rounds = PeriodicTask((hangs,), 1.0, lambda: at_s[0])
+    rounds.start()
+    assert begun.wait(60)
+    assert rounds.amiss() is None
+    at_s[0] = STUCK_S + 1.1
+    assert rounds.amiss() == STUCK
+    gate.set()
+    rounds.close()
+
+
+def test_what_has_more_to_do_is_called_again_at_once_until_it_is_to_end() -> None:
+    """Such as a feed with a million events to send."""
+    called: list[str] = []
+
+    def has_more() -> bool:
+        called.append("first")
+        if len(called) == 3:
+            rounds.end()
+        return len(called) < 10
+
+    rounds = PeriodicTask((has_more, lambda: called.append("second")), 600.0)
+    rounds.start()
+    until(lambda: rounds.amiss() == ENDED)
+    assert called == ["first"] * 3
+
+
+def test_told_to_end_just_as_a_round_begins_it_ends_at_once() -> None:
+    rounds = PeriodicTask((), 20.0)
+    closing = threading.Thread(target=rounds.close)
+
+    class News(threading.Event):
+        def clear(self) -> None:
+            if closing.ident is None:
+                closing.start()
+                until(self.is_set)
+            super().clear()
+
+    rounds._news = News()
+    rounds.start()
+    until(lambda: closing.ident is not None)
+    closing.join(10)
+    assert not closing.is_alive()

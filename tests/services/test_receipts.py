@@ -1,0 +1,82 @@
+"""Each destructive run has its receipt in its thread, once, however it ended."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import replace
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Transition, Trigger
+from bot.core.action import Risk
+from bot.core.events import EventType
+from bot.core.plan import hash_plan
+from bot.ledger.checkpoint import Keyring, parse_checkpoint
+from bot.store import SqlLedger, SqlRequestRepository
+from tests.services.test_checkpointer import SIGNER, Clock, letters, notary
+from tests.store.sample_requests import store_request
+from tests.support.builders import make_plan
+
+
+@pytest.fixture
+def clock() -> Clock:
+    return Clock()
+
+
+def ended(engine: Engine, clock: Clock, id_: str, risk: Risk = Risk.DESTRUCTIVE, *by: Trigger) -> None:
+    text = replace(make_plan(steps=2), risk=risk).text
+    request = store_request(engine, id_, cluster=id_, plan_text=text, plan_hash=hash_plan(text))
+    docket = SqlRequestRepository(engine, clock)
+    for move in (Trigger.APPROVE, Trigger.CLAIM, *(by or (Trigger.SUCCEED,))):
+        docket.change(request.id, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+
+
+def test_each_destructive_run_has_one_receipt_in_its_thread(engine: Engine, clock: Clock) -> None:
+    own = notary(engine, clock)
+    own.post_receipts()
+    ended(engine, clock, "one")
+    ended(engine, clock, "two", Risk.CHANGE)
+    letters(engine, clock)
+    for _ in range(3):
+        own.post_receipts()
+    found = [(to, text) for to, text in letters(engine, clock) if to != "CAUDIT"]
+    [(to, text)] = found
+    assert to.startswith("C1#one/")
+    said, _, proof = text.partition("\n")
+    told = json.loads(proof)
+    row = SqlLedger(engine, clock).row(told["seq"])
+    assert row
+    assert (row.kind, row.request_id) == (EventType.RUN_SUCCEEDED, "one")
+    assert f"{32 * len(told['path'])} bytes" in said
+    assert Keyring.of([SIGNER.public]).checkpoint_error(parse_checkpoint(json.dumps(told["checkpoint"]))) is None
+
+
+@pytest.mark.parametrize(
+    ("by", "kinds"),
+    [
+        ((Trigger.FAIL,), [EventType.RUN_FAILED]),
+        ((Trigger.ABORT,), [EventType.RUN_ABORTED]),
+        ((Trigger.LOSE, Trigger.RECONCILE), [EventType.RUN_INDETERMINATE, EventType.RUN_RECONCILED]),
+    ],
+)
+def test_a_run_that_did_not_succeed_has_its_receipt_too(
+    engine: Engine, clock: Clock, by: tuple[Trigger, ...], kinds: list[EventType]
+) -> None:
+    own = notary(engine, clock)
+    own.post_receipts()
+    ended(engine, clock, "one", Risk.DESTRUCTIVE, *by)
+    letters(engine, clock)
+    own.post_receipts()
+    proofs = [json.loads(text.partition("\n")[2]) for to, text in letters(engine, clock) if to != "CAUDIT"]
+    rows = [SqlLedger(engine, clock).row(proof["seq"]) for proof in proofs]
+    assert [row.kind for row in rows if row] == kinds
+
+
+def test_runs_that_ended_before_there_was_a_notary_get_none(engine: Engine, clock: Clock) -> None:
+    ended(engine, clock, "one")
+    own = notary(engine, clock)
+    own.post_receipts()
+    own.post_receipts()
+    assert own.checkpoints.since(0) == []

@@ -1,0 +1,198 @@
+"""What time and a changed policy do to open requests, on a real database; one bad request spoils nothing."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from typing import cast
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.messages import OutboundMessage
+from bot.approvals.request import Request, State, Trigger
+from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.approvals.timers import TimerType
+from bot.commands.processor import CommandProcessor
+from bot.core.events import EventType
+from bot.core.identity import MembershipStatus, User
+from bot.services.request_timers import GroupMembers, Reminder, RequestTimers
+from bot.store import SqlLedger, SqlRequestRepository, open_engine
+from tests.store.sample_requests import apply_triggers, corrupt_request, sample_message, store_request
+from tests.support.approval_harness import FakePolicy
+from tests.support.builders import MINUTE_US, NOON_US, make_user
+
+DEMAND = ApprovalRequirements((ApproverQuota(ANYONE),))
+OTHER = ApprovalRequirements((ApproverQuota(ANYONE, 2),))
+CHIEF = make_user("chief", "storage")
+ESCALATING = ApprovalRequirements((ApproverQuota(ANYONE),), escalate_to="chiefs")
+KEPT = replace(ESCALATING, seen_by=(("storage",),))
+
+
+@dataclass
+class Office:
+    engine: Engine
+    at_us: int = NOON_US
+    rules: FakePolicy = field(default_factory=lambda: FakePolicy(DEMAND))
+    chiefs: GroupMembers = field(default_factory=lambda: GroupMembers((CHIEF,)))
+    asked: list[str] = field(default_factory=list)
+    reminded: list[tuple[str, TimerType]] = field(default_factory=list)
+    reached: list[Reminder] = field(default_factory=list)
+    bad: str = ""
+
+    def __post_init__(self) -> None:
+        self.docket = SqlRequestRepository(self.engine, lambda: self.at_us)
+        rules = cast("CommandProcessor", self.rules)
+        self.sweep = RequestTimers(
+            self.docket,
+            rules,
+            self.remind,
+            self.members,
+            lambda id_: [f"C-{id_}"],
+        )
+
+    def members(self, group: str) -> GroupMembers:
+        self.asked.append(group)
+        return self.chiefs
+
+    def remind(self, request: Request, reminder: Reminder) -> tuple[OutboundMessage, ...]:
+        if request.id == self.bad:
+            raise ValueError(request.id)
+        self.reminded.append((request.id, reminder.due))
+        self.reached.append(reminder)
+        return (sample_message(),)
+
+    def after(self, minutes: float) -> None:
+        self.at_us = NOON_US + round(minutes * MINUTE_US)
+        self.sweep.fire_due_timers()
+
+    def state(self, id_: str) -> State:
+        found = self.docket.get(id_)
+        assert found is not None
+        return found.state
+
+    def kinds(self, id_: str) -> list[str]:
+        page = SqlLedger(self.engine, lambda: self.at_us).page(limit=100)
+        return [row.kind for row in page if row.request_id == id_]
+
+
+@pytest.fixture
+def office(sqlite_url: str) -> Iterator[Office]:
+    engine = open_engine(sqlite_url)
+    yield Office(engine)
+    engine.dispose()
+
+
+def test_a_request_is_reminded_of_twice_and_then_expires(office: Office) -> None:
+    store_request(office.engine, "r1")
+    for minutes in (29, 30, 31, 48, 49, 59.9, 60, 61):
+        office.after(minutes)
+    assert office.reminded == [("r1", TimerType.REMIND), ("r1", TimerType.REMIND)]
+    kinds = office.kinds("r1")
+    assert kinds == [
+        EventType.REQUEST_CREATED,
+        EventType.REQUEST_REMINDED,
+        EventType.REQUEST_REMINDED,
+        EventType.REQUEST_EXPIRED,
+    ]
+    assert office.state("r1") is State.EXPIRED
+
+
+def test_the_last_reminder_goes_to_those_it_escalates_to(office: Office) -> None:
+    store_request(office.engine, "r1", demand=ESCALATING)
+    office.after(48)
+    assert office.reminded == [("r1", TimerType.ESCALATE)]
+    assert EventType.REQUEST_ESCALATED in office.kinds("r1")
+    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))
+
+
+def test_a_reminder_knows_when_nobody_of_its_group_was_reached(office: Office) -> None:
+    office.chiefs = GroupMembers()
+    store_request(office.engine, "r1", demand=ESCALATING)
+    office.after(48)
+    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ())
+
+
+@pytest.mark.parametrize(
+    "other", [make_user("dan", "net"), make_user("gus", "storage", standing=MembershipStatus.GUEST)]
+)
+def test_it_escalates_to_nobody_who_may_not_see_the_request(office: Office, other: User) -> None:
+    office.chiefs = GroupMembers((CHIEF, other))
+    store_request(office.engine, "r1", demand=KEPT)
+    office.after(48)
+    assert office.reached[-1] == Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",), left_out=True)
+
+
+UNSAID = replace(make_user("eve"), unknown_groups={"storage": "timeout"})
+
+
+@pytest.mark.parametrize("silent", [GroupMembers((CHIEF,), is_all=False), GroupMembers((CHIEF, UNSAID))])
+def test_while_slack_does_not_say_who_they_are_the_escalation_waits_and_asks_each_minute(
+    office: Office, silent: GroupMembers
+) -> None:
+    was, office.chiefs = office.chiefs, silent
+    store_request(office.engine, "r1", demand=KEPT)
+    for minutes in (48, 48.1, 48.9, 49):
+        office.after(minutes)
+    assert (office.reached, office.asked) == ([], ["chiefs"] * 2)
+    office.chiefs = was
+    office.after(50)
+    assert office.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
+
+
+def test_an_escalation_that_can_wait_no_longer_goes_to_those_who_are_known(office: Office) -> None:
+    office.chiefs = GroupMembers((CHIEF,), is_all=False)
+    store_request(office.engine, "r1", demand=KEPT)
+    for minutes in (48, 53.9, 54):
+        office.after(minutes)
+    assert office.reached == [Reminder(TimerType.ESCALATE, ("C-r1",), ("UCHIEF",))]
+
+
+def test_an_approved_request_that_is_not_run_in_time_expires(office: Office) -> None:
+    store_request(office.engine, "r1")
+    apply_triggers(office.docket, "r1", Trigger.APPROVE)
+    office.at_us = 1 << 52
+    office.sweep.fire_due_timers()
+    assert office.state("r1") is State.EXPIRED
+
+
+def test_two_sweeps_at_once_do_it_once(office: Office) -> None:
+    store_request(office.engine, "r1")
+    office.at_us = NOON_US + 30 * MINUTE_US
+    (request,) = office.docket.due(office.at_us)
+    for _ in range(2):
+        office.sweep._on_time(office.at_us, request)
+    assert office.kinds("r1").count(EventType.REQUEST_REMINDED) == 1
+
+
+def test_a_request_that_cannot_be_looked_at_keeps_no_other_from_it(office: Office) -> None:
+    for number in range(3):
+        store_request(office.engine, f"r{number}")
+    office.bad = "r1"
+    office.after(30)
+    assert [id_ for id_, _ in office.reminded] == ["r0", "r2"]
+
+
+def test_a_request_that_cannot_be_read_keeps_no_other_from_its_reminder_or_its_end(office: Office) -> None:
+    for number in range(3):
+        store_request(office.engine, f"r{number}")
+    corrupt_request(office.engine, "r0", demand="[]")
+    office.after(30)
+    office.after(60)
+    office.sweep.supersede_on_policy_change()
+    assert office.reminded == [("r1", TimerType.REMIND), ("r2", TimerType.REMIND)]
+    assert [office.state(id_) for id_ in ("r1", "r2")] == [State.EXPIRED] * 2
+
+
+@pytest.mark.parametrize("demand", [OTHER, None])
+def test_what_was_asked_for_under_other_rules_is_superseded(
+    office: Office, demand: ApprovalRequirements | None
+) -> None:
+    for id_, moves in {"r1": (), "r2": (Trigger.APPROVE,), "r3": (Trigger.APPROVE, Trigger.CLAIM)}.items():
+        store_request(office.engine, id_, cluster=id_)
+        apply_triggers(office.docket, id_, *moves)
+    office.sweep.supersede_on_policy_change()
+    assert [office.state(id_) for id_ in ("r1", "r2", "r3")] == [State.PENDING, State.APPROVED, State.RUNNING]
+    office.rules.demand = demand
+    office.sweep.supersede_on_policy_change()
+    assert [office.state(id_) for id_ in ("r1", "r2", "r3")] == [State.SUPERSEDED, State.SUPERSEDED, State.RUNNING]

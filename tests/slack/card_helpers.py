@@ -1,0 +1,32 @@
+"""What hangs in the channels of an office, and what may befall it."""
+
+from __future__ import annotations
+
+from tests.demo.request_cards import blocks_text
+from tests.slack.harness import OPS, JsonObject, SlackHarness
+
+MINUTE_US = 60_000_000
+
+
+def card_blocks(office: SlackHarness, channel: str = OPS) -> str:
+    return str(office.card(channel)["blocks"])
+
+
+def card_text(card: JsonObject) -> str:
+    return blocks_text(card["blocks"])
+
+
+class NoCardSync:
+    async def hang_due(self) -> bool:
+        return False
+
+
+def delete(office: SlackHarness, card: JsonObject) -> None:
+    workspace = office.slack.workspace
+
+    def gone() -> None:
+        found = workspace.find(card["channel"], card["ts"])
+        assert found is not None
+        workspace.remove(found)
+
+    office.slack.on_loop(gone)

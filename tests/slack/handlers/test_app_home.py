@@ -1,0 +1,88 @@
+"""App Home is drawn anew as often as Slack takes it, whatever happens and whoever looks; and everybody has their turn."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from itertools import count, pairwise
+
+from bot.core.i18n import verbatim
+from bot.core.identity import Account
+from bot.core.units import SECOND_US
+from bot.slack.api.rate_limit import PROGRESS_MAX, WINDOW_US
+from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher
+from bot.slack.views.home_data import HomeData
+from tests.conftest import NOON_US
+from tests.demo.slack.helpers import until
+
+MANY = 50
+
+
+@dataclass
+class Busy:
+    """Slack, the clock, and a household in which something happens each time that one looks."""
+
+    at_us: int = NOON_US
+    happened: count[int] = field(default_factory=count)
+    published: dict[str, list[int]] = field(default_factory=lambda: defaultdict(list))
+
+    async def views_publish(self, *, user_id: str, view: object) -> None:
+        assert view
+        self.published[user_id].append(self.at_us)
+
+    def household(self, _account: Account, *, is_opened: bool = False) -> HomeData:
+        return HomeData(refused=verbatim(f"{next(self.happened)} {is_opened}"))
+
+
+async def test_however_much_happens_it_is_drawn_no_more_often_than_slack_allows_and_for_everybody() -> None:
+    busy = Busy()
+    with ThreadPoolExecutor(1) as looks:
+        homes = HomePublisher(busy, busy, lambda: next(busy.happened), lambda _name: None, looks, lambda: busy.at_us)  # type: ignore[arg-type]  # all of Slack that it asks
+        for number in range(MANY):
+            await homes.opened(Account("T1", f"U{number}"))
+        busy.published.clear()
+        for _ in range(4 * 60):
+            busy.at_us += SECOND_US
+            await homes.catch_up()
+    times = sorted(at_us for each in busy.published.values() for at_us in each)
+    assert len(busy.published) == MANY
+    assert max(sum(start <= at_us < start + WINDOW_US for at_us in times) for start in times) == PROGRESS_MAX
+    assert all(
+        later - at_us >= REFRESH_INTERVAL_US for each in busy.published.values() for at_us, later in pairwise(each)
+    )
+
+
+@dataclass
+class Slow(Busy):
+    """A Slack that takes each home when it is let, and a household in which something happens when told."""
+
+    what: int = 0
+    lets: dict[str, asyncio.Event] = field(default_factory=lambda: defaultdict(asyncio.Event))
+
+    async def views_publish(self, *, user_id: str, view: object) -> None:
+        assert view
+        self.published[user_id].append(self.what)
+        await self.lets[user_id].wait()
+
+    def household(self, _account: Account, *, is_opened: bool = False) -> HomeData:
+        return HomeData(refused=verbatim(f"{self.what}"))
+
+
+async def test_what_happens_while_homes_are_on_their_way_is_shown_to_all_whose_home_it_was() -> None:
+    slow = Slow()
+    with ThreadPoolExecutor(1) as looks:
+        homes = HomePublisher(slow, slow, lambda: slow.what, lambda _name: None, looks, lambda: slow.at_us)  # type: ignore[arg-type]  # all of Slack that it asks
+        opening = [asyncio.create_task(homes.opened(Account("T1", user))) for user in ("U1", "U2")]
+        await until(lambda: len(slow.published) == 2)
+        slow.what = 1
+        noticing = asyncio.create_task(homes.catch_up())  # waits for U1's
+        await until(lambda: all(visitor.is_behind for visitor in homes._visitors.values()))
+        slow.lets["U2"].set()
+        await opening[1]
+        slow.lets["U1"].set()
+        await noticing
+        slow.at_us += REFRESH_INTERVAL_US
+        await homes.catch_up()
+    assert slow.published == {"U1": [0, 1], "U2": [0, 1]}

@@ -1,0 +1,75 @@
+"""The button of a finding: it stands under it with its command, and a press is that command, typed by who pressed."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Any
+
+import pytest
+
+from bot.approvals.request import State
+from bot.core.action import Finding, Report, Severity
+from bot.core.events import EventType
+from bot.core.i18n import Language, verbatim
+from bot.slack.outbound.notices import RequestNotices
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from tests.slack.handlers.test_duplicate_clicks import press
+from tests.slack.harness import SlackHarness
+from tests.slack.report_strategies import blocks_of, replies_for
+from tests.slack.test_authorization_paths import heard
+from tests.support.builders import make_request
+
+FOUND = Finding(Severity.BAD, verbatim("it expired"), ask="certs renew --node pve02")
+
+
+def buttons(report: Report, language: Language = "en") -> list[dict[str, Any]]:
+    blocks = [block for letter in replies_for(report, language) for block in blocks_of(letter)]
+    return [one for block in blocks if block["type"] == "actions" for one in block["elements"]]
+
+
+@pytest.mark.parametrize(("language", "label"), [("en", "Ask: "), ("fr", "Demander\u00a0: ")])
+def test_a_finding_with_a_command_has_a_button_that_names_it_and_the_cluster(language: Language, label: str) -> None:
+    (one,) = buttons(Report(Severity.BAD, verbatim("bad"), findings=(FOUND,)), language)
+    assert one["text"]["text"] == f"{label}certs renew --node pve02"
+    assert (one["action_id"], one["value"]) == (COMMAND_ACTION_ID, "certs renew --node pve02 --cluster home")
+
+
+def test_a_finding_without_a_command_has_none() -> None:
+    assert (
+        buttons(Report(Severity.BAD, verbatim("bad"), findings=(Finding(Severity.BAD, verbatim("it expired")),))) == []
+    )
+
+
+def test_a_command_longer_than_a_button_may_hold_has_none_and_the_message_is_sent() -> None:
+    ids = ",".join(str(id_) for id_ in range(100_000_000, 100_000_200))
+    found = Finding(Severity.NOTE, verbatim("the others"), ask=f"evacuate pve01 --keep {ids}")
+    assert buttons(Report(Severity.BAD, verbatim("bad"), findings=(found, FOUND)))[0]["value"].startswith("certs renew")
+
+
+def test_the_next_step_is_a_button_in_the_thread_of_what_ran() -> None:
+    told = Report(Severity.BAD, verbatim("half done"), asks=("certs renew --node pve02",))
+    (letter,) = RequestNotices(lambda: 1).tell(make_request(), told)
+    assert "'value': 'certs renew --node pve02 --cluster pve-prod'" in str(letter.payload["blocks"])
+
+
+def pressing(line: str, user: str = "U0ALICE", at: str = "7.1") -> dict[str, Any]:
+    card = {"ts": "1.1", "channel": "C0OPS", "blocks": [{"type": "actions", "elements": [{"value": line}]}]}
+    return press(card, COMMAND_ACTION_ID, user, action_ts=at)
+
+
+async def test_a_press_asks_for_it_in_the_name_of_who_pressed_and_twice_is_once(office: SlackHarness) -> None:
+    async with office.open() as app:
+        for _ in range(2):
+            await heard(app, pressing("gear turn --cluster pve-prod"))
+        await office.work()
+    (request,) = office.docket.find({State.PENDING})
+    assert (request.requester.user, request.plan.line) == ("U0ALICE", "gear turn --cluster pve-prod")
+    lines = [one["detail"]["line"] for one in office.events(EventType.COMMAND_RECEIVED)]
+    assert lines == ["gear turn --cluster pve-prod"]
+
+
+async def test_a_forged_button_can_no_more_than_a_typed_line(office: SlackHarness) -> None:
+    async with office.open() as app:
+        await asyncio.gather(*(heard(app, pressing(line)) for line in ("gear turn; reboot", "x" * 5000, "")))
+        await office.work()
+    assert office.docket.find({State.PENDING}) == []

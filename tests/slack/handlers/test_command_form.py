@@ -1,0 +1,224 @@
+"""A command without its words opens a form, and what is sent with it is the command that would have been typed."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.actions import load_actions
+from bot.commands.help import with_help
+from bot.commands.parser import Command, IncompleteCommandError, parse
+from bot.commands.usage import field_label
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.audit.action import ACTION as AUDIT
+from bot.services.requests_command import ACTION as REQUESTS
+from bot.slack.views.block_kit import FORM_ACTION_ID, Object
+from bot.slack.views.command_form import (
+    CommandMetadata,
+    FormChoices,
+    build_command_line,
+    form_arguments,
+    read_inputs,
+    render_command_form,
+    validate_inputs,
+)
+from tests.demo.slack.helpers import sim, until
+from tests.slack.harness import JsonObject, SlackHarness
+from tests.support.simulated_nodes import SimulatedNodes
+
+ACTIONS = with_help({**load_actions(), AUDIT.name: AUDIT, REQUESTS.name: REQUESTS})
+WHERE = FormChoices(("pve-prod",), ("pve01", "pve02"))
+
+
+def begun(typed: str) -> Command:
+    with pytest.raises(IncompleteCommandError) as caught:
+        parse(typed, ACTIONS)
+    return caught.value.begun
+
+
+def elements(view: Object) -> dict[str, Any]:
+    blocks: Any = view["blocks"]
+    return {block["block_id"]: block["element"] for block in blocks if block["type"] == "input"}
+
+
+def every_incomplete() -> list[str]:
+    found = []
+    for name, action in ACTIONS.items():
+        for verb in action.verbs:
+            typed = name if verb.name == name else f"{name} {verb.name}"
+            try:
+                parse(typed, ACTIONS)
+            except IncompleteCommandError:
+                found.append(typed)
+    return found
+
+
+@pytest.mark.parametrize("typed", every_incomplete())
+@pytest.mark.parametrize("language", ["en", "fr"])
+def test_every_command_that_needs_words_has_a_form_with_a_field_for_each(typed: str, language: Any) -> None:
+    wanted = begun(typed)
+    view = render_command_form(wanted, WHERE, "C0OPS", language)
+    assert [*dict.fromkeys(name.partition("/")[0] for name in elements(view))] == [
+        word.name for word in form_arguments(wanted)
+    ]
+    assert CommandMetadata.read(str(view["private_metadata"])).words == typed
+    assert all(field_label(word.name).render(language) for word in form_arguments(wanted))
+
+
+def test_there_are_such_commands() -> None:
+    assert {"join", "remove", "links add", "qdevice setup", "expected set"} <= set(every_incomplete())
+
+
+def test_what_was_typed_stands_in_the_form() -> None:
+    fields = elements(render_command_form(begun("join 10.0.1.11 --link2 10.3.0.4"), WHERE, "C0OPS", "en"))
+    assert fields["member"]["initial_value"] == "10.0.1.11"
+    assert fields["link2"]["initial_value"] == "10.3.0.4"
+    assert "link3" not in fields
+    assert [one["value"] for one in fields["node"]["options"]] == ["pve01", "pve02"]
+
+
+def test_an_option_that_was_typed_is_ticked_and_stays_in_the_line() -> None:
+    fields = elements(render_command_form(begun("remove --cleanup"), WHERE, "C0OPS", "en"))
+    assert fields["cleanup"]["initial_options"] == fields["cleanup"]["options"]
+    assert "initial_options" not in fields["dry_run"]
+
+
+def test_a_numbered_word_is_called_by_its_name_and_number() -> None:
+    assert [field_label(name).render("fr") for name in ("link", "link1")] == ["Lien", "Lien 1"]
+
+
+def test_states_are_chosen_and_a_cluster_only_where_several_may_be_meant() -> None:
+    fields = elements(render_command_form(begun("ha set vm:100"), FormChoices(("a", "b")), "C0OPS", "en"))
+    assert [one["value"] for one in fields["state"]["options"]] == ["started", "stopped", "ignored"]
+    assert [one["value"] for one in fields["cluster"]["options"]] == ["a", "b"]
+    assert "cluster" not in elements(
+        render_command_form(begun("ha set vm:100 --cluster b"), FormChoices(("a", "b")), "C0OPS", "en")
+    )
+
+
+SEEN = replace(WHERE, addresses={"pve01": ("10.0.1.11", "10.1.0.11")}, outside={"qnetd": ("10.0.1.20",)})
+
+
+def values_of(element: Any) -> list[str]:
+    return [one["value"] for one in element["options"]]
+
+
+def test_nodes_are_chosen_also_where_several_are_meant() -> None:
+    to = elements(render_command_form(begun("evacuate --to pve02"), WHERE, "C0OPS", "en"))["to"]
+    assert (to["type"], values_of(to)) == ("multi_static_select", ["pve01", "pve02"])
+    assert [one["value"] for one in to["initial_options"]] == ["pve02"]
+    unknown = elements(render_command_form(begun("evacuate --to pve99"), WHERE, "C0OPS", "en"))["to"]
+    assert unknown["initial_value"] == "pve99"
+
+
+@pytest.mark.parametrize(
+    ("typed", "field", "known"),
+    [
+        ("join", "member", ["10.0.1.11", "10.1.0.11"]),
+        ("create", "link0", ["10.0.1.11", "10.1.0.11"]),
+        ("qdevice setup", "address", ["10.0.1.20"]),
+        ("links add", "addresses/pve01", ["10.0.1.11", "10.1.0.11"]),
+    ],
+)
+def test_addresses_that_are_known_are_chosen(typed: str, field: str, known: list[str]) -> None:
+    assert values_of(elements(render_command_form(begun(typed), SEEN, "C0OPS", "en"))[field]) == known
+    assert "options" not in elements(render_command_form(begun(typed), WHERE, "C0OPS", "en"))[field]
+
+
+def test_the_addresses_of_a_node_that_said_none_are_typed() -> None:
+    fields = elements(render_command_form(begun("links add"), SEEN, "C0OPS", "en"))
+    assert fields["addresses/pve02"]["type"] == "plain_text_input"
+
+
+def test_what_is_chosen_for_each_node_is_one_line() -> None:
+    chosen = {"selected_option": {"value": "10.1.0.11"}}
+    view = state(link={"value": "1"}, **{"addresses/pve01": chosen, "addresses/pve02": {"value": "10.1.0.12"}})
+    meant = parse(
+        build_command_line(CommandMetadata("links add", "pve-prod", "C0OPS"), begun("links add"), read_inputs(view)),
+        ACTIONS,
+    )
+    assert [*meant.args.addresses] == ["pve01=10.1.0.11", "pve02=10.1.0.12"]
+    assert set(validate_inputs(begun("links add"), {"addresses/pve02": "10.1"}, "en")) == {"addresses/pve02"}
+
+
+def test_several_nodes_that_are_chosen_are_one_word() -> None:
+    view = state(node={"value": "pve01"}, to={"selected_options": [{"value": "pve02"}, {"value": "pve03"}]})
+    assert "--to pve02,pve03" in build_command_line(
+        CommandMetadata("evacuate", "", "C0OPS"), begun("evacuate"), read_inputs(view)
+    )
+
+
+def state(**values: Any) -> dict[str, Any]:
+    return {"state": {"values": {name: {name: value} for name, value in values.items()}}}
+
+
+def test_the_form_stands_for_the_line_that_would_be_typed() -> None:
+    view = state(
+        link={"type": "plain_text_input", "value": "1"},
+        addresses={"type": "plain_text_input", "value": " pve01=10.1.0.1  pve02=10.1.0.2 "},
+        reason={"type": "plain_text_input", "value": "a second; $(way)"},
+        ticket={"type": "plain_text_input", "value": None},
+        dry_run={"type": "checkboxes", "selected_options": [{"value": "yes"}]},
+    )
+    typed = build_command_line(CommandMetadata("links add", "pve-prod", "C0OPS"), begun("links add"), read_inputs(view))
+    meant = parse(typed, ACTIONS)
+    assert (meant.args.link, [*meant.args.addresses]) == (1, ["pve01=10.1.0.1", "pve02=10.1.0.2"])
+    assert (meant.reason, meant.ticket, meant.dry_run, meant.cluster) == ("a second; $(way)", "", True, "pve-prod")
+
+
+def test_what_is_wrong_is_said_beside_its_field() -> None:
+    values = {"member": "not an address!", "node": "pve01", "votes": "many", "reason": "é"}
+    assert set(validate_inputs(begun("join"), values, "fr")) == {"member", "votes"}
+
+
+def views(office: SlackHarness) -> list[JsonObject]:
+    return [dict(view) for view in sim(office.slack, "state")["views"]]
+
+
+async def submitted(office: SlackHarness, user: str, **values: str) -> JsonObject:
+    (view,) = await asyncio.to_thread(views, office)
+    given = {name: {name: value} for name, value in values.items()}
+    asked = {"user": user, "view_id": view["id"], "values": given}
+    return dict(await asyncio.to_thread(sim, office.slack, "submit", asked))
+
+
+async def test_a_form_opens_and_what_is_sent_is_answered(office: SlackHarness, transport: str) -> None:
+    async with office.open(transport):
+        assert "demande plus" in await office.types("audit show", "U0BOB")
+        refused = await submitted(office, "U0BOB", which="no such!")
+        assert "n'est ni le numéro d'un événement" in str(refused)
+        await submitted(office, "U0BOB", which="2")
+        await office.settle()
+        assert "command.received" in office.private_messages("U0BOB")[-1]
+
+
+async def test_the_nodes_are_asked_which_addresses_there_are(office: SlackHarness) -> None:
+    """One is off, and its address is typed."""
+    flow, cluster = office.made.clerk.workflow, SimulatedNodes(SimulatedCluster()).as_cluster()
+    object.__setattr__(flow, "clusters", {cluster.name: cluster})
+    object.__setattr__(flow, "actions", ACTIONS)
+    async with office.open():
+        await office.types("links add 2")
+        await until(lambda: any("submit" in one for one in office.views("U0ALICE")))
+        fields = elements((await asyncio.to_thread(views, office))[-1])
+    assert "10.0.1.11" in values_of(fields["addresses/pve01"])
+    assert fields["addresses/pve04"]["type"] == "plain_text_input"
+
+
+async def test_the_button_opens_it_again(office: SlackHarness) -> None:
+    async with office.open():
+        await office.types("audit show")
+        (first,) = await asyncio.to_thread(views, office)
+        await asyncio.to_thread(sim, office.slack, "close", {"user": "U0ALICE", "view_id": first["id"]})
+        message = [one for one in office.messages() if one.get("ephemeral_to") == "U0ALICE"][-1]
+        await office.clicks("U0ALICE", FORM_ACTION_ID, message)
+        assert [one["callback_id"] for one in await asyncio.to_thread(views, office)][-1:] == ["filled"]
+
+
+async def test_who_may_not_ask_is_shown_no_form(office: SlackHarness) -> None:
+    async with office.open():
+        await office.types("audit show", "U0DAVE")
+        assert await asyncio.to_thread(views, office) == []

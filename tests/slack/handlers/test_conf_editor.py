@@ -1,0 +1,196 @@
+"""The form of `corosync edit`: it shows the file of the cluster, and what is sent is a command like any other, or an error in it."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.actions import load_actions
+from bot.actions.corosync.conf_change import ReplaceArgs
+from bot.approvals.messages import InboundCommand
+from bot.cluster.conf.packed import MAX_CONF_LENGTH
+from bot.commands.help import with_help
+from bot.commands.parser import parse
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import ClusterName
+from bot.demo.slack.server import LocalSlack
+from bot.services.clock import now_us
+from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.conf_editor import CALLBACK_ID, CONF, REASON, ConfEditor, register_editor_handlers
+from bot.slack.handlers.recorder import InboxRecorder
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from bot.store import SqlInbox
+from tests.demo.slack.helpers import BUTTON, Person, call, sim, until
+from tests.slack.bot_helpers import app_on, attached, delivered, running_bot
+from tests.support.healthy_cluster import HealthyNodes
+
+ACTIONS = with_help(load_actions())
+NAME = ClusterName("pve-lab")
+
+
+@dataclass
+class Desk:
+    """Who edits, on which nodes, and what was written down."""
+
+    slack: LocalSlack
+    inbox: SqlInbox
+    threads: ThreadPoolExecutor
+    nodes: HealthyNodes = field(default_factory=HealthyNodes)
+    standing: MembershipStatus = MembershipStatus.MEMBER
+
+    @asynccontextmanager
+    async def open(self) -> AsyncIterator[None]:
+        app = app_on(self.slack)
+        reception = CommandReceiver(InboxRecorder(self.inbox, lambda: None, self.threads), now_us)
+        workflow = CommandProcessor({NAME: Cluster(NAME, self.nodes, frozenset({"C0OPS"}))}, ACTIONS)
+        editor = ConfEditor(app, reception, workflow, self.who)
+        register_editor_handlers(editor)
+        register_command_handlers(app, reception, editor.on_command)
+        async with attached(self.slack, app, "socket"):
+            yield
+
+    def who(self, account: Account) -> User:
+        return User(account, account.user, account.user, self.standing, "en")
+
+    async def edits(self, line: str = "corosync edit") -> dict[str, Any]:
+        """The view that stands there once the nodes have answered."""
+        await asyncio.to_thread(
+            sim, self.slack, "slash", {"user": "U0ALICE", "channel": "C0OPS", "text": line, "wait_s": 0}
+        )
+        changes = self.slack.workspace.changes
+        await asyncio.to_thread(
+            self.slack.run, changes.until(lambda: any("are asked" not in str(v) for v in self._views()), 60)
+        )
+        return self.slack.on_loop(self._views)[-1]
+
+    async def sends(self, view: dict[str, Any], conf: str, reason: str = "") -> dict[str, Any]:
+        values = {CONF: {CONF: conf}, REASON: {REASON: reason}}
+        asked = {"user": "U0ALICE", "view_id": view["id"], "values": values}
+        return dict(await asyncio.to_thread(sim, self.slack, "submit", asked))
+
+    def taken(self) -> list[InboundCommand]:
+        return self.inbox.take(10, now_us=now_us())
+
+    def _views(self) -> list[dict[str, Any]]:
+        return [one for one in self.slack.sim.state()["views"] if one["user"] == "U0ALICE"]
+
+
+@pytest.fixture
+def desk(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> Desk:
+    return Desk(local_slack, SqlInbox(engine, now_us), threads)
+
+
+def file_in(view: dict[str, Any]) -> str:
+    return next(str(block["element"]["initial_value"]) for block in view["blocks"] if block.get("block_id") == CONF)
+
+
+async def test_the_file_stands_in_the_form_and_what_is_sent_is_a_command(desk: Desk) -> None:
+    async with desk.open():
+        view = await desk.edits()
+        conf = file_in(view)
+        assert "cluster_name: pve-lab" in conf
+        await desk.sends(view, conf.replace("link_mode: passive", "link_mode: passive\n  token: 5000"), "we're slow")
+    opened, sent = desk.taken()
+    assert opened.line == "corosync edit"
+    command = parse(sent.line, ACTIONS)
+    assert isinstance(command.args, ReplaceArgs)
+    assert "token: 5000" in command.args.text.text
+    assert (command.cluster, command.reason, sent.channel) == (NAME, "we're slow", "C0OPS")
+    assert command.args.objection(conf) is None
+    assert command.args.objection(conf + "#") is not None
+
+
+async def test_what_is_sent_twice_is_recorded_once(desk: Desk) -> None:
+    async with desk.open():
+        await desk.edits()
+        for _ in range(2):
+            await delivered(desk.slack, "interactive", submission("totem {\n}\n"))
+    assert len(desk.taken()) == 2, "the command, and the form"
+
+
+def submission(conf: str, **more: Any) -> dict[str, Any]:
+    about = {"cluster": "pve-lab", "since": "0" * 40, "channel": "C0OPS"} | more
+    view = {
+        "id": "V1",
+        "hash": "h",
+        "type": "modal",
+        "callback_id": CALLBACK_ID,
+        "private_metadata": json.dumps(about),
+        "state": {"values": {CONF: {CONF: {"value": conf}}}},
+    }
+    return {
+        "type": "view_submission",
+        "team": {"id": "T0LOCAL"},
+        "user": {"id": "U0ALICE", "team_id": "T0LOCAL"},
+        "api_app_id": "A0PVEBOT",
+        "trigger_id": "1.2.3",
+        "view": view,
+    }
+
+
+@pytest.mark.parametrize(
+    ("conf", "why"),
+    [
+        ("#" * (MAX_CONF_LENGTH + 1), "corosync set KEY=VALUE"),
+        ("".join(chr(0x4E00 + n * 37 % 20_000) for n in range(1000)), "more than a command can carry"),
+        ("totem {\u202e\n}\n", "invisible"),
+    ],
+)
+async def test_what_no_command_can_carry_is_said_beside_the_file(desk: Desk, conf: str, why: str) -> None:
+    async with desk.open():
+        ack = await delivered(desk.slack, "interactive", submission(conf))
+    assert why in str(ack.body)
+    assert "'errors'" in str(ack.body)
+    assert desk.taken() == []
+
+
+async def test_a_form_of_nobody_is_told_so_and_not_recorded(desk: Desk) -> None:
+    async with desk.open():
+        for strange in (submission("x", surprise=1), submission("x", cluster=3), submission("x", cluster="a b")):
+            ack = await delivered(desk.slack, "interactive", strange)
+            assert "nothing was done" in str(ack.body) or "errors" in str(ack.body)
+    assert desk.taken() == []
+
+
+async def test_who_may_not_look_sees_no_file(desk: Desk) -> None:
+    desk.standing = MembershipStatus.GUEST
+    async with desk.open():
+        view = await desk.edits()
+    assert "only full members" in str(view)
+    assert "cluster_name" not in str(view)
+
+
+async def test_where_no_node_answers_the_form_says_so(desk: Desk) -> None:
+    desk.nodes = HealthyNodes(silent=frozenset({"pve01", "pve02", "pve03"}))
+    async with desk.open():
+        view = await desk.edits()
+    assert "none of them answers" in str(view)
+
+
+async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: Path, local_slack: LocalSlack) -> None:
+    """In the whole bot, whose nodes are not there: the window says so in the place of the file."""
+    button = BUTTON | {"action_id": COMMAND_ACTION_ID, "value": "corosync edit --cluster pve-prod"}
+    blocks = [{"type": "actions", "elements": [button]}]
+    async with running_bot(tmp_path, local_slack):
+        found = await call(local_slack, "chat.postMessage", channel="C0OPS", text="a flaw", blocks=blocks)
+        await asyncio.to_thread(Person(local_slack).clicks, COMMAND_ACTION_ID, ts=found["ts"], wait_s=0)
+        await until(lambda: "none of them answers" in str(local_slack.sim.state()["views"]))
+
+
+async def test_other_commands_open_nothing(desk: Desk) -> None:
+    async with desk.open():
+        for line in ("corosync show", "corosync edit now", "corosync", "help corosync"):
+            await asyncio.to_thread(
+                sim, desk.slack, "slash", {"user": "U0ALICE", "channel": "C0OPS", "text": line, "wait_s": 0}
+            )
+    assert desk.slack.on_loop(desk._views) == []

@@ -1,0 +1,83 @@
+"""Commands that come while the database is writing are written together next."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass, field
+from threading import Semaphore
+
+import pytest
+
+from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.commands.submission import Submission
+from bot.core.events import Event
+from bot.core.i18n import Text, UserError
+from bot.core.identity import Account
+from bot.slack.handlers.recorder import InboxRecorder
+from tests.demo.slack.helpers import until
+
+
+@dataclass
+class Slow:
+    """Each *turn* released lets one transaction through; a line "bad" is refused with all beside it."""
+
+    batches: list[list[str]] = field(default_factory=list)
+    turn: Semaphore = field(default_factory=lambda: Semaphore(0))
+
+    def put(self, *asked: InboundCommand) -> int:
+        self.batches.append([one.line for one in asked])
+        assert self.turn.acquire(timeout=60)
+        if any(one.line == "bad" for one in asked):
+            raise UserError(Text(en="no", fr="non"))
+        return len(asked)
+
+    def take(self, limit: int, *, now_us: int) -> list[InboundCommand]:
+        raise NotImplementedError
+
+    def leave(self, asked: InboundCommand) -> None:
+        raise NotImplementedError
+
+    def finish(
+        self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
+    ) -> None:
+        raise NotImplementedError
+
+
+def ask(line: str) -> InboundCommand:
+    return InboundCommand(line, line, Account("T1", "U1"), "slack", 0)
+
+
+async def test_what_comes_meanwhile_shares_the_next_transaction(threads: ThreadPoolExecutor) -> None:
+    inbox, woken = Slow(), Semaphore(0)
+    recorder = InboxRecorder(inbox, woken.release, threads)
+    first = recorder.record(ask("first"))
+    await until(lambda: bool(inbox.batches))
+    rest = [recorder.record(ask(f"{n}")) for n in range(50)]
+    inbox.turn.release(2)
+    await asyncio.gather(first, *rest)
+    assert inbox.batches == [["first"], [f"{n}" for n in range(50)]]
+    assert await asyncio.to_thread(woken.acquire, timeout=60)
+    assert await asyncio.to_thread(woken.acquire, timeout=60)
+
+
+async def test_a_refusal_reaches_all_that_were_together_and_none_after(threads: ThreadPoolExecutor) -> None:
+    inbox = Slow()
+    recorder = InboxRecorder(inbox, lambda: None, threads)
+    first = recorder.record(ask("first"))
+    await until(lambda: bool(inbox.batches))
+    together = [recorder.record(ask("bad")), recorder.record(ask("good"))]
+    inbox.turn.release(3)
+    await first
+    for one in together:
+        with pytest.raises(UserError):
+            await one
+    await recorder.record(ask("after"))
+
+
+async def test_when_the_threads_have_ended_nothing_is_said_to_be_recorded() -> None:
+    with ThreadPoolExecutor() as threads:
+        recorder = InboxRecorder(Slow(), lambda: None, threads)
+    with pytest.raises(RuntimeError):
+        await recorder.record(ask("late"))

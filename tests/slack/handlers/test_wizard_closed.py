@@ -1,0 +1,50 @@
+"""Who closes the wizard on the way is offered to go on, where they are, with a button that opens it again."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.app.factories.base import all_actions
+from bot.core.identity import Account
+from bot.slack.handlers.commands import CommandReceiver
+from bot.slack.handlers.recorder import InboxRecorder
+from bot.slack.handlers.wizard.controller import Wizard
+from bot.slack.views.block_kit import COMMAND_ACTION_ID
+from bot.slack.views.wizard.pages import render_hosts
+from tests.demo.slack.helpers import until
+from tests.slack.bot_helpers import delivered
+from tests.slack.harness import OPS, SlackHarness
+from tests.slack.views.test_wizard_pages import draft
+
+ALICE = Account("T0LOCAL", "U0ALICE")
+
+
+@pytest.mark.parametrize(("began", "told"), [("C0OPS", "C0OPS"), ("", "D0ALICE"), ("C0GONE", "D0ALICE")])
+async def test_a_closed_window_leaves_a_button_that_opens_it_again(office: SlackHarness, began: str, told: str) -> None:
+    made = replace(draft(), channel=began)
+    office.made.drafts.put(ALICE, made.cluster, made.text)
+    view = render_hosts(made, "en") | {"id": "V1", "hash": "1", "private_metadata": made.cluster}
+    assert view["notify_on_close"]
+    user = {"id": ALICE.user, "team_id": ALICE.team}
+    closed: dict[str, Any] = {"type": "view_closed", "user": user, "team": {"id": ALICE.team}, "view": view}
+    async with office.open():
+        await delivered(office.slack, "interactive", closed | {"is_cleared": False})
+        await until(lambda: any(one.channel == told for one in office.slack.workspace.messages))
+    (message,) = office.messages(told)
+    assert message.get("ephemeral_to") in {None, ALICE.user}
+    (button,) = message["blocks"][-1]["elements"]
+    assert (button["action_id"], button["value"]) == (COMMAND_ACTION_ID, f"wizard --cluster {made.cluster}")
+
+
+async def test_a_trigger_that_expired_opens_nothing_and_loses_nothing(office: SlackHarness) -> None:
+    kept = draft()
+    office.made.drafts.put(ALICE, kept.cluster, kept.text)
+    async with office.open() as app:
+        reception = CommandReceiver(InboxRecorder(office.inbox, lambda: None, office.pool), office.now_us)
+        wizard = Wizard(app, reception, all_actions(), office.made.ask, office.made.drafts)
+        await wizard.open("1.2.3", "wizard", ALICE, OPS)
+    assert office.views(ALICE.user) == []
+    assert wizard.load_draft(ALICE, kept.cluster) == kept

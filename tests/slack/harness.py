@@ -1,0 +1,279 @@
+"""People asking and deciding on a local Slack: the real app, judge, desk and database; nothing happens but by `settle`."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import AsyncIterator, Callable, Mapping
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, field, replace
+from itertools import count
+from typing import Any
+
+from slack_bolt.async_app import AsyncApp
+from sqlalchemy import Engine
+
+from bot import store
+from bot.app.factories import signing
+from bot.app.factories.approvals import Dependencies, build_approval_services
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Request, State, Transition, Trigger
+from bot.commands.help import with_help
+from bot.commands.policy import Rule
+from bot.commands.processor import Cluster, CommandProcessor, LocalHandler
+from bot.config.loader import Config
+from bot.config.schema import AuditTable, BreakGlassTable, ReadingTable, SlackTable
+from bot.core.events import EventType
+from bot.core.i18n import verbatim
+from bot.core.names import ClusterName
+from bot.demo.slack.server import LocalSlack
+from bot.services.approval_service import ApprovalService, CurrentPolicyView
+from bot.services.audit.action import ACTION as AUDIT
+from bot.services.clock import now_us
+from bot.services.execution.local_dispatcher import LocalDispatcher
+from bot.services.inbox_worker import InboxWorker
+from bot.services.requests_command import ACTION, NAME
+from bot.slack.api.client import async_client, sync_client
+from bot.slack.api.directory import SlackDirectory
+from bot.slack.api.settings import Group, SlackSettings
+from bot.slack.handlers.buttons import ButtonHandler, register_button_handlers
+from bot.slack.handlers.command_form import CommandFormHandler, register_form_handlers
+from bot.slack.handlers.commands import CommandReceiver, register_command_handlers
+from bot.slack.handlers.conf_editor import ConfEditor, register_editor_handlers
+from bot.slack.handlers.modal_window import PLACEHOLDER
+from bot.slack.handlers.recorder import InboxRecorder
+from bot.slack.handlers.wizard.controller import Wizard
+from bot.slack.handlers.wizard.listeners import register_wizard_handlers
+from bot.slack.outbound.card_sync import CardSync
+from bot.slack.outbound.delivery import OutboxSender
+from bot.slack.outbound.replies import build_replies
+from bot.store.repositories.cards import MIN_UPDATE_INTERVAL_US
+from tests.demo.slack.helpers import sim, until
+from tests.slack.bot_helpers import app_on, attached, settings_of
+from tests.slack.gear_action import GEAR, GearNodes
+
+OPS = "C0OPS"
+JsonObject = dict[str, Any]
+
+
+@dataclass
+class SlackHarness:
+    """*clock_us*: a moment passes at each look, however long the test takes; *later_us*: and as much more. *glass*: the group that may break glass."""
+
+    slack: LocalSlack
+    engine: Engine
+    pool: ThreadPoolExecutor
+    later_us: int = 0
+    rules: tuple[Rule, ...] = ()
+    glass: str = ""
+    channels: frozenset[str] = frozenset({OPS})
+    nodes: GearNodes = field(default_factory=GearNodes)
+    new_docket: Callable[..., store.SqlRequestRepository] = store.SqlRequestRepository
+    new_judge: Callable[..., ApprovalService] = ApprovalService
+    planted: Mapping[str, LocalHandler] = field(default_factory=dict)
+    reading: ReadingTable = field(default_factory=ReadingTable)
+    key: str | None = None
+    ids: count[int] = field(default_factory=lambda: count(1))
+    clock_us: count[int] = field(default_factory=lambda: count(now_us()))
+
+    def __post_init__(self) -> None:
+        slack, engine, now = self.slack, self.engine, self.now_us
+        groups = {"ops": Group(usergroups=frozenset({"S0PVEOPS"})), "glass": Group(frozenset({"T0LOCAL/U0ALICE"}))}
+        self.settings: SlackSettings = replace(settings_of(slack), groups=groups, channels=self.channels)
+        self.directory = SlackDirectory(sync_client(self.settings), self.settings, now)
+        actions = with_help({"gear": GEAR, NAME: ACTION, AUDIT.name: AUDIT})
+        cluster = Cluster(ClusterName("pve-prod"), self.nodes, self.channels, hands=self.nodes)
+        clusters = {cluster.name: cluster}
+        flow = CommandProcessor(clusters, actions, self.rules, self.planted)
+        origin = Dependencies(now, self._new_id, self.new_docket, self.new_judge)
+        config = _config(self.glass, self.reading, self.key)
+        self.inbox = store.SqlInbox(engine, now, stamp=signing.build_row_mac(config))
+        self.made = build_approval_services(config, engine, clusters, flow, self.directory, origin)
+        self.docket, self.cards, clerk = self.made.docket, self.made.cards, self.made.clerk
+        self.ledger, self.notices = store.SqlLedger(engine, now), self.made.notices
+        self.desk = InboxWorker(clerk, self.inbox, build_replies, lambda _event: None, self.pool)
+        self.hanging = self.new_card_sync()
+        client = async_client(self.settings)
+        self.delivery = OutboxSender(store.SqlOutbox(engine), client, now, self.cards.hung, self.made.make)
+
+    def new_card_sync(self) -> CardSync:
+        """What a new process has."""
+        client = async_client(self.settings)
+        glass, of = bool(self.glass), self.directory.language_of
+        today = CurrentPolicyView(self.made.people.who, self.made.clerk.workflow).of
+        return CardSync(self.cards, self.docket, client, self.now_us, has_glass=glass, language_of=of, today=today)
+
+    def now_us(self) -> int:
+        return next(self.clock_us) + self.later_us
+
+    def _new_id(self) -> str:
+        return f"req{next(self.ids)}"
+
+    @asynccontextmanager
+    async def open(
+        self, transport: str = "socket", plant: Callable[[AsyncApp], object] = id
+    ) -> AsyncIterator[AsyncApp]:
+        """Slack reaches the bot, and the bot writes down what it hears. *plant*: a listener before all others."""
+        app = app_on(self.slack, transport)
+        plant(app)
+        reception = CommandReceiver(
+            InboxRecorder(self.inbox, lambda: None, self.pool), self.now_us, language_of=self.directory.language_of
+        )
+        wizard = Wizard(app, reception, self.made.clerk.workflow.actions, self.made.ask, self.made.drafts)
+        editor = ConfEditor(app, reception, self.made.clerk.workflow, self.directory.who)
+        filler = CommandFormHandler(app, reception, self.made.clerk.workflow, self.directory.who)
+        opens = (wizard.open, editor.open, filler.open)
+        register_button_handlers(ButtonHandler(app, reception, self.docket, self.directory.who, self.made.judge, opens))
+        register_editor_handlers(editor)
+        register_form_handlers(filler)
+        register_wizard_handlers(wizard)
+        register_command_handlers(app, reception, editor.on_command, filler.on_command, wizard.on_command)
+        async with attached(self.slack, app, transport):
+            yield app
+
+    async def settle(self) -> None:
+        """All that was written down is done, drawn and sent."""
+        await self.work()
+        self.later_us += MIN_UPDATE_INTERVAL_US
+        await self.hanging.sync_due()
+        await self.delivery.send_due()
+
+    async def runs(self, id_: str = "req1") -> None:
+        """As a dispatcher has an approved request run."""
+        dispatcher = self.made.dispatcher
+        assert isinstance(dispatcher, LocalDispatcher)
+        await asyncio.to_thread(dispatcher.attempts.attempt, id_)
+        await self.settle()
+
+    async def work(self) -> None:
+        """All that was written down is done."""
+        while True:
+            await asyncio.to_thread(self.desk.wake)
+            working = set(self.desk._under_way)
+            if not working:
+                break
+            await asyncio.to_thread(wait, working)
+
+    async def asks(self, line: str = "gear turn", user: str = "U0ALICE", channel: str = OPS) -> str:
+        """Type it; the number of the request that is there now, or ""."""
+        await self.types(line, user, channel)
+        return next((one.id for one in self.docket.find({State.PENDING})), "")
+
+    async def types(self, line: str, user: str = "U0ALICE", channel: str = OPS) -> str:
+        """What that person alone is told."""
+        before = len(self.private_messages(user))
+        asked = {"user": user, "channel": channel, "text": line, "wait_s": 0}
+        await asyncio.to_thread(sim, self.slack, "slash", asked)
+        await self.settle()
+        return "\n".join(self.private_messages(user)[before:])
+
+    async def clicks(self, user: str, action: str, card: JsonObject | None = None, **more: Any) -> JsonObject:
+        card = card or self.card()
+        asked = {"user": user, "channel": card["channel"], "ts": card["ts"], "action_id": action, "wait_s": 0, **more}
+        return dict(await asyncio.to_thread(sim, self.slack, "click", asked))
+
+    async def told(self, user: str, action: str, card: JsonObject | None = None) -> str:
+        """What that person alone is told when they press *action*."""
+        before = len(self.private_messages(user))
+        await self.clicks(user, action, card)
+        await self.settle()
+        return "\n".join(self.private_messages(user)[before:])
+
+    async def hears(self, user: str, action: str) -> str:
+        """The same of what is said at once, beside the desk."""
+        before = len(self.private_messages(user))
+        await self.clicks(user, action)
+        await until(lambda: len(self.private_messages(user)) > before)
+        return "\n".join(self.private_messages(user)[before:])
+
+    async def submits(self, user: str, values: JsonObject, view: JsonObject | None = None) -> JsonObject:
+        view = view or await self.view(user)
+        named = {name: {name: value} for name, value in values.items()}
+        asked = {"user": user, "view_id": view["id"], "values": named}
+        answer = dict(await asyncio.to_thread(sim, self.slack, "submit", asked))
+        await self.settle()
+        return answer
+
+    async def view(self, user: str) -> JsonObject:
+        """The form in front of that person, as soon as it is there."""
+        changes = self.slack.workspace.changes
+
+        def open_for() -> list[JsonObject]:
+            views = self.slack.sim.state()["views"]
+            return [one for one in views if one["user"] == user and one.get("callback_id") != PLACEHOLDER]
+
+        await asyncio.to_thread(self.slack.run, changes.until(lambda: bool(open_for()), 60))
+        return self.slack.on_loop(open_for)[-1]
+
+    def views(self, user: str) -> list[JsonObject]:
+        return [one for one in self.state()["views"] if one["user"] == user]
+
+    def state(self) -> JsonObject:
+        return self.slack.on_loop(self.slack.sim.state)
+
+    def messages(self, channel: str = OPS) -> list[JsonObject]:
+        return [one for one in self.state()["messages"] if one["channel"] == channel]
+
+    def card(self, channel: str = OPS) -> JsonObject:
+        """The newest that hangs there."""
+        return [one for one in self.messages(channel) if not one.get("thread_ts") and not one.get("ephemeral_to")][-1]
+
+    def buttons(self, card: JsonObject | None = None) -> list[str]:
+        blocks = (card or self.card())["blocks"]
+        return [one["action_id"] for block in blocks if block["type"] == "actions" for one in block["elements"]]
+
+    def ephemerals_on_loop(self, user: str) -> list[str]:
+        """The same, on the local Slack's own loop."""
+        return [one.text for one in self.slack.workspace.messages if one.ephemeral_to == user]
+
+    def private_messages(self, user: str) -> list[str]:
+        direct = f"D0{user[2:]}"
+        seen = self.state()["messages"]
+        alone = [one for one in seen if one.get("ephemeral_to") == user]
+        return [one["text"] for one in alone + [one for one in seen if one["channel"] == direct and not one["blocks"]]]
+
+    def request(self, id_: str = "req1") -> Request:
+        found = self.docket.get(id_)
+        assert found is not None
+        return found
+
+    def events(self, *kinds: EventType) -> list[JsonObject]:
+        rows = self.ledger.page()
+        return [json.loads(row.body) for row in rows if not kinds or row.kind in kinds]
+
+    def knows(self, user: str, **about: Any) -> None:
+        """From now on Slack says that of them."""
+        people = self.slack.workspace.people
+        self.slack.on_loop(lambda: people.update({user: replace(people[user], **about)}))
+
+    def channel(self, id_: str, **about: Any) -> None:
+        channels = self.slack.workspace.channels
+        self.slack.on_loop(lambda: channels.update({id_: replace(channels[id_], **about)}))
+
+    def fault(self, name: str, *, on: bool = True, times: int = -1) -> None:
+        self.slack.on_loop(lambda: self.slack.faults.switch(name, on=on, times=times))
+
+    def end(self, state: str, id_: str = "req1") -> None:
+        """What time or the cluster does to it."""
+        self.moves({"expired": Trigger.EXPIRE, "superseded": Trigger.SUPERSEDE}[state], id_)
+
+    def lose(self, id_: str = "req1") -> None:
+        """It ran, and nobody knows what became of it."""
+        for move in (Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE):
+            self.moves(move, id_)
+
+    def moves(self, move: Trigger, id_: str = "req1", **fields: object) -> None:
+        self.docket.change(id_, lambda _request, _at_us: RequestUpdate(moved=Transition(move, verbatim(move), fields)))
+
+
+def _config(glass: str, reading: ReadingTable, key: str | None) -> Config:
+    """As much of one as those who decide read; nothing in it is looked for on the disk but *key*."""
+    broken = BreakGlassTable(group=glass, channel="C0GENERAL") if glass else None
+    return Config.model_construct(
+        slack=SlackTable(bot_token="env:NONE"),
+        people={},
+        groups={},
+        break_glass=broken,
+        audit=AuditTable(reading=reading, key=key),
+    )

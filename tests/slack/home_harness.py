@@ -1,0 +1,114 @@
+"""People who open App Home in the office: the real parts, and clusters that are simulated."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator
+from concurrent.futures import wait
+from contextlib import asynccontextmanager
+from dataclasses import dataclass, replace
+from typing import Any
+
+from slack_bolt.async_app import AsyncApp
+
+from bot.actions import load_actions
+from bot.approvals.decisions import BreakGlassPolicy
+from bot.core.identity import Account
+from bot.core.names import ClusterName
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.monitoring.health_monitor import HealthMonitor
+from bot.slack.api.client import async_client
+from bot.slack.handlers.app_home import REFRESH_INTERVAL_US, HomePublisher, register_home_handler
+from bot.slack.views.home_data import HomeLoader
+from bot.store import SqlSnapshotRepository
+from tests.demo.slack.helpers import sim, until
+from tests.slack.harness import SlackHarness
+from tests.support.simulated_nodes import SimulatedNodes
+
+
+@dataclass
+class CountingHomePublisher(HomePublisher):
+    """*came*: how many have been shown theirs, and their looks begun."""
+
+    came: int = 0
+
+    async def opened(self, account: Account) -> None:
+        await super().opened(account)
+        self.came += 1
+
+
+@dataclass
+class HomeHarness:
+    office: SlackHarness
+    cluster: SimulatedCluster
+    homes: CountingHomePublisher
+
+    @classmethod
+    def of(cls, office: SlackHarness, *names: str) -> HomeHarness:
+        cluster = SimulatedCluster()
+        clusters = {ClusterName(name): SimulatedNodes(cluster).as_cluster(name) for name in names or ("pve-prod",)}
+        made, now = office.made, office.now_us
+        sights = SqlSnapshotRepository(office.engine, now)
+        lookout = HealthMonitor(clusters, {}, sights, made.docket, lambda *_told: "", now)
+        actions = {**made.clerk.workflow.actions, **load_actions()}
+        workflow = replace(made.clerk.workflow, clusters=clusters, actions=actions)
+        glass = lambda: BreakGlassPolicy(made.judge.glass_group, made.docket.unreviewed())  # noqa: E731 - one use
+        steward = HomeLoader(workflow, made.docket, sights, made.audit, office.directory.who, glass)
+        client = async_client(office.settings)
+        return cls(
+            office, cluster, CountingHomePublisher(client, steward, sights.changed, lookout.refresh, office.pool, now)
+        )
+
+    @asynccontextmanager
+    async def open(self, transport: str = "socket") -> AsyncIterator[AsyncApp]:
+        async with self.office.open(transport, lambda app: register_home_handler(app, self.homes)) as app:
+            yield app
+
+    async def comes(self, user: str) -> str:
+        """What they see when they open it."""
+        before = self.homes.came
+        await asyncio.to_thread(sim, self.office.slack, "open_home", {"user": user})
+        await until(lambda: self.homes.came > before)
+        return self.sees(user)
+
+    async def happens(self) -> None:
+        """All that was begun is done, and whoever looks is shown it."""
+        await asyncio.to_thread(wait, list(self.homes._looking.values()))
+        self.office.later_us += REFRESH_INTERVAL_US
+        await self.homes.catch_up()
+
+    def view(self, user: str) -> dict[str, Any]:
+        (view,) = [one for one in self.office.views(user) if one["type"] == "home"]
+        return view
+
+    def sees(self, user: str) -> str:
+        return "\n".join(_words(block) for block in self.view(user)["blocks"])
+
+    async def form(self, user: str) -> dict[str, Any]:
+        """The one that opens in front of them."""
+
+        def open_for() -> list[dict[str, Any]]:
+            return [
+                one for one in self.office.slack.sim.state()["views"] if one["user"] == user and one["type"] == "modal"
+            ]
+
+        changes = self.office.slack.workspace.changes
+        await asyncio.to_thread(self.office.slack.run, changes.until(lambda: bool(open_for()), 60))
+        return self.office.slack.on_loop(open_for)[-1]
+
+    def buttons(self, user: str) -> list[str]:
+        rows = [block["elements"] for block in self.view(user)["blocks"] if block["type"] == "actions"]
+        return [button["action_id"] for row in rows for button in row]
+
+    async def presses(self, user: str, action: str) -> dict[str, Any]:
+        """On their home, the first button that is called so."""
+        asked = {"user": user, "view_id": self.view(user)["id"], "action_id": action, "wait_s": 0}
+        return dict(await asyncio.to_thread(sim, self.office.slack, "click", asked))
+
+
+def _words(value: Any) -> str:
+    """All texts below *value*, in order."""
+    if isinstance(value, dict):
+        own = value["text"] if isinstance(value.get("text"), str) else ""
+        return own + "".join(_words(one) for one in value.values() if isinstance(one, (dict, list)))
+    return "".join(_words(one) for one in value) if isinstance(value, list) else ""

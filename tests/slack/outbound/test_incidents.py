@@ -1,0 +1,78 @@
+"""The message of an incident: whole, within Slack's limits, and in one place."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from bot.core.action import Severity
+from bot.core.i18n import Language, Text, UserError, verbatim
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.demo.slack.server import LocalSlack
+from bot.services.monitoring.incidents import Incident, IncidentEntry
+from bot.services.monitoring.snapshot import HealthIssue
+from bot.slack.api.client import sync_client
+from bot.slack.outbound.incidents import IncidentPublisher, render_incident
+from bot.slack.views.notification import NOTIFICATION_MAX
+from tests.slack.bot_helpers import settings_of
+
+
+def incident(lines: int = 1, *, over_us: int | None = None, ts: str = "") -> Incident:
+    """Of nodes with the longest names there are."""
+    names = [f"pve{number:03}{'x' * 57}" for number in range(lines)]
+    troubles = [
+        HealthIssue(f"off {name}", Severity.BAD, Text(f"{name} is off", f"{name} est éteint")) for name in names
+    ]
+    return Incident(
+        1, tuple(IncidentEntry(one, 1, over_us) for one in troubles), Text("no quorum <!here>", "pas de quorum"), ts
+    )
+
+
+def ours(_channel: str) -> None:
+    """Nobody else reads it."""
+
+
+def shared(channel: str) -> None:
+    raise UserError(verbatim(f"{channel} is shared"))
+
+
+@pytest.mark.parametrize("language", ["en", "fr"])
+@pytest.mark.parametrize("over_us", [None, 120_000_001])
+@pytest.mark.parametrize("lines", [1, 20, 50])
+def test_it_fits_and_says_how_much_is_left_out(lines: int, over_us: int | None, language: Language) -> None:
+    message = render_incident("pve-prod", incident(lines, over_us=over_us), language)
+    assert lint_blocks(message["blocks"], "message") == []
+    assert 0 < len(str(message["text"])) <= NOTIFICATION_MAX
+    assert (f" {29 if over_us is None else 30} " in str(message["blocks"])) is (lines == 50)
+    assert "<!here>" not in str(message["text"])
+
+
+def test_what_failed_is_said_before_the_margin_that_went_with_it() -> None:
+    margin = IncidentEntry(HealthIssue("margin", Severity.BAD, verbatim("no margin")), 1)
+    message = render_incident("pve-prod", replace(incident(), lines=(margin, *incident().lines)), "en")
+    assert "is off" in str(message["text"]).splitlines()[0]
+
+
+def test_it_is_changed_where_it_stands(local_slack: LocalSlack) -> None:
+    bulletins = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
+    ts = bulletins.publish("C0OPS", "pve-prod", incident())
+    assert bulletins.publish("C0OPS", "pve-prod", incident(over_us=120_000_001, ts=ts)) == ts
+    (message,) = local_slack.on_loop(lambda: list(local_slack.workspace.messages))
+    assert "well again after 2 min" in message.text
+
+
+def test_one_that_somebody_deleted_is_left_alone(local_slack: LocalSlack) -> None:
+    bulletins = IncidentPublisher(sync_client(settings_of(local_slack)), ours)
+    assert bulletins.publish("C0OPS", "pve-prod", incident(ts="1.000001")) == "1.000001"
+
+
+def test_what_slack_does_not_take_is_refused_with_the_reason(local_slack: LocalSlack) -> None:
+    with pytest.raises(UserError, match="channel_not_found"):
+        IncidentPublisher(sync_client(settings_of(local_slack)), ours).publish("C0NONE", "pve-prod", incident())
+
+
+def test_nothing_is_told_where_another_organisation_reads(local_slack: LocalSlack) -> None:
+    with pytest.raises(UserError, match="C0OPS is shared"):
+        IncidentPublisher(sync_client(settings_of(local_slack)), shared).publish("C0OPS", "pve-prod", incident())
+    assert not local_slack.on_loop(lambda: list(local_slack.workspace.messages))

@@ -1,0 +1,170 @@
+"""Whatever a report holds, Slack takes the messages that show it, and a screen reader gets all of it."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from bot.commands.result import Response
+from bot.core.action import CodeBlock, Finding, Report, Severity, Table
+from bot.core.i18n import Language, Text, verbatim
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.slack.outbound.replies import MESSAGES_MAX, build_replies
+from bot.slack.views.block_kit import escape, finding, merge_rich_text
+from tests.slack.report_strategies import REPORTS, WORDS, asked, blocks_of, replies_for, who
+
+pytestmark = pytest.mark.integration
+
+often = settings(max_examples=200, deadline=None)  # a busy machine is no failure
+
+
+def strings(value: object) -> list[str]:
+    """Every text that Slack would draw."""
+    if isinstance(value, dict):
+        own = [value["text"]] if isinstance(value.get("text"), str) else []
+        return own + [s for key, one in value.items() if key != "text" or not own for s in strings(one)]
+    return [s for one in value for s in strings(one)] if isinstance(value, list) else []
+
+
+@often
+@given(REPORTS, st.sampled_from(["en", "fr"]), WORDS)
+def test_slack_takes_every_message_that_any_report_becomes(report: Report, language: Language, line: str) -> None:
+    sent = replies_for(report, language, line)
+    assert 1 <= len(sent) <= MESSAGES_MAX
+    for letter in sent:
+        assert lint_blocks(blocks_of(letter), "message") == []
+        assert 0 < len(str(letter.payload["text"])) <= 40_000
+        json.dumps(letter.payload, ensure_ascii=False).encode()
+
+
+@often
+@given(REPORTS)
+def test_the_top_level_text_has_every_word_of_the_blocks(report: Report) -> None:
+    for letter in replies_for(report):
+        text = str(letter.payload["text"])
+        for drawn in strings(letter.payload["blocks"]):
+            for words in drawn.replace("`", " ").split():
+                assert escape(words) in text.replace("`", " ")
+
+
+@often
+@given(REPORTS)
+def test_nothing_from_a_value_is_markup(report: Report) -> None:
+    """No block reads markup, and what Slack reads in the top-level text is escaped."""
+    for letter in replies_for(report):
+        assert "mrkdwn" not in json.dumps(letter.payload["blocks"])
+        assert '"markdown"' not in json.dumps(letter.payload["blocks"])
+        assert not {"<", ">"} & set(str(letter.payload["text"]))
+
+
+def rows(count: int) -> Report:
+    table = Table((verbatim("Node"),), tuple((f"pve{n:03}",) for n in range(count)), verbatim("Nodes"))
+    return Report(Severity.GOOD, verbatim("quorate"), tables=(table, table))
+
+
+def test_a_message_has_one_native_table_and_the_other_as_lines() -> None:
+    (letter,) = replies_for(rows(4))
+    kinds = [block["type"] for block in blocks_of(letter)]
+    assert kinds.count("table") == 1
+    assert str(letter.payload["text"]).count("pve003") == 2
+
+
+def test_a_table_too_long_for_slack_is_lines_and_whole() -> None:
+    sent = replies_for(rows(150))
+    assert all(block["type"] != "table" for letter in sent for block in blocks_of(letter))
+    text = "\n".join(str(letter.payload["text"]) for letter in sent)
+    assert [text.count(f"pve{n:03}") for n in range(150)] == [2] * 150
+
+
+def test_what_slack_does_not_take_is_said_by_the_number_of_lines() -> None:
+    lines = "\n".join(f"line {n}" for n in range(9_000))
+    sent = replies_for(
+        Report(Severity.GOOD, verbatim("long"), code=(CodeBlock(verbatim("log"), lines),), next=(verbatim("sleep"),))
+    )
+    text = "\n".join(str(letter.payload["text"]) for letter in sent)
+    shown = sum(1 for line in text.splitlines() if line.startswith("line "))
+    said = next(line for line in text.splitlines() if "left out" in line)
+    assert shown + int(said.split()[1]) == 9_000
+    assert "line 8999" in text
+    assert "sleep" in text
+
+
+@pytest.mark.parametrize(("language", "word"), [("en", "no quorum"), ("fr", "pas de quorum")])
+def test_the_person_s_language_decides(language: Language, word: str) -> None:
+    (letter,) = replies_for(Report(Severity.BAD, Text(en="no quorum", fr="pas de quorum")), language)
+    assert word in str(letter.payload["text"])
+    assert word in json.dumps(letter.payload["blocks"], ensure_ascii=False)
+
+
+@pytest.mark.parametrize(("language", "line"), [("en", "Votes: 4"), ("fr", "Voix\u00a0: 4")])
+def test_a_label_ends_as_its_language_ends_it(language: Language, line: str) -> None:
+    report = Report(Severity.GOOD, Text(en="ok", fr="bien"), pairs=((Text(en="Votes", fr="Voix"), "4"),))
+    (letter,) = replies_for(report, language)
+    assert line in str(letter.payload["text"])
+
+
+def test_a_refusal_is_told_with_its_mark_and_what_was_typed() -> None:
+    answer = Response("x", refusal=verbatim("No action is called <!channel>"))
+    (letter,) = build_replies(answer, asked("<!channel>"), who())
+    assert str(letter.payload["text"]).splitlines() == [
+        "⛔ Problem · No action is called &lt;!channel&gt;",
+        "/pve-cluster &lt;!channel&gt;",
+    ]
+
+
+def test_without_a_response_url_the_answer_goes_to_the_person_where_they_typed() -> None:
+    answer = Response("x", refusal=verbatim("no"))
+    (letter,) = build_replies(answer, asked(reply_url=""), who())
+    assert (letter.way, letter.to) == ("ephemeral", "C1/U1")
+    (letter,) = build_replies(answer, asked(reply_url="https://hooks.slack.com/x"), who())
+    assert (letter.way, letter.to) == ("response", "https://hooks.slack.com/x C1/U1")
+
+
+def test_a_value_longer_than_a_block_goes_on_in_the_next() -> None:
+    value = " ".join(f"word{n}" for n in range(1_500))
+    text = "".join(
+        str(one.payload["text"])
+        for one in replies_for(Report(Severity.NOTE, verbatim("x"), ((verbatim("log"), value),)))
+    )
+    assert text.replace("\n", "").count("word") == 1_500
+
+
+def test_a_table_drawn_as_lines_keeps_its_title() -> None:
+    (letter, *_) = replies_for(rows(150))
+    assert str(letter.payload["text"]).splitlines()[1] == "Nodes"
+
+
+def test_an_empty_cell_is_seen_and_read_as_a_dash() -> None:
+    table = Table((verbatim("Node"), verbatim("Link")), (("pve01", ""),))
+    (letter,) = replies_for(Report(Severity.GOOD, verbatim("x"), tables=(table,)))
+    assert "pve01  –" in str(letter.payload["text"])
+
+
+def test_what_would_turn_the_reading_direction_round_is_made_visible() -> None:
+    (letter,) = replies_for(Report(Severity.BAD, verbatim("remove \u202e10evp\u202c")))
+    assert "remove �10evp�" in str(letter.payload["text"])
+
+
+def test_a_headline_of_any_length_is_one_that_slack_takes() -> None:
+    for length in (1, *range(140, 160), 2_890, 2_910):
+        (letter,) = replies_for(Report(Severity.WARNING, verbatim("é" * length)))
+        assert lint_blocks(blocks_of(letter), "message") == []
+        assert str(letter.payload["text"]).count("é") == length
+
+
+def test_sections_that_share_a_block_do_not_run_into_one_line() -> None:
+    parts = [
+        *finding(Finding(Severity.NOTE, verbatim("one")), "en"),
+        *finding(Finding(Severity.BAD, verbatim("two")), "en"),
+    ]
+    (one,) = merge_rich_text(parts)
+    assert "".join(strings(one.block["elements"])) == "💬 one\n⛔ Problem · two"
+
+
+@pytest.mark.parametrize(("is_public", "flags"), [(False, None), (True, "in_channel")])
+def test_an_answer_is_seen_by_who_asked_alone_unless_they_want_it_public(flags: str | None, *, is_public: bool) -> None:
+    (letter,) = replies_for(Report(Severity.GOOD, verbatim("x"), is_public=is_public))
+    assert letter.payload.get("response_type") == flags

@@ -1,0 +1,271 @@
+"""/pve-cluster audit chart and export on a local Slack: the files reach who asked, whom they are meant for, and nobody else."""
+
+from __future__ import annotations
+
+import asyncio
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine
+
+from bot import store
+from bot.approvals.request import State, Trigger
+from bot.approvals.requirements import ApproverQuota
+from bot.commands.policy import Rule
+from bot.config.schema import ReadingTable
+from bot.core.action import Risk
+from bot.core.events import Event, EventType
+from bot.demo.slack.server import LocalSlack
+from bot.ledger.query import Scope
+from bot.services.audit import export_plan, export_service
+from bot.store.repositories.cards import MIN_UPDATE_INTERVAL_US
+from tests.demo.slack.helpers import sim
+from tests.slack.card_helpers import card_text
+from tests.slack.harness import OPS, JsonObject, SlackHarness
+
+pytestmark = pytest.mark.integration
+
+ALICE = "D0ALICE"
+PNG = b"\x89PNG\r\n"
+
+
+def happened(office: SlackHarness, *clusters: str | None) -> None:
+    for number, cluster in enumerate(clusters):
+        detail = {"line": f"deed {number}", "name": "bob"}
+        office.ledger.record(
+            Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0BOB", cluster, "status", outcome="good", detail=detail)
+        )
+
+
+def files(office: SlackHarness, channel: str) -> list[JsonObject]:
+    """What was shared there, the newest message last."""
+    return [file for message in office.messages(channel) for file in message.get("files", [])]
+
+
+def content(office: SlackHarness, file: JsonObject) -> bytes:
+    return office.slack.on_loop(lambda: office.slack.workspace.files[file["id"]].content) or b""
+
+
+async def confirmed(office: SlackHarness, line: str, user: str = "U0ALICE") -> JsonObject:
+    """Asked for, confirmed by who asked, and run; the card as it hangs then."""
+    await office.types(line, user)
+    direct = f"D0{user[2:]}"
+    card = office.card(direct)
+    await office.told(user, "approve", card)
+    await office.runs()
+    return next(one for one in office.messages(direct) if one["ts"] == card["ts"])
+
+
+async def test_a_chart_comes_to_who_asked_as_a_picture_and_in_words(office: SlackHarness, transport: str) -> None:
+    happened(office, "pve-prod", "pve-prod", None)
+    async with office.open(transport):
+        told = await office.types("audit chart who:bob")
+    assert "2 events, 1 person" in told
+    assert "Who: bob 2" in told
+    (picture,) = files(office, ALICE)
+    assert content(office, picture).startswith(PNG)
+    assert "Who: bob 2" in picture["alt_txt"]
+    assert files(office, OPS) == []
+
+
+@pytest.fixture(name="signing")
+def a_signing_office(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, tmp_path: Path
+) -> SlackHarness:
+    (tmp_path / "audit.key").write_text("AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=")
+    return SlackHarness(local_slack, engine, threads, key=f"file:{tmp_path}/audit.key")
+
+
+async def test_events_come_as_a_file_that_anybody_verifies_once_who_asked_confirmed_it(
+    signing: SlackHarness, transport: str, tmp_path: Path
+) -> None:
+    happened(signing, "pve-prod", "pve-prod", None)
+    async with signing.open(transport):
+        told = await signing.types("audit export who:bob")
+        assert "Needed: the requester" in told
+        assert files(signing, ALICE) == []
+        card = signing.card(ALICE)
+        assert "Take 2 events out of the ledger" in card["text"]
+        await signing.told("U0ALICE", "approve", card)
+        await signing.runs()
+    events, verifier = files(signing, ALICE)
+    for file in (events, verifier):
+        (tmp_path / file["name"]).write_bytes(content(signing, file))
+    argv = [sys.executable, "-I", "verify_audit.py", events["name"]]
+    done = await asyncio.to_thread(subprocess.run, argv, capture_output=True, text=True, check=False, cwd=tmp_path)
+    assert (done.returncode, done.stdout.startswith("whole: 2 single events of the ")) == (0, True), done.stdout
+    assert signing.request().state is State.SUCCEEDED
+    (exported,) = signing.events(EventType.AUDIT_EXPORTED)
+    assert (exported["actor"], exported["detail"]["events"]) == ("T0LOCAL/U0ALICE", 2)
+    assert signing.messages(OPS) == [one for one in signing.messages(OPS) if one.get("ephemeral_to") == "U0ALICE"]
+
+
+async def test_with_public_all_in_the_channel_see_the_chart(office: SlackHarness) -> None:
+    happened(office, "pve-prod")
+    async with office.open():
+        await office.types("audit chart --public")
+    assert [file["mimetype"] for file in files(office, OPS)] == ["image/png"]
+    assert files(office, ALICE) == []
+
+
+@pytest.mark.parametrize("about", [{"is_ext_shared": True}, {"members": frozenset({"U0ALICE", "U0BOB"})}])
+async def test_what_was_for_a_channel_goes_to_the_person_where_it_is_shared_since_or_the_bot_is_not(
+    office: SlackHarness, about: JsonObject
+) -> None:
+    happened(office, "pve-prod")
+    async with office.open():
+        asked = {"user": "U0ALICE", "channel": OPS, "text": "audit chart --public", "wait_s": 0}
+        await asyncio.to_thread(sim, office.slack, "slash", asked)
+        await office.work()
+        office.channel(OPS, **about)
+        await office.settle()
+    assert files(office, OPS) == []
+    assert len(files(office, ALICE)) == 1
+
+
+async def test_where_slack_takes_no_files_the_person_is_told_so(office: SlackHarness) -> None:
+    happened(office, "pve-prod")
+    office.slack.on_loop(lambda: setattr(office.slack.workspace, "takes_files", False))
+    async with office.open():
+        told = await office.types("audit chart")
+    assert "There is no picture of it: Slack says file_uploads_disabled" in told
+
+
+async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked_and_confirmed_so(
+    office: SlackHarness,
+) -> None:
+    happened(office, "pve-prod", "pve-prod")
+    async with office.open():
+        assert "no key" in await office.types("audit export who:bob")
+        card = await confirmed(office, "audit export who:bob --format csv --public")
+    assert "Everybody in the channel where it was asked for" in card_text(card)
+    (table,) = files(office, OPS)
+    assert content(office, table).count(b"command.answered") == 2
+    assert files(office, ALICE) == []
+
+
+async def test_the_file_has_what_was_confirmed_and_nothing_that_came_since(office: SlackHarness) -> None:
+    happened(office, "pve-prod", "pve-prod")
+    async with office.open():
+        card = await confirmed(office, "audit export --format csv")
+    (table,) = files(office, ALICE)
+    count = content(office, table).count(b"\r\n") - 1
+    assert f"Take {count} events out of the ledger" in card["text"]
+
+
+async def test_nothing_is_taken_out_before_it_is_confirmed_nor_by_anybody_else(office: SlackHarness) -> None:
+    happened(office, "pve-prod")
+    async with office.open():
+        await office.types("audit export --format csv")
+        await office.types("requests req1", "U0CAROL")
+        assert "the requester" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
+        await office.runs()
+    assert files(office, ALICE) == []
+    assert office.events(EventType.AUDIT_EXPORTED) == []
+
+
+async def test_the_policy_can_ask_somebody_else_as_well(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    """One for a cluster holds too: its events may be among them."""
+    of_prod = frozenset({"pve-prod"})
+    rule = Rule(frozenset({"audit"}), of_prod, frozenset({Risk.CHANGE}), approvals=(ApproverQuota("ops"),))
+    office = SlackHarness(local_slack, engine, threads, rules=(rule,))
+    happened(office, "pve-prod")
+    async with office.open():
+        await office.types("audit export --format csv", "U0BOB")
+        assert "deed 0" in await office.types("audit", "U0BOB")
+        await office.told("U0BOB", "approve", office.card())
+        assert office.request().state is State.PENDING
+        await office.told("U0ALICE", "approve", office.card())
+        await office.runs()
+    assert len(files(office, "D0BOB")) == 1
+
+
+async def test_rights_are_asked_again_when_it_runs_and_when_the_file_is_made(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    """First all clusters, then none but one's own: the file has what may be read when it is written."""
+    office = SlackHarness(local_slack, engine, threads)
+    happened(office, "pve-prod")
+    office.ledger.record(Event(EventType.COMMAND_ANSWERED, "T0LOCAL/U0ALICE", detail={"line": "her own"}))
+    async with office.open():
+        await office.types("audit export --format csv")
+        await office.told("U0ALICE", "approve", office.card(ALICE))
+    later = SlackHarness(local_slack, engine, threads, reading=ReadingTable(everybody=Scope.OWN))
+    later.later_us = office.later_us
+    await later.runs()
+    (table,) = files(later, ALICE)
+    assert b"her own" in content(later, table)
+    assert b"deed 0" not in content(later, table)
+    (exported,) = later.events(EventType.AUDIT_EXPORTED)
+    assert exported["detail"]["events"] == content(later, table).count(b"\r\n") - 1
+
+
+async def test_who_is_no_member_any_more_gets_no_file(office: SlackHarness) -> None:
+    """Not even when all was approved and only the file was still to be sent."""
+    happened(office, "pve-prod")
+    async with office.open():
+        await office.types("audit export --format csv")
+        await office.told("U0ALICE", "approve", office.card(ALICE))
+        dispatcher = office.made.dispatcher
+        await asyncio.to_thread(dispatcher.attempts.make, "req1")  # type: ignore[attr-defined] # that of SQLite
+        assert office.request().state is State.SUCCEEDED
+        office.knows("U0ALICE", is_restricted=True)
+        await office.settle()
+    assert files(office, ALICE) == []
+    assert "is a guest" in office.private_messages("U0ALICE")[-1]
+
+
+async def test_an_export_whose_bot_died_before_it_was_carried_out_is_not_carried_out_too_late(
+    office: SlackHarness,
+) -> None:
+    happened(office, "pve-prod")
+    async with office.open():
+        await office.types("audit export --format csv")
+        await office.told("U0ALICE", "approve", office.card(ALICE))
+        office.moves(Trigger.CLAIM, fence=1)
+        office.later_us += 86_400_000_000
+        await office.runs()
+    assert office.request().state is State.ABORTED
+    assert files(office, ALICE) == []
+    assert office.events(EventType.AUDIT_EXPORTED) == []
+
+
+async def test_a_file_that_was_not_sent_when_the_bot_died_is_sent_by_the_next(
+    signing: SlackHarness, local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    """While Slack was away, too: it is the same file, taken out once."""
+    happened(signing, "pve-prod")
+    async with signing.open():
+        await signing.types("audit export")
+        await signing.told("U0ALICE", "approve", signing.card(ALICE))
+        dispatcher = signing.made.dispatcher
+        await asyncio.to_thread(dispatcher.attempts.make, "req1")  # type: ignore[attr-defined] # that of SQLite
+        signing.fault("web_api_down")
+        await signing.delivery.send_due()
+        signing.fault("web_api_down", on=False)
+    assert files(signing, ALICE) == []
+    store.release_claims(engine)
+    heir = SlackHarness(local_slack, engine, threads, key=signing.key)
+    heir.later_us = signing.later_us + 10 * MIN_UPDATE_INTERVAL_US
+    await heir.settle()
+    assert len(files(heir, ALICE)) == 2
+    assert len(heir.events(EventType.AUDIT_EXPORTED)) == 1
+
+
+async def test_too_many_events_for_a_chat_are_refused_with_the_command_for_the_shell(
+    office: SlackHarness, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A limit of ten thousand would take as many events; here it is two."""
+    for module in (export_plan, export_service):
+        monkeypatch.setattr(module, "MOST", 2)
+    happened(office, *["pve-prod"] * 3)
+    async with office.open():
+        told = await office.types("audit export who:bob since:yesterday --format csv")
+    assert "more than 2 events" in told
+    assert "pve-cluster-bot audit export --config F --to FILE --format csv who:bob since:20" in told
+    assert office.docket.find(frozenset(State)) == []

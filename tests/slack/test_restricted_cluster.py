@@ -1,0 +1,74 @@
+"""A cluster with owners, in Slack: nobody else is offered its requests, and nobody else decides on them by button, form or word."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.request import State
+from bot.commands.policy import Rule
+from bot.core.events import EventType
+from bot.demo.slack.people import BOT_USER
+from bot.demo.slack.server import LocalSlack
+from tests.slack.harness import OPS, SlackHarness
+from tests.slack.home_harness import HomeHarness
+
+OWNERS = Rule(clusters=frozenset({"pve-prod"}), groups=frozenset({"ops"}))  # Alice and Bob
+
+
+@pytest.fixture(name="owned")
+def an_owned_cluster(local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor) -> SlackHarness:
+    """Bob, the other owner, is not in its channel; Carol, who is none, is."""
+    office = SlackHarness(local_slack, engine, threads, rules=(OWNERS,))
+    office.channel(OPS, members=frozenset({"U0ALICE", "U0CAROL", BOT_USER}))
+    return office
+
+
+async def test_an_open_place_is_for_owners_alone(owned: SlackHarness) -> None:
+    async with owned.open():
+        await owned.asks()
+        for button in ("approve", "deny"):
+            assert "closed to you: only members of ops" in await owned.told("U0CAROL", button)
+        assert "closed to you" in await owned.types("requests deny req1", "U0CAROL")
+        assert owned.views("U0CAROL") == []  # nor is she asked why
+        assert owned.request().state is State.PENDING
+        await owned.told("U0BOB", "approve", owned.card("D0BOB"))
+        assert owned.request().state is State.APPROVED
+        assert "closed to you" in await owned.told("U0CAROL", "stop")
+        assert "closed to you" in await owned.types("requests stop req1", "U0CAROL")
+    assert owned.request().state is State.APPROVED
+    assert len(owned.events(EventType.VOTE_REFUSED)) == 5
+
+
+async def test_a_form_does_not_open_for_who_may_not_send_it(owned: SlackHarness) -> None:
+    async with owned.open():
+        await owned.asks("gear typed")
+        assert "closed to you" in await owned.hears("U0CAROL", "form/approve")
+        assert owned.views("U0CAROL") == []
+
+
+async def test_neither_a_card_nor_home_offers_it_to_others(owned: SlackHarness) -> None:
+    visits = HomeHarness.of(owned)
+    async with visits.open():
+        await owned.asks()
+        assert owned.messages("D0CAROL") == []
+        assert "req1" in owned.card("D0BOB")["text"]
+        for wanted in ({"form/approve", "deny"}, {"did", "did_not"}):
+            await visits.comes("U0CAROL")
+            assert wanted.isdisjoint(visits.buttons("U0CAROL"))
+            await visits.comes("U0BOB")
+            assert wanted <= set(visits.buttons("U0BOB"))
+            if "deny" in wanted:
+                owned.lose()
+
+
+async def test_where_only_who_asks_may_see_it_nobody_is_asked(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor
+) -> None:
+    alone = SlackHarness(local_slack, engine, threads, rules=(Rule(groups=frozenset({"glass"})),))
+    async with alone.open():
+        said = await alone.types("gear turn")
+    assert "Missing: any full member but the requester (only members of: glass)" in said
+    assert alone.docket.get("req1") is None

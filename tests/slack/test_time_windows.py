@@ -1,0 +1,27 @@
+"""Outside of the hours of a rule nothing is put up that could only expire; who may break the glass still gets their card."""
+
+from __future__ import annotations
+
+from concurrent.futures import ThreadPoolExecutor
+from datetime import UTC, datetime
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.commands.policy import Rule
+from bot.core.time_windows import DAYS
+from bot.demo.slack.server import LocalSlack
+from tests.slack.harness import SlackHarness
+
+
+@pytest.mark.parametrize("glass", ["", "glass"])
+async def test_what_nobody_may_approve_in_time_is_for_who_breaks_the_glass(
+    local_slack: LocalSlack, engine: Engine, threads: ThreadPoolExecutor, glass: str
+) -> None:
+    in_three_days = DAYS[(datetime.now(UTC).weekday() + 3) % 7]
+    rule = Rule(hours=f"{in_three_days} 00:00-24:00 UTC")
+    office = SlackHarness(local_slack, engine, threads, rules=(rule,), glass=glass)
+    async with office.open():
+        said = await office.types("gear turn")
+    assert (office.docket.get("req1") is not None) == bool(glass)
+    assert ("would expire" in said) == (not glass)

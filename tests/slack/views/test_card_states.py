@@ -1,0 +1,175 @@
+"""A card says what its state is about, and has the buttons of that state."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.repository import QueueEntry
+from bot.approvals.request import REVIEW_WAIVED, Progress, Request, State, StepRun, Verdict, Vote
+from bot.approvals.requirements import ApprovalRequirements, ApproverQuota
+from bot.core.i18n import Language
+from bot.core.identity import Account
+from bot.core.plan import hash_plan
+from bot.core.timeparse import format_timestamp
+from bot.slack.views.modals import fits_in_modal
+from bot.slack.views.request_card import render_card
+from tests.demo.request_cards import blocks_text
+from tests.slack.request_strategies import LANGUAGES, all_text
+from tests.support.builders import NOON_US, PVE01, make_plan, make_request
+
+
+def buttons(asked: Request, language: Language = "en", *, glass: bool = False) -> list[str]:
+    blocks: Any = render_card(asked, NOON_US, language, has_glass=glass).blocks
+    return [one["action_id"] for block in blocks if block["type"] == "actions" for one in block["elements"]]
+
+
+BUTTONS = {
+    State.PENDING: ["approve", "deny", "cancel", "form/plan"],
+    State.APPROVED: ["stop", "cancel"],
+    State.RUNNING: ["stop"],
+    State.INDETERMINATE: ["did", "did_not"],
+    State.DENIED: ["form/explain"],
+    State.EXPIRED: ["again"],
+    State.SUPERSEDED: ["again"],
+    State.FAILED: ["again"],
+    State.ABORTED: ["again"],
+}
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+@pytest.mark.parametrize("state", State)
+def test_each_state_has_its_own_word_mark_and_buttons(state: State, language: Language) -> None:
+    drawn = render_card(make_request(state=state), NOON_US, language)
+    assert f"{STATE_ICONS[state]} " in blocks_text(drawn.blocks)
+    assert STATE_LABELS[state].render(language) in blocks_text(drawn.blocks)
+    assert buttons(make_request(state=state), language) == BUTTONS.get(state, [])
+
+
+def test_no_two_states_look_alike() -> None:
+    assert len(
+        {(STATE_ICONS[state], STATE_LABELS[state].render(language)) for state in State for language in LANGUAGES}
+    ) == 2 * len(State)
+
+
+def test_glass_is_broken_and_reviewed_only_where_it_may_be() -> None:
+    assert buttons(make_request(), glass=True)[-1] == "form/break_glass"
+    broken = make_request(state=State.SUCCEEDED, by_glass=True)
+    assert buttons(broken) == ["review"]
+    assert buttons(replace(broken, reviewed_by="bob")) == []
+    unused = replace(broken, state=State.EXPIRED, reviewed_by=REVIEW_WAIVED)
+    assert buttons(unused) == ["again"]
+    assert "Break-glass: nothing ran, so it needs no review" in blocks_text(render_card(unused, NOON_US, "en").blocks)
+    assert buttons(make_request(state=State.RUNNING, by_glass=True)) == ["stop"]
+
+
+def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so() -> None:
+    asked = make_request(made=make_plan(steps=3_000))
+    assert not fits_in_modal(asked)
+    assert buttons(asked, glass=True) == ["deny", "cancel"]
+    for language, words in (("en", "nobody can approve it"), ("fr", "personne ne peut l'approuver")):
+        drawn = render_card(asked, NOON_US, language)  # type: ignore[arg-type]
+        assert words in all_text(drawn.blocks)
+        assert drawn.plan_file
+
+
+def test_who_has_voted_and_who_is_still_needed_are_named() -> None:
+    vote = Vote(
+        Verdict.APPROVE, Account("T1", "UBOB"), "bob", "bob", "0" * 64, NOON_US, "button", groups=frozenset({"ops"})
+    )
+    drawn = render_card(
+        make_request(demand=ApprovalRequirements((ApproverQuota("ops", 2), ApproverQuota("net"))), votes=(vote,)),
+        NOON_US,
+        "en",
+    )
+    assert "Needs: 2 of: ops and net" in blocks_text(drawn.blocks)
+    assert f"Approved by: bob · {format_timestamp(NOON_US)}" in blocks_text(drawn.blocks)
+    assert "Still needed: ops and net" in blocks_text(drawn.blocks)
+
+
+@pytest.mark.parametrize(("language", "now"), [("en", "Now: step 2 of 2"), ("fr", "Maintenant\u00a0: étape 2 sur 2")])
+def test_what_runs_now_is_named_with_its_node_and_for_how_long(language: Language, now: str) -> None:
+    steps = (StepRun(0, Progress.DONE), StepRun(1, Progress.STARTED, started_us=NOON_US))
+    drawn = render_card(make_request(state=State.RUNNING, steps=steps, made=make_plan(steps=2)), NOON_US, language)
+    assert f"{now} {'on' if language == 'en' else 'sur'} pve01" in blocks_text(drawn.blocks)
+    assert format_timestamp(NOON_US) in blocks_text(drawn.blocks)
+    assert "({ago})" in str(drawn.blocks)
+
+
+def test_of_a_long_output_the_end_is_shown_and_how_much_was_before_it() -> None:
+    step = StepRun(0, Progress.STARTED, said="a" * 10_000 + "the end")
+    drawn = render_card(make_request(state=State.RUNNING, steps=(step,)), NOON_US, "en")
+    assert "the end" in all_text(drawn.blocks)
+    assert "… 8007 characters before this:" in all_text(drawn.blocks)
+
+
+def test_a_card_of_one_request_is_the_same_whenever_it_is_drawn() -> None:
+    asked = make_request(made=make_plan(steps=2))
+    assert hash_plan(str(render_card(asked, NOON_US, "en"))) == hash_plan(str(render_card(asked, NOON_US, "en")))
+    assert asked.plan.steps[0].on == PVE01
+
+
+@pytest.mark.parametrize("progress", [Progress.UNKNOWN, Progress.STARTED])
+def test_of_unknown_outcome_the_place_to_look_is_named_and_that_the_cluster_is_locked(progress: Progress) -> None:
+    lost = make_request(
+        state=State.INDETERMINATE, steps=(StepRun(0, Progress.DONE), StepRun(1, progress)), made=make_plan(steps=2)
+    )
+    text = blocks_text(render_card(lost, NOON_US, "en").blocks)
+    assert "Look at: on pve01: systemctl status pve-cluster-bot-abc-1-1" in text
+    assert "/var/lib/pve-cluster-bot the files abc-1-1.result" in text
+    assert "docs/run-once.md" in text
+    assert "takes no other change until people have said here" in text
+    assert "abc-1-0" not in text
+
+
+def test_what_waits_names_what_it_waits_for() -> None:
+    asked = make_request(state=State.APPROVED, execute_by_us=NOON_US)
+    running, lost = (
+        QueueEntry("r7", "pve-prod", state, NOON_US, NOON_US) for state in (State.RUNNING, State.INDETERMINATE)
+    )
+    assert "Waits for: request r7, running" in blocks_text(render_card(asked, NOON_US, "en", ahead=running).blocks)
+    assert "people must settle it first (/pve-cluster requests r7)" in blocks_text(
+        render_card(asked, NOON_US, "en", ahead=lost).blocks
+    )
+    assert "Waits for" not in blocks_text(render_card(asked, NOON_US, "en").blocks)
+
+
+@pytest.mark.parametrize("language", LANGUAGES)
+def test_of_a_long_plan_findings_quorum_and_undo_stay_on_the_card_and_only_commands_leave(language: Language) -> None:
+    long = make_request(made=make_plan(steps=40))
+    drawn = render_card(long, NOON_US, language)
+    shown = all_text(drawn.blocks)
+    assert drawn.plan_file
+    assert "four are away" in shown
+    assert {"en": "Votes present", "fr": "Voix présentes"}[language] in shown
+    assert long.plan.undo.render(language) in shown
+    assert "40. step 39" in shown
+    assert "pvecm expected" not in shown
+
+
+def test_findings_and_quorum_stand_before_commands_and_guards() -> None:
+    text = blocks_text(render_card(make_request(), NOON_US, "en").blocks)
+    assert (
+        text.index("four are away") < text.index("Votes present") < text.index("To undo") < text.index("pvecm expected")
+    )
+
+
+def test_what_is_needed_is_said_once_while_nobody_has_voted() -> None:
+    text = blocks_text(
+        render_card(make_request(demand=ApprovalRequirements((ApproverQuota("ops", 2),))), NOON_US, "en").blocks
+    )
+    assert text.count("2 of: ops") == 1
+
+
+def test_notification_says_who_what_where_and_until_when() -> None:
+    asked = make_request()
+    text = render_card(asked, NOON_US, "en").text
+    for fact in (asked.name, asked.plan.words.render("en"), asked.cluster, format_timestamp(asked.approve_by_us)):
+        assert fact in text
+
+
+def test_breaking_glass_is_not_breaking_the_ice_in_french() -> None:
+    assert "Bris de glace…" in str(render_card(make_request(), NOON_US, "fr", has_glass=True).blocks)

@@ -1,0 +1,63 @@
+"""Whatever the bot shows of 50 nodes is taken by Slack, read by a screen reader, and understood without its marks."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+from slack_sdk.models.blocks import Block
+
+from bot.approvals.labels import SEVERITY_LABELS, STATE_ICONS, STATE_LABELS
+from bot.core.i18n import Language
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.slack.views.block_kit import SEVERITY_ICONS, escape
+from bot.slack.views.notification import NOTIFICATION_MAX
+from tests.slack.large_samples import NODES, Object, long_plan, messages, views
+from tests.slack.outbound.test_replies import strings
+from tests.slack.request_strategies import LANGUAGES, all_text, missing_scripts, normalize
+
+pytestmark = pytest.mark.parametrize("language", LANGUAGES)
+
+
+def every(language: Language) -> dict[str, Object]:
+    return {**messages(language), **views(language)}
+
+
+def test_slack_takes_each_of_them(language: Language) -> None:
+    wrong = {name: lint_blocks(one["blocks"], one.get("type", "message")) for name, one in every(language).items()}
+    assert {name: found for name, found in wrong.items() if found} == {}
+    assert all(len(json.dumps(view)) <= 250_000 for view in views(language).values())
+
+
+def test_the_models_of_slack_s_own_library_take_each_block(language: Language) -> None:
+    for one in every(language).values():
+        for block in json.loads(json.dumps(one["blocks"])):
+            parsed = Block.parse(block)
+            assert parsed is not None
+            assert parsed.to_dict() == block
+
+
+def test_cards_have_short_text_and_answers_have_all_their_words(language: Language) -> None:
+    for name, one in messages(language).items():
+        text = one["text"].replace("`", " ")
+        if "card" in name or "incident" in name:
+            assert 0 < len(text) <= NOTIFICATION_MAX
+            continue
+        buttons = [block for block in one["blocks"] if block["type"] == "actions"]
+        shown = [words for block in one["blocks"] if block not in buttons for words in strings(block)]
+        assert all(escape(word) in text for words in shown for word in words.replace("`", " ").split())
+
+
+def test_no_mark_stands_without_its_word(language: Language) -> None:
+    for one in every(language).values():
+        everything = all_text(one["blocks"])
+        states = {STATE_ICONS[state] for state in STATE_LABELS if STATE_LABELS[state].render(language) in everything}
+        for words in strings(one["blocks"]):
+            marked = [level for level, mark in SEVERITY_ICONS.items() if mark in words and mark not in states]
+            assert all(SEVERITY_LABELS[level].render(language) in words for level in marked if level in SEVERITY_LABELS)
+
+
+def test_a_script_for_each_of_fifty_nodes_is_approved_from_a_form_that_shows_all_of_it(language: Language) -> None:
+    shown = normalize(all_text(views(language)["approve"]["blocks"]))
+    assert missing_scripts(long_plan(), shown) == []
+    assert all(f"x{node}" in shown for node in NODES)

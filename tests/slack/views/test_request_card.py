@@ -1,0 +1,99 @@
+"""A card is complete, whatever the plan and the state: nothing cut, nothing that values could turn into markup."""
+
+from __future__ import annotations
+
+import re
+from typing import Any
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from bot.approvals.labels import STATE_ICONS, STATE_LABELS
+from bot.approvals.request import Request, State
+from bot.core.i18n import Language
+from bot.core.timeparse import format_timestamp
+from bot.demo.slack.kit.lint import lint_blocks
+from bot.slack.views.block_kit import UNSAFE_CHARACTERS
+from bot.slack.views.modals import KINDS, fits_in_modal, render_request_modal
+from bot.slack.views.request_card import RenderedCard, render_card
+from tests.slack.request_strategies import LANGUAGES, MANY, all_text, missing_scripts, normalize, requests
+from tests.support.builders import NOON_US
+
+pytestmark = pytest.mark.integration
+
+
+def everything(drawn: RenderedCard) -> str:
+    return normalize(all_text(drawn.blocks) + drawn.plan_file)
+
+
+@MANY
+@given(asked=requests(), language=st.sampled_from(LANGUAGES), glass=st.booleans())
+def test_a_card_is_complete_in_any_state_and_either_language(
+    asked: Request, language: Language, *, glass: bool
+) -> None:
+    drawn = render_card(asked, NOON_US, language, has_glass=glass)
+    shown = everything(drawn)
+    for words in _must_be_there(asked, language):
+        assert normalize(words) in shown
+    assert missing_scripts(asked.plan, shown) == []
+
+
+def _must_be_there(asked: Request, language: Language) -> list[str]:
+    made = asked.plan
+    wanted = [asked.id, asked.plan_hash, asked.name, str(asked.requester), asked.cluster, asked.reason, asked.ticket]
+    wanted += [made.words.render(language), made.undo.render(language), made.line]
+    for step in made.steps:
+        host = made.hosts[step.on]
+        wanted += [
+            step.title.render(language),
+            step.secret,
+            host.fingerprint,
+            host.login,
+        ]
+        wanted += [f"{step.timeout_s} s"]
+    for found in made.findings:
+        wanted += [found.text.render(language), found.fix.render(language) if found.fix else ""]
+    for votes in (made.before, made.after):
+        assert votes is not None
+        wanted += [str(votes.present), str(votes.expected), str(votes.needed), str(votes.survives)]
+    wanted += [word for vote in asked.votes for word in (vote.name, vote.statement)]
+    wanted += [asked.why.render(language)] if asked.why else []
+    wanted += [format_timestamp(asked.approve_by_us)] if asked.state is State.PENDING else []
+    wanted += [format_timestamp(asked.execute_by_us or 0)] if asked.state is State.APPROVED else []
+    return [*wanted, STATE_ICONS[asked.state], STATE_LABELS[asked.state].render(language)]
+
+
+@MANY
+@given(asked=requests(), language=st.sampled_from(LANGUAGES), glass=st.booleans())
+def test_slack_takes_every_card(asked: Request, language: Language, *, glass: bool) -> None:
+    drawn = render_card(asked, NOON_US, language, has_glass=glass)
+    assert lint_blocks(drawn.blocks, "message") == []
+    assert len(drawn.blocks) <= 50
+    assert len(drawn.text) <= 4_000
+    buttons = [one for block in drawn.blocks if block["type"] == "actions" for one in block["elements"]]  # type: ignore[union-attr]
+    assert all(len(str(one["value"])) <= 2_000 for one in buttons)  # type: ignore[index,call-overload]
+
+
+@MANY
+@given(requests(), st.sampled_from(LANGUAGES), st.sampled_from(KINDS))
+def test_slack_takes_every_form_of_a_plan_that_can_be_shown_and_it_is_whole(
+    asked: Request, language: Language, kind: str
+) -> None:
+    if not fits_in_modal(asked):
+        return
+    view: Any = render_request_modal(kind, asked, "C1", language)
+    assert lint_blocks(view["blocks"], "modal") == []
+    assert len(str(view).encode()) < 500_000
+    assert len(view["private_metadata"]) <= 3_000
+    if kind != "explain":
+        assert missing_scripts(asked.plan, normalize(all_text(view["blocks"]))) == []
+
+
+@MANY
+@given(requests(), st.sampled_from(LANGUAGES))
+def test_nothing_of_the_values_is_markup(asked: Request, language: Language) -> None:
+    drawn = render_card(asked, NOON_US, language)
+    assert "mrkdwn" not in str(drawn.blocks)
+    assert re.search(r"<[@!#h]", drawn.text) is None
+    assert not UNSAFE_CHARACTERS.search(all_text(drawn.blocks))

@@ -1,0 +1,49 @@
+"""The checklist before a cluster is built: every line is what `build` itself found, and none is good on a guess."""
+
+from __future__ import annotations
+
+from types import ModuleType
+
+import pytest
+
+from bot.actions.build import checks
+from bot.actions.build.checks import check
+from bot.cluster.changes.create import checks as creating
+from bot.cluster.changes.join import messages
+from bot.core.action import Finding, Severity
+from bot.core.i18n import Text, verbatim
+from bot.slack.views.wizard.checklist import OTHER, TOPICS, UDP, build_checklist
+from tests.actions.build_cluster.helpers import Answers, args, gather_facts
+from tests.actions.create import helpers
+
+
+def lines(more: Answers | None = None) -> dict[str, Severity]:
+    return {line.text.render("en"): line.level for line in build_checklist(check(args(), gather_facts(more)))}
+
+
+@pytest.mark.parametrize("module", [checks, creating, messages], ids=lambda module: str(module.__name__))
+def test_all_that_can_forbid_it_has_its_line(module: ModuleType) -> None:
+    known = {text.code for topic in TOPICS for text in topic.of}
+    assert [name for name, text in vars(module).items() if isinstance(text, Text) and text.code not in known] == []
+
+
+def test_of_good_hosts_every_line_is_good_but_what_nobody_can_see() -> None:
+    found = lines()
+    assert found.pop(UDP.render("en")) is Severity.UNKNOWN
+    assert {*found.values()} == {Severity.GOOD}
+
+
+def test_what_was_found_stands_in_its_line_with_what_mends_it() -> None:
+    found = build_checklist(check(args(), gather_facts({("pve02", helpers.NAME): "127.0.1.1\n"})))
+    (bad,) = [line for line in found if line.level is Severity.BAD]
+    assert bad.text.render("en").startswith("Host names mean")
+    assert [one.fix is not None for one in bad.found] == [True]
+
+
+def test_where_a_host_is_silent_nothing_is_said_to_be_good() -> None:
+    assert {*lines({("pve02", "*"): verbatim("timed out")}).values()} == {Severity.BAD, Severity.UNKNOWN}
+
+
+def test_what_belongs_to_no_line_and_forbids_it_has_one_of_its_own() -> None:
+    strange = Finding(Severity.BAD, verbatim("something else"), blocks=True)
+    assert [line.found for line in build_checklist([strange]) if line.text == OTHER] == [(strange,)]

@@ -1,0 +1,56 @@
+"""What a database needs of the machine that the bot is on."""
+
+from __future__ import annotations
+
+import os
+import socket
+import sys
+from pathlib import Path
+
+import pytest
+
+from bot.core.i18n import UserError
+from bot.store import open_engine
+from bot.store.db.engine import read_tx, write_tx
+
+NOBODY = 65534
+
+
+@pytest.mark.parametrize("module", ["psycopg", "procrastinate"])
+def test_without_the_extra_for_postgresql_it_is_said_what_to_install(
+    monkeypatch: pytest.MonkeyPatch, module: str
+) -> None:
+    """It is there wherever this runs."""
+    monkeypatch.setitem(sys.modules, module, None)
+    with pytest.raises(UserError, match=r"again as '\.\[postgres,pictures\]'"):
+        open_engine("postgresql://bot@127.0.0.1/bot")
+
+
+@pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to give a file away")
+def test_what_root_writes_beside_the_service_stays_open_to_it(sqlite_url: str, tmp_path: Path) -> None:
+    """As an owner does with sudo, perhaps as the first since the service was stopped."""
+    for path in (tmp_path, *tmp_path.iterdir()):
+        os.chown(path, NOBODY, NOBODY)
+    engine = open_engine(sqlite_url)
+    with write_tx(engine):
+        assert {path.name: path.stat().st_uid for path in tmp_path.iterdir()} == dict.fromkeys(
+            ("bot.db", "bot.db-wal", "bot.db-shm"), NOBODY
+        )
+    engine.dispose()
+
+
+@pytest.mark.postgres
+def test_a_server_that_vanished_is_given_up_within_half_a_minute(postgres_server: str) -> None:
+    """tcp(7): one that was asked already is found gone by keepalives, one that is being asked by the user timeout."""
+    engine = open_engine(f"{postgres_server}/postgres")
+    with read_tx(engine) as connection:
+        driver = connection.connection.driver_connection
+        assert driver is not None
+        with socket.socket(fileno=os.dup(driver.fileno())) as own:
+            idle_s, every_s, times, unanswered_ms = (
+                own.getsockopt(socket.IPPROTO_TCP, option)
+                for option in (socket.TCP_KEEPIDLE, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT, socket.TCP_USER_TIMEOUT)
+            )
+    engine.dispose()
+    assert idle_s + every_s * times <= 30
+    assert 0 < unanswered_ms <= 30_000

@@ -1,0 +1,80 @@
+"""How far a place outside of the database is, on both engines: nobody who can write there keeps anything from it in silence."""
+
+from __future__ import annotations
+
+import pytest
+from sqlalchemy import Engine
+from structlog.testing import capture_logs
+
+from bot.core.events import Event, EventType
+from bot.store import SqlAnchoring, SqlCheckpoints, SqlLedger
+from bot.store.db.engine import write_tx
+from tests.store.conftest import now_us
+from tests.store.ledger.test_chain import without_guards
+from tests.store.sample_database import SIGNER
+from tests.store.sample_requests import sample_message
+
+
+def altered(engine: Engine, values: str) -> None:
+    with write_tx(engine) as connection:
+        connection.exec_driver_sql(f"UPDATE audit_anchor SET {values}")
+
+
+@pytest.fixture
+def anchoring(engine: Engine, ledger: SqlLedger) -> SqlAnchoring:
+    """With two checkpoints, of which each target has the first."""
+    for _ in range(2):
+        ledger.record(Event(EventType.BOT_STARTED, "bot"))
+        SqlCheckpoints(engine, now_us).sign(SIGNER)
+    made = SqlAnchoring(engine, now_us)
+    for target in ("webhook", "receipts"):
+        made.cursor_if_due(target)
+        made.mark_delivered(target, 1)
+    return made
+
+
+@pytest.mark.parametrize("target", ["webhook", "receipts"])
+def test_a_number_that_there_is_not_yet_is_told_and_put_right(
+    engine: Engine, anchoring: SqlAnchoring, target: str
+) -> None:
+    assert anchoring.cursor_if_due(target) == 1
+    altered(engine, "number = 1000000000")
+    with capture_logs() as said:
+        assert anchoring.cursor_if_due(target) == 1
+    assert [one["why"] for one in said] == [anchoring.altered[target].render("en")]
+    assert "number 1000000000" in said[0]["why"]
+    assert SqlAnchoring(engine, now_us).cursor_if_due(target) == 1
+
+
+def test_a_receipt_that_was_being_given_meanwhile_is_given_once_more(engine: Engine, anchoring: SqlAnchoring) -> None:
+    """It went into the outbox with its number or not at all."""
+    assert anchoring.cursor_if_due("receipts") == 1
+    altered(engine, "number = 1000000000")
+    anchoring.mark_delivered("receipts", 2, [sample_message()])
+    assert anchoring.cursor_if_due("receipts") == 1
+
+
+def test_who_only_starts_then_sends_everything_once_more(engine: Engine, anchoring: SqlAnchoring) -> None:
+    altered(engine, "number = 3")
+    assert SqlAnchoring(engine, now_us).cursor_if_due("webhook") == 0
+
+
+def test_where_the_last_checkpoints_were_taken_away_the_next_one_is_sent(
+    engine: Engine, anchoring: SqlAnchoring
+) -> None:
+    anchoring.mark_delivered("webhook", 2)
+    without_guards(engine, "DELETE FROM audit_checkpoint WHERE number = 2")
+    assert anchoring.cursor_if_due("webhook") == 1
+    assert "took away" in str(anchoring.altered["webhook"])
+
+
+def test_the_last_that_there_is_accuses_nobody(engine: Engine, anchoring: SqlAnchoring, ledger: SqlLedger) -> None:
+    last = len(ledger.page())
+    anchoring.mark_delivered("webhook", 2)
+    anchoring.mark_delivered("receipts", last)
+    assert (anchoring.cursor_if_due("webhook"), anchoring.cursor_if_due("receipts"), anchoring.altered) == (2, last, {})
+
+
+def test_no_time_in_the_database_has_anything_wait(engine: Engine, anchoring: SqlAnchoring) -> None:
+    altered(engine, "due_us = 1000000000000000000, attempts = 9")
+    assert anchoring.cursor_if_due("webhook") == 1

@@ -1,0 +1,289 @@
+"""Asking the ledger, on both engines: every filter, page by page there and back, and only as far as a reach goes."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from itertools import islice
+from typing import Any
+
+import pytest
+from sqlalchemy import Engine, event
+
+from bot import store
+from bot.core.events import Event, EventType
+from bot.ledger.query import FULL_ACCESS, AuditQuery, ReadAccess
+
+ALICE, BOB = "T1/UALICE", "T1/UBOB"
+THEIRS = ReadAccess(accounts=frozenset({ALICE}), clusters=frozenset({"prod"}))
+
+
+@pytest.fixture
+def records(ledger: store.SqlLedger) -> store.SqlRecords:
+    """After the first event, which the ledger has by itself: 30 of two people, two clusters and none, four kinds."""
+    kinds = (EventType.COMMAND_ANSWERED, EventType.VOTE_RECORDED, EventType.RUN_STARTED)
+    for number in range(30):
+        detail = {"line": f"Deed {number} déjà", "node": f"pve0{number % 4}", "name": "Al" if number % 2 else ""}
+        who, where = (ALICE, BOB)[number % 2], ("prod", "test", None)[number % 3]
+        request = f"r{number // 10}" if number % 5 == 0 else None
+        outcome = "good" if number % 4 else "refused"
+        ledger.record(Event(kinds[number % 3], who, where, "status", request, outcome, detail))
+    return store.SqlRecords(ledger.engine)
+
+
+def found(records: store.SqlRecords, inquiry: AuditQuery) -> list[int]:
+    return [entry.seq for entry in records.page(inquiry, limit=100).entries]
+
+
+def kept(records: store.SqlRecords, **wanted: object) -> list[int]:
+    """The same by reading all of them."""
+    entries = records.page(AuditQuery(), limit=100).entries
+    return [one.seq for one in entries if all(getattr(one, key) == value for key, value in wanted.items())]
+
+
+@pytest.mark.parametrize(
+    ("inquiry", "wanted"),
+    [
+        (AuditQuery(actors=frozenset({ALICE})), {"actor": ALICE}),
+        (AuditQuery(cluster="prod"), {"cluster": "prod"}),
+        (AuditQuery(kinds=frozenset({"vote.recorded"})), {"kind": "vote.recorded"}),
+        (AuditQuery(actions=frozenset({"status"})), {"action": "status"}),
+        (AuditQuery(outcomes=frozenset({"refused"})), {"outcome": "refused"}),
+        (AuditQuery(request="r1"), {"request_id": "r1"}),
+        (AuditQuery(actors=frozenset({BOB}), cluster="prod"), {"actor": BOB, "cluster": "prod"}),
+        (AuditQuery(actors=frozenset({BOB}), outcomes=frozenset({"refused"})), {"actor": BOB, "outcome": "refused"}),
+    ],
+)
+def test_each_filter_finds_what_reading_everything_finds(
+    records: store.SqlRecords, inquiry: AuditQuery, wanted: dict[str, object]
+) -> None:
+    assert found(records, inquiry) == kept(records, **wanted)
+    assert records.count(inquiry, 1000) == len(kept(records, **wanted))
+
+
+def test_several_of_one_sort_are_alternatives(records: store.SqlRecords) -> None:
+    both = found(records, AuditQuery(kinds=frozenset({"vote.recorded", "run.started"})))
+    assert both == sorted(kept(records, kind="vote.recorded") + kept(records, kind="run.started"), reverse=True)
+    what = AuditQuery(kinds=frozenset({"ledger.started"}), actions=frozenset({"status"}))
+    assert len(found(records, what)) == 31
+
+
+def test_a_node_and_words_are_found_wherever_they_stand_in_the_event(records: store.SqlRecords) -> None:
+    assert len(found(records, AuditQuery(node="pve03"))) == 7
+    assert found(records, AuditQuery(node="pve0")) == []
+    assert found(records, AuditQuery(text="deed 17")) == [19]
+    assert len(found(records, AuditQuery(text="déjà"))) == 30
+    assert found(records, AuditQuery(text="100%_")) == []
+
+
+SAID = 'ÉLARGIR le réseau Œuvre_1 à 50% / ΣΟΦΌΣ, ß 𐐀𐐨 İI "où"'
+SAME = ("élargir", "Élargir LE RÉSEAU", "œuvre_1 À 50% /", "σοφός, ß", "ß 𐐨𐐀 İi", 'i "OÙ"')
+OTHER = ("où l", "oé", "élargîr", "œuvre11", "ss", "à 50_", "σοφάς")
+
+
+@pytest.mark.parametrize("words", [*SAME, *OTHER])
+def test_words_are_found_in_capitals_or_not(records: store.SqlRecords, ledger: store.SqlLedger, words: str) -> None:
+    """Of any letters; one with another accent is another letter."""
+    seq = ledger.record(Event(EventType.COMMAND_ANSWERED, ALICE, detail={"line": SAID}))
+    assert found(records, AuditQuery(text=words)) == ([seq] if words in SAME else [])
+
+
+def test_however_many_letters_there_are_they_are_looked_for(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
+    words = "".join(map(chr, range(0x410, 0x4FF)))
+    seq = ledger.record(Event(EventType.COMMAND_ANSWERED, ALICE, detail={"line": words}))
+    assert found(records, AuditQuery(text=words)) == [seq]
+
+
+def test_a_window_has_its_beginning_and_not_its_end(records: store.SqlRecords) -> None:
+    times = {entry.seq: entry.at_us for entry in records.page(AuditQuery(), limit=100).entries}
+    inquiry = AuditQuery(since_us=times[10], until_us=times[15])
+    assert found(records, inquiry) == [14, 13, 12, 11, 10]
+    assert found(records, replace(inquiry, actors=frozenset({ALICE}))) == [14, 12, 10]
+
+
+def test_pages_there_and_back_have_every_event_once(records: store.SqlRecords) -> None:
+    pages: list[list[int]] = []
+    page = records.page(AuditQuery(), limit=7)
+    while True:
+        pages.append([entry.seq for entry in page.entries])
+        if page.older is None:
+            break
+        page = records.page(AuditQuery(), before=page.older, limit=7)
+    assert [seq for one in pages for seq in one] == list(range(31, 0, -1))
+    back = [pages[-1]]
+    while page.newer is not None:
+        page = records.page(AuditQuery(), after=page.newer, limit=7)
+        back.insert(0, [entry.seq for entry in page.entries])
+    assert back == pages
+
+
+def test_a_page_on_which_nothing_is_left_is_empty_and_ends(records: store.SqlRecords) -> None:
+    page = records.page(AuditQuery(), before=1, limit=7)
+    assert (page.entries, page.older) == ((), None)
+    assert records.page(AuditQuery(), after=31, limit=7).newer is None
+
+
+def test_from_an_event_that_there_is_not_the_page_begins_all_the_same(records: store.SqlRecords) -> None:
+    assert [entry.seq for entry in records.page(AuditQuery(), before=10**9, limit=3).entries] == [31, 30, 29]
+
+
+REACHES = [
+    (FULL_ACCESS, lambda _one: True),
+    (ReadAccess(accounts=frozenset({ALICE})), lambda one: one.actor == ALICE),
+    (ReadAccess(clusters=frozenset({"prod"})), lambda one: one.cluster == "prod"),
+    (
+        ReadAccess(accounts=frozenset({ALICE}), clusters=frozenset({"prod"})),
+        lambda one: one.actor == ALICE or one.cluster == "prod",
+    ),
+    (ReadAccess(), lambda _one: False),
+    (ReadAccess(is_all=True, but=frozenset({"prod"})), lambda one: one.cluster != "prod"),
+    (
+        ReadAccess(accounts=frozenset({ALICE}), but=frozenset({"prod"})),
+        lambda one: one.actor == ALICE and one.cluster != "prod",
+    ),
+]
+
+
+@pytest.mark.parametrize(("reach", "may"), REACHES)
+@pytest.mark.parametrize(
+    "inquiry",
+    [
+        AuditQuery(),
+        AuditQuery(actors=frozenset({ALICE})),
+        AuditQuery(actors=frozenset({BOB})),
+        AuditQuery(cluster="prod"),
+        AuditQuery(cluster="test", outcomes=frozenset({"good"})),
+        AuditQuery(text="deed"),
+        AuditQuery(request="r1"),
+    ],
+)
+def test_nothing_beyond_the_reach_is_found_or_counted(
+    records: store.SqlRecords, reach: ReadAccess, may: object, inquiry: AuditQuery
+) -> None:
+    everything = records.page(inquiry, limit=100).entries
+    allowed = [entry.seq for entry in everything if may(entry)]  # type: ignore[operator]  # a function of the table
+    within = replace(inquiry, reach=reach)
+    assert found(records, within) == allowed
+    assert records.count(within, 1000) == len(allowed)
+    assert [entry.seq for entry in everything if reach.permits(entry)] == allowed
+
+
+def test_a_rare_word_is_looked_for_so_far_and_then_further(records: store.SqlRecords) -> None:
+    """Nothing is left out where one page goes on from the other."""
+    records = replace(records, looks_at=10)
+    inquiry = AuditQuery(text="deed 3 ")
+    seen: list[int] = []
+    page = records.page(inquiry, limit=5)
+    assert not found(records, inquiry)
+    assert page.looked_back_us is not None
+    for _ in range(5):
+        seen += [entry.seq for entry in page.entries]
+        if page.older is None:
+            break
+        page = records.page(inquiry, before=page.older, limit=5)
+    assert seen == [5]
+    assert page.looked_back_us is None
+
+
+def test_of_several_ways_none_tells_of_what_another_has_not_looked_at(records: store.SqlRecords) -> None:
+    records = replace(records, looks_at=8)
+    inquiry = AuditQuery(text="deed", reach=ReadAccess(accounts=frozenset({ALICE}), clusters=frozenset({"test"})))
+    wanted = [
+        one.seq for one in records.page(AuditQuery(), limit=99).entries if inquiry.reach.permits(one) and one.seq > 1
+    ]
+    seen: list[int] = []
+    before: int | None = None
+    for _ in range(20):
+        page = records.page(inquiry, before=before, limit=3)
+        seen += [entry.seq for entry in page.entries]
+        before = page.older
+        if before is None:
+            break
+    assert seen == wanted
+
+
+def test_what_is_known_is_each_once_and_people_by_their_last_name(records: store.SqlRecords) -> None:
+    assert records.known("actor") == [ALICE, BOB, "bot"]
+    assert records.known("cluster") == ["prod", "test"]
+    assert records.known("outcome") == ["good", "refused"]
+    assert records.names([ALICE, BOB, "T1/NOBODY"]) == {BOB: "Al"}
+
+
+def test_one_event_and_one_story_are_read_and_checked(records: store.SqlRecords) -> None:
+    entry = records.entry(5)
+    assert entry is not None
+    assert (entry.detail["line"], records.problem(entry)) == ("Deed 3 déjà", None)
+    assert records.entry(99) is None
+    assert [one.seq for one in records.story("r1", 100)] == [12, 17]
+
+
+INDEXED = [
+    AuditQuery(),
+    AuditQuery(actors=frozenset({ALICE})),
+    AuditQuery(cluster="prod"),
+    AuditQuery(kinds=frozenset({"vote.recorded"})),
+    AuditQuery(actions=frozenset({"status"})),
+    AuditQuery(outcomes=frozenset({"good"})),
+    AuditQuery(request="r1"),
+    AuditQuery(actors=frozenset({ALICE}), since_us=1, until_us=2),
+]
+
+
+@pytest.mark.parametrize("empty_url", ["sqlite"], indirect=True)  # the other planner walks a table that is small
+@pytest.mark.parametrize("inquiry", INDEXED)
+def test_no_question_walks_the_whole_table_or_sorts_it(
+    records: store.SqlRecords, engine: Engine, inquiry: AuditQuery
+) -> None:
+    """On SQLite, whose planner says so; a page from the middle of one person's or one cluster's events too."""
+    said: list[tuple[str, Any]] = []
+    event.listen(engine, "before_cursor_execute", lambda *heard: said.append((heard[2], heard[3])))
+    records.page(inquiry, before=20, limit=5)
+    asked = [(line, values) for line, values in said if "FROM audit_event" in line and "ORDER BY" in line]
+    assert asked
+    for line, values in islice(asked, 5):
+        with engine.connect() as connection:
+            plan = connection.exec_driver_sql(f"EXPLAIN QUERY PLAN {line}", values)
+            steps = [row[-1] for row in plan]
+        assert all("USING" in step and "INDEX" in step for step in steps if step.startswith(("SCAN", "SEARCH"))), steps
+        if not inquiry.request:
+            assert not any("TEMP B-TREE" in step for step in steps), steps
+
+
+@pytest.mark.parametrize(
+    "inquiry",
+    [
+        AuditQuery(),
+        AuditQuery(actors=frozenset({ALICE})),
+        AuditQuery(reach=THEIRS),
+        AuditQuery(text="deed 1", reach=THEIRS),
+    ],
+)
+def test_what_is_counted_for_a_chart_is_each_event_that_fits_once(
+    records: store.SqlRecords, inquiry: AuditQuery
+) -> None:
+    """Also one that several indexes lead to: hers, and of a cluster that she may read."""
+    counted = records.activity(inquiry, 1000)
+    assert sum(counted.deeds.values()) == len(found(records, inquiry)) == records.extent(inquiry, 1000)
+    assert counted.looked_back_us is None
+    assert {deed.actor for deed in counted.deeds} == {entry.actor for entry in records.page(inquiry, limit=100).entries}
+
+
+def test_a_command_that_arrived_counts_when_it_is_answered(records: store.SqlRecords, ledger: store.SqlLedger) -> None:
+    ledger.record(Event(EventType.COMMAND_RECEIVED, "T1/UNEW"))
+    ledger.record(Event(EventType.COMMAND_ANSWERED, "T1/UNEW", action="nodes"))
+    new = AuditQuery(actors=frozenset({"T1/UNEW"}))
+    assert [(deed.what, count) for deed, count in records.activity(new, 10).deeds.items()] == [("nodes", 1)]
+    asked = replace(new, kinds=frozenset({"command.received"}))
+    assert sum(records.activity(asked, 10).deeds.values()) == 1
+
+
+def test_a_chart_of_many_events_is_of_the_newest_and_says_so(records: store.SqlRecords) -> None:
+    newest = records.page(AuditQuery(), limit=7).entries
+    counted = records.activity(AuditQuery(), 7)
+    assert (sum(counted.deeds.values()), counted.looked_back_us) == (7, newest[-1].at_us)
+
+
+def test_what_is_to_be_taken_out_is_counted_only_if_that_takes_no_time(records: store.SqlRecords) -> None:
+    records = replace(records, looks_through=10)
+    assert records.extent(AuditQuery(text="deed 1"), 100) is None
+    assert records.extent(AuditQuery(cluster="prod"), 100) == 10
+    assert records.extent(AuditQuery(cluster="prod"), 5) == 6

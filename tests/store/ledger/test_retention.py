@@ -1,0 +1,258 @@
+"""The oldest events go into a sealed file, and only those; what is left is still proved."""
+
+from __future__ import annotations
+
+import json
+from hashlib import sha256
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine, text
+
+from bot.approvals.request import Trigger
+from bot.core.events import Event, EventType
+from bot.core.i18n import UserError
+from bot.core.names import Secret
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import Keyring, SignedCheckpoint, Signer
+from bot.ledger.query import AuditQuery
+from bot.store import (
+    SignedExport,
+    SqlCheckpoints,
+    SqlLedger,
+    SqlRequestRepository,
+    StorageError,
+    TrustSources,
+    VerificationResult,
+    query_condition,
+    verify_database,
+)
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.triggers import find_trigger_mismatches
+from bot.store.ledger.retention import SqlPruning
+from tests.store.conftest import now_us
+from tests.store.ledger.test_chain import without_guards
+from tests.store.sample_database import SIGNER
+from tests.store.sample_requests import apply_triggers, store_request
+
+pytestmark = pytest.mark.integration
+
+TRUST = TrustSources(Keyring.of([SIGNER.public]))
+LATER_US = 1 << 60
+
+
+@pytest.fixture
+def signed(ledger: SqlLedger, engine: Engine) -> SignedCheckpoint:
+    """A request that ended among the first events, a checkpoint, more events, another one."""
+    apply_triggers(
+        SqlRequestRepository(engine, now_us), store_request(engine).id, Trigger.APPROVE, Trigger.CLAIM, Trigger.SUCCEED
+    )
+    first = SqlCheckpoints(engine, now_us).sign(SIGNER)
+    for _ in range(4):
+        ledger.record(Event(EventType.BOT_STARTED, "bot"))
+    SqlCheckpoints(engine, now_us).sign(SIGNER)
+    assert first is not None
+    return first
+
+
+def pruned(engine: Engine, folder: Path, feeds: tuple[str, ...] = (), signer: Signer = SIGNER) -> Path:
+    pruning = SqlPruning(engine, now_us, signer, feeds)
+    segment = pruning.segment(LATER_US)
+    path = folder / segment.file_name
+    lines = "".join(f"{line}\n" for line in SignedExport(segment.signed, SIGNER.public).lines(engine))
+    path.write_text(lines)
+    pruning.seal(segment, path, sha256(lines.encode()).hexdigest(), "os/root")
+    return path
+
+
+def kept(engine: Engine) -> list[int]:
+    return [row.seq for row in SqlLedger(engine, now_us).page(limit=500)]
+
+
+def why_not(engine: Engine, feeds: tuple[str, ...] = (), signer: Signer = SIGNER) -> str:
+    with pytest.raises(UserError) as refused:
+        SqlPruning(engine, now_us, signer, feeds).segment(LATER_US)
+    assert refused.value.text.render("fr") != refused.value.text.render("en")
+    return str(refused.value)
+
+
+def test_what_was_sealed_is_gone_and_all_the_rest_verifies(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    size, before = signed.checkpoint.size, kept(engine)
+    path = pruned(engine, tmp_path)
+    assert kept(engine) == [*range(size + 1, before[-1] + 2)]
+    assert verify_database(engine, TRUST) == VerificationResult(before[-1] + 1)
+    with read_tx(engine) as connection:
+        assert find_trigger_mismatches(connection) == []
+    last = SqlLedger(engine, now_us).row(before[-1] + 1)
+    assert last is not None
+    assert last.parsed_body is not None
+    detail = last.parsed_body["detail"]
+    assert isinstance(detail, dict)
+    assert (last.kind, detail["from"], detail["to"], detail["count"]) == ("audit.pruned", 1, size, size)
+    assert detail["root"] == signed.checkpoint.root
+    assert verify_audit.verify(str(path), [SIGNER.public.hex()])[0] == verify_audit.INTACT
+
+
+def test_the_ledger_goes_on_and_is_pruned_again(
+    engine: Engine, signed: SignedCheckpoint, ledger: SqlLedger, tmp_path: Path
+) -> None:
+    pruned(engine, tmp_path)
+    ledger.record(Event(EventType.BOT_STOPPED, "bot"))
+    SqlCheckpoints(engine, now_us).sign(SIGNER)
+    second = pruned(engine, tmp_path)
+    header = json.loads(second.read_text().splitlines()[0])
+    assert header["from_seq"] == signed.checkpoint.size + 1
+    assert verify_audit.verify(str(second), [SIGNER.public.hex()])[0] == verify_audit.INTACT
+    assert verify_database(engine, TRUST).problem is None
+    SqlCheckpoints(engine, now_us).sign(SIGNER)
+    assert verify_database(engine, TRUST) == VerificationResult(kept(engine)[-1])
+    first = ledger.row(kept(engine)[0])
+    assert first is not None
+    assert ledger.problem(first) is None
+
+
+def test_without_its_files_the_rest_verifies_against_what_was_signed(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    pruned(engine, tmp_path).unlink()
+    verdict = verify_database(engine, TRUST)
+    assert (verdict.problem, verdict.unread) == (None, signed.checkpoint.size)
+    assert verify_database(engine).problem is None
+
+
+@pytest.mark.parametrize(("is_there", "before"), [(True, "succeeded"), (False, "its end")])
+@pytest.mark.parametrize("kind", [EventType.REQUEST_CREATED, EventType.REQUEST_APPROVED])
+def test_what_was_over_when_it_was_sealed_does_not_begin_again(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path, kind: EventType, before: str, *, is_there: bool
+) -> None:
+    path = pruned(engine, tmp_path)
+    if not is_there:
+        path.unlink()
+    seq = SqlLedger(engine, now_us).record(Event(kind, "T1/UEVE", request_id="abc-1"))
+    assert verify_database(engine, TRUST).problem == f"request abc-1: {kind} cannot follow on {before} at {seq}"
+
+
+def test_an_altered_file_is_named(engine: Engine, signed: SignedCheckpoint, tmp_path: Path) -> None:
+    path = pruned(engine, tmp_path)
+    path.write_text(path.read_text().replace("UALICE", "UMALLE"))
+    assert "its file" in str(verify_database(engine, TRUST).problem)
+
+
+@pytest.mark.parametrize(
+    ("statement", "problem"),
+    [
+        ("UPDATE audit_archive SET last_us = 1", "does not end so"),
+        ("UPDATE audit_archive SET last_hash = first_prev", "does not end so"),
+        (f"UPDATE audit_archive SET file_sha256 = '{'a' * 64}'", "its file"),
+        (f"UPDATE audit_archive SET root = '{'a' * 64}'", "its root"),
+        ("UPDATE audit_archive SET from_seq = 2", "no event says"),
+        ("UPDATE audit_archive SET carried = 'x'", "archive: what"),
+        ("DELETE FROM audit_archive", "gap: 1 is missing"),
+        ("DELETE FROM audit_event WHERE seq = (SELECT MIN(seq) FROM audit_event)", "is missing"),
+    ],
+)
+def test_what_somebody_changes_of_an_archive_is_found(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path, statement: str, problem: str
+) -> None:
+    pruned(engine, tmp_path)
+    without_guards(
+        engine, *(("ALTER TABLE audit_archive DISABLE TRIGGER ALL",) if _is_postgres(engine) else ()), statement
+    )
+    assert problem in str(verify_database(engine, TRUST).problem)
+
+
+@pytest.mark.parametrize(
+    "altered",
+    [
+        "first_prev = last_hash",
+        "location = '/nowhere'",
+        """carried = replace(carried, '"requests": [', '"requests": ["abc-2", ')""",
+    ],
+)
+def test_what_it_carries_on_is_held_to_its_event_also_without_its_file(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path, altered: str
+) -> None:
+    """Else a request that nobody ever asked for would be taken for an old one."""
+    pruned(engine, tmp_path).unlink()
+    alone = ("ALTER TABLE audit_archive DISABLE TRIGGER ALL",) if _is_postgres(engine) else ()
+    without_guards(engine, *alone, f"UPDATE audit_archive SET {altered}")
+    assert "no event says" in str(verify_database(engine, TRUST).problem)
+
+
+def _is_postgres(engine: Engine) -> bool:
+    return engine.dialect.name == "postgresql"
+
+
+INSERT = (
+    "INSERT INTO audit_archive (to_seq, from_seq, first_prev, last_hash, last_us, root, file_sha256, location, carried)"
+    " SELECT c.size, {first}, {prev}, c.head_hash, e.at_us, {root}, '', '', '{{}}' FROM audit_checkpoint c"
+    " JOIN audit_event e ON e.seq = c.size WHERE c.number = {number}"
+)
+GENESIS = f"'{'0' * 64}'"
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "DELETE FROM audit_event",
+        "DELETE FROM audit_event WHERE seq = 1",
+        INSERT.format(first=2, prev=GENESIS, root="c.root", number=1),
+        INSERT.format(first=1, prev="c.root", root="c.root", number=1),
+        INSERT.format(first=1, prev=GENESIS, root="c.head_hash", number=1),
+        INSERT.format(first=1, prev=GENESIS, root="c.root", number=2),
+    ],
+)
+def test_nothing_goes_that_is_not_sealed(engine: Engine, signed: SignedCheckpoint, statement: str) -> None:
+    with pytest.raises(StorageError, match=r"append-only|not the next one"), write_tx(engine) as connection:
+        connection.exec_driver_sql(statement)
+    assert verify_database(engine, TRUST).problem is None
+
+
+@pytest.mark.parametrize(
+    "statement",
+    [
+        "DELETE FROM audit_event WHERE seq = (SELECT MAX(to_seq) + 1 FROM audit_archive)",
+        "UPDATE audit_archive SET location = 'elsewhere'",
+        "DELETE FROM audit_archive",
+    ],
+)
+def test_not_one_row_more_goes(engine: Engine, signed: SignedCheckpoint, tmp_path: Path, statement: str) -> None:
+    pruned(engine, tmp_path)
+    with pytest.raises(StorageError, match="append-only"), write_tx(engine) as connection:
+        connection.execute(text(statement))
+
+
+def test_what_is_left_is_exported_and_proved_one_by_one(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    apply_triggers(
+        SqlRequestRepository(engine, now_us),
+        store_request(engine, "xyz-1").id,
+        Trigger.APPROVE,
+        Trigger.CLAIM,
+        Trigger.SUCCEED,
+    )
+    pruned(engine, tmp_path)
+    checkpoints = SqlCheckpoints(engine, now_us)
+    last = checkpoints.sign(SIGNER)
+    assert last is not None
+    for name, only in (("all", None), ("some", query_condition(AuditQuery(request="xyz-1")))):
+        path = tmp_path / name
+        path.write_text("".join(f"{line}\n" for line in SignedExport(last, SIGNER.public, only).lines(engine)))
+        assert verify_audit.verify(str(path), [SIGNER.public.hex()])[0] == verify_audit.INTACT
+    assert checkpoints.receipt(1) is None
+    assert checkpoints.receipt(last.checkpoint.size) is not None
+
+
+def test_a_key_that_the_ledger_does_not_name_yet_takes_nothing_out(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    new = Signer.of(Secret("02" * 32), [SIGNER.public])
+    assert "in a later checkpoint first" in why_not(engine, signer=new)
+    SqlCheckpoints(engine, now_us).sign(new)
+    pruned(engine, tmp_path, signer=new).unlink()
+    assert verify_database(engine, TrustSources(new.keyring)).problem is None
+    assert verify_database(engine).problem is None
+    assert "signed by an unknown key" in str(verify_database(engine, TRUST).problem)

@@ -1,0 +1,183 @@
+"""What is done to archives, or to where they are said to be, hides nothing of what else was altered."""
+
+from __future__ import annotations
+
+import json
+import os
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import chdir, contextmanager
+from dataclasses import asdict, replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+from sqlalchemy import Engine, delete, insert, update
+
+from bot.core.action import Json
+from bot.core.events import GENESIS, Event, EventType, canonical, chain_hash
+from bot.core.i18n import UserError
+from bot.core.names import Secret
+from bot.ledger.checkpoint import SignedCheckpoint, Signer
+from bot.store import SqlCheckpoints, SqlLedger, verify_database
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import audit_archive, audit_event, audit_head
+from bot.store.ledger.archives import Archive, ArchiveSeal, load_archives
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.holds import place_hold
+from tests.store.conftest import now_us
+from tests.store.ledger.test_chain import without_guards
+from tests.store.ledger.test_retention import TRUST, pruned, signed
+from tests.store.sample_database import SIGNER
+from tests.store.sample_requests import store_request
+
+__all__ = ["signed"]
+
+STRANGER = Signer.of(Secret("02" * 32))
+GUARDS_OFF = {"sqlite": (), "postgresql": ("ALTER TABLE audit_archive DISABLE TRIGGER ALL",)}
+
+
+@pytest.fixture
+def two(engine: Engine, signed: SignedCheckpoint, ledger: SqlLedger, tmp_path: Path) -> tuple[Path, Path]:
+    """Files, each with some of the oldest events."""
+    first = pruned(engine, tmp_path)
+    for _ in range(2):
+        ledger.record(Event(EventType.BOT_STOPPED, "bot"))
+        SqlCheckpoints(engine, now_us).sign(SIGNER)
+    return first, pruned(engine, tmp_path)
+
+
+def test_a_file_that_is_missing_hides_nothing_that_is_done_to_another(engine: Engine, two: tuple[Path, Path]) -> None:
+    first, second = two
+    first.unlink()
+    assert verify_database(engine, TRUST).problem is None
+    second.write_text(second.read_text().replace("UALICE", "UMALLE") + " ")
+    assert f"its file {second} is not as it was written" in str(verify_database(engine, TRUST).problem)
+
+
+def test_where_a_file_is_said_to_be_is_held_to_its_event_in_the_next_one(
+    engine: Engine, two: tuple[Path, Path]
+) -> None:
+    alone = GUARDS_OFF[engine.dialect.name]
+    without_guards(engine, *alone, "UPDATE audit_archive SET location = '/nowhere' WHERE from_seq = 1")
+    assert "archive 1-" in str(verify_database(engine, TRUST).problem)
+    two[1].unlink()  # then nobody can tell
+    assert verify_database(engine, TRUST).problem is None
+
+
+@contextmanager
+def as_another_user(folder: Path) -> Iterator[None]:
+    """In that *folder*: what is above it is closed to others. Root can read everything."""
+    me = os.geteuid()
+    folder.chmod(0o755)
+    with chdir(folder):
+        os.seteuid(me or 65534)
+        try:
+            yield
+        finally:
+            os.seteuid(me)
+
+
+def test_a_file_that_is_closed_to_who_looks_counts_as_not_there(two: tuple[Path, Path], engine: Engine) -> None:
+    with read_tx(engine) as connection:
+        one = replace(load_archives(connection)[0], location=two[0].name)
+    for mode, is_there in ((0o444, True), (0, False)):
+        two[0].chmod(mode)
+        with as_another_user(two[0].parent):
+            assert one.is_readable is is_there
+
+
+def test_a_file_that_cannot_be_opened_accuses_nobody(engine: Engine, two: tuple[Path, Path]) -> None:
+    two[0].unlink()
+    two[0].symlink_to("x" * 300)  # longer than any name: for root too
+    verdict = verify_database(engine, TRUST)
+    assert (verdict.problem, verdict.unread > 0) == (None, True)
+
+
+def test_a_file_of_which_the_disk_gives_nothing_leaves_it_open(engine: Engine, two: tuple[Path, Path]) -> None:
+    two[0].unlink()
+    two[0].symlink_to("/proc/self/mem")  # it can be opened, and its first byte cannot be read
+    with pytest.raises(UserError, match=f"{two[0]} cannot be read to its end"):
+        verify_database(engine, TRUST)
+
+
+def test_a_request_of_which_all_events_are_there_is_held_to_them_whatever_is_carried_on(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    store_request(engine, "xyz-1")
+    pruned(engine, tmp_path).unlink()
+    with read_tx(engine) as connection:
+        [one] = load_archives(connection)
+    carried = {**one.carried, "requests": [*one.carried["requests"], "xyz-1"]}
+    last = SqlLedger(engine, now_us).page(limit=1)[0]
+    detail = ArchiveSeal.of(replace(one, carried=carried), SIGNER, last.prev_hash).detail
+    body = canonical({**(last.parsed_body or {}), "detail": dict(detail)})
+    alone = GUARDS_OFF[engine.dialect.name]
+    without_guards(engine, *alone, "UPDATE request SET reason = 'because the CEO asked' WHERE id = 'xyz-1'")
+    hash_ = chain_hash(last.prev_hash, body)
+    with write_tx(engine) as connection:
+        connection.execute(update(audit_archive).values(carried=json.dumps(carried)))
+        connection.execute(update(audit_event).where(audit_event.c.seq == last.seq).values(body=body, hash=hash_))
+        connection.execute(update(audit_head).values(hash=hash_))
+    told = f"request.created cannot follow on its end at {last.seq - 1}"
+    assert verify_database(engine, TRUST).problem == f"request xyz-1: {told}"
+
+
+Detail = Mapping[str, Any]
+
+
+def taken_out(engine: Engine, signed: SignedCheckpoint, sealing: Callable[[Archive, str], Detail]) -> str:
+    """What is in that checkpoint, into a file that never was, with all guards on: as whoever may delete events can."""
+    one = signed.checkpoint
+    carried = {"keys": [SIGNER.public.hex()], "recovered": [], "requests": ["abc-1"], "deployment": one.deployment}
+    last, head = SqlLedger(engine, now_us).row(one.size), SqlLedger(engine, now_us).page(limit=1)[0]
+    assert last is not None
+    forged = Archive(one.size, 1, GENESIS, one.head_hash, last.at_us, one.root, "a" * 64, "/nowhere", carried)
+    with write_tx(engine) as connection:
+        connection.execute(insert(audit_archive).values({**asdict(forged), "carried": json.dumps(carried)}))
+        connection.execute(delete(audit_event).where(audit_event.c.seq <= one.size))
+        event = Event(EventType.AUDIT_PRUNED, "os/alice", outcome="pruned", detail=sealing(forged, head.hash))
+        append_event(connection, event, now_us())
+    return forged.name
+
+
+def unsigned(one: Archive, previous: str) -> Detail:
+    its = ArchiveSeal.of(one, SIGNER, previous).detail
+    return {name: value for name, value in its.items() if name not in {"key_id", "signature"}}
+
+
+@pytest.mark.parametrize(
+    ("sealing", "problem"),
+    [
+        (unsigned, "nobody signed that it was sealed"),
+        (lambda one, previous: ArchiveSeal.of(one, STRANGER, previous).detail, "signed by an unknown key"),
+        (lambda one, _previous: ArchiveSeal.of(one, SIGNER, GENESIS).detail, "signature is wrong"),
+        (lambda one, previous: {**ArchiveSeal.of(one, SIGNER, previous).detail, "count": 1}, "signature is wrong"),
+    ],
+)
+def test_events_that_are_taken_out_without_the_key_are_found_out(
+    engine: Engine, signed: SignedCheckpoint, sealing: Callable[[Archive, str], Detail], problem: str
+) -> None:
+    """Also once the next checkpoint has them, and whatever is then written into the rows of their requests."""
+    name = taken_out(engine, signed, sealing)
+    assert verify_database(engine, TRUST).problem == f"{name}: {problem}"
+    SqlCheckpoints(engine, now_us).sign(SIGNER)
+    assert verify_database(engine, TRUST).problem == f"{name}: {problem}"
+
+
+@pytest.mark.parametrize("what", ["abc-1", "2"])
+def test_what_was_held_is_named_also_if_the_key_took_it_out(
+    engine: Engine, signed: SignedCheckpoint, what: str
+) -> None:
+    place_hold(engine, what, "case 7", "os/root", now_us)
+    name = taken_out(engine, signed, lambda one, previous: ArchiveSeal.of(one, SIGNER, previous).detail)
+    assert verify_database(engine, TRUST).problem == f"{name}: {what} was held when it was sealed"
+
+
+def test_an_event_that_somebody_wrote_beforehand_vouches_for_nothing_and_accuses_nobody(
+    engine: Engine, signed: SignedCheckpoint, tmp_path: Path
+) -> None:
+    """With all guards on anybody can append one, and it comes before the true one."""
+    planted: dict[str, Json] = {"from": 1, "to": signed.checkpoint.size, "root": "00", "file": "/nowhere"}
+    SqlLedger(engine, now_us).record(Event(EventType.AUDIT_PRUNED, "os/root", detail=planted))
+    pruned(engine, tmp_path)
+    assert verify_database(engine, TRUST).problem is None

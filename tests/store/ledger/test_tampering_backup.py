@@ -1,0 +1,158 @@
+"""A backup that was put back, or went its own way, is found by an anchor."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import psycopg
+import pytest
+from sqlalchemy import Engine
+
+from bot.app.verify_ledger import EXIT_INTACT, verify_database
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.ledger.checkpoint import SignedCheckpoint
+from bot.store import Recovery, SqlCheckpoints, SqlLedger, SqlRequestRepository, TrustSources, open_engine
+from tests.store.conftest import now_us
+from tests.store.ledger.test_chain import without_guards
+from tests.store.ledger.test_retention import pruned
+from tests.store.ledger.test_tampering import KEYS, SIGNER, Case, case
+
+__all__ = ["case"]
+
+
+def test_a_backup_that_was_put_back_is_found_by_an_anchor(case: Case, url: str, tmp_path: Path) -> None:
+    later = None
+    with backup(case.engine, url, tmp_path) as old:
+        SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+        later = SqlCheckpoints(case.engine, now_us).sign(SIGNER)
+        assert later
+        assert Case(old, ()).problem(*case.anchors) is None
+        assert Case(old, ()).problem(*case.anchors, later) == "tail cut: anchor 4 is of 12 rows, the last one is 11"
+
+
+def test_a_backup_that_went_its_own_way_is_found_by_an_anchor_too(case: Case, url: str, tmp_path: Path) -> None:
+    with backup(case.engine, url, tmp_path) as old:
+        SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+        later = SqlCheckpoints(case.engine, now_us).sign(SIGNER)
+        assert later
+        for _ in range(3):
+            SqlLedger(old, now_us).record(Event(EventType.BOT_STOPPED, "bot"))
+        assert Case(old, ()).problem(later) == "anchor 4 is not of these 12 rows"
+
+
+@dataclass(frozen=True)
+class Lost:
+    """*old*: a backup, taken before two more checkpoints, the *anchors*, were signed."""
+
+    old: Case
+    anchors: tuple[SignedCheckpoint, ...]
+
+    def recover(self) -> None:
+        docket = SqlRequestRepository(self.old.engine, now_us)
+        Recovery(self.old.engine, now_us, docket, [*self.old.anchors, *self.anchors]).recover("os/root", SIGNER)
+
+
+@pytest.fixture
+def lost(case: Case, url: str, tmp_path: Path) -> Iterator[Lost]:
+    with backup(case.engine, url, tmp_path) as old:
+        made = []
+        for _ in range(2):
+            SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+            made.append(SqlCheckpoints(case.engine, now_us).sign(SIGNER))
+        yield Lost(Case(old, case.anchors), tuple(one for one in made if one))
+
+
+def test_who_only_says_that_a_loss_was_taken_on_excuses_no_anchor(lost: Lost) -> None:
+    """The next checkpoint then has the number of one that is kept elsewhere."""
+    detail: dict[str, Json] = {"kept_number": 3, "lost_number": 5}
+    SqlLedger(lost.old.engine, now_us).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
+    SqlCheckpoints(lost.old.engine, now_us).sign(SIGNER)
+    assert lost.old.problem(*lost.anchors) == "anchor 4 is not of these 12 rows"
+
+
+def claimed(engine: Engine, kept: int, lost: int) -> SignedCheckpoint:
+    """A loss that nobody took on, appended with all guards on; the bot signs it as any other event."""
+    detail: dict[str, Json] = {"kept_number": kept, "lost_number": lost}
+    SqlLedger(engine, now_us).record(Event(EventType.AUDIT_RECOVERED, "os/root", detail=detail))
+    signed = SqlCheckpoints(engine, now_us).sign(SIGNER)
+    assert signed
+    return signed
+
+
+def test_a_loss_that_was_none_when_it_was_signed_excuses_nothing(case: Case, url: str, tmp_path: Path) -> None:
+    """The tail is cut long after it was claimed."""
+    signed = claimed(case.engine, 2, 10**9)
+    with backup(case.engine, url, tmp_path) as cut:
+        SqlLedger(case.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+        later = SqlCheckpoints(case.engine, now_us).sign(SIGNER)
+        assert later
+        assert Case(cut, ()).problem(*case.anchors, signed) is None
+        assert Case(cut, ()).problem(*case.anchors, signed, later) == (
+            "tail cut: anchor 5 is of 13 rows, the last one is 12"
+        )
+
+
+def test_a_number_that_was_signed_twice_is_not_lost(lost: Lost) -> None:
+    """The bot went on signing after the cut; what it signed there is taken out again, and called lost."""
+    engine = lost.old.engine
+    again = []
+    for _ in range(2):
+        SqlLedger(engine, now_us).record(Event(EventType.BOT_STOPPED, "bot"))
+        again.append(SqlCheckpoints(engine, now_us).sign(SIGNER))
+    claimed(engine, 3, 5)
+    without_guards(engine, "DELETE FROM audit_checkpoint WHERE number IN (4, 5)")
+    anchors = [*lost.anchors, *(one for one in again if one)]
+    assert lost.old.problem(*anchors) == "anchor 4 is not of these 12 rows"
+
+
+def test_a_loss_excuses_no_checkpoint_that_was_kept(lost: Lost) -> None:
+    lost.recover()
+    assert lost.old.problem() is None
+    without_guards(lost.old.engine, "DELETE FROM audit_checkpoint WHERE number IN (2, 3)")
+    assert lost.old.problem() == "checkpoint 2 is missing"
+
+
+def test_anchors_that_a_loss_excuses_are_named_apart(lost: Lost) -> None:
+    lost.recover()
+    url = lost.old.engine.url.render_as_string(hide_password=False)
+    found = verify_database(url, TrustSources(KEYS, [*lost.old.anchors, *lost.anchors]))
+    assert found.code == EXIT_INTACT
+    for language, agree, apart in (("en", "3 anchors agree", "anchors 4-5,"), ("fr", "3 ancres", "ancres 4-5,")):
+        said = found.said.render(language).replace("\N{NO-BREAK SPACE}", " ")  # type: ignore[arg-type]  # both are languages
+        assert agree in said
+        assert apart in said
+
+
+def test_a_loss_is_still_excused_when_its_event_is_archived(lost: Lost, tmp_path: Path) -> None:
+    lost.recover()
+    SqlLedger(lost.old.engine, now_us).record(Event(EventType.BOT_STARTED, "bot"))
+    SqlCheckpoints(lost.old.engine, now_us).sign(SIGNER)
+    path = pruned(lost.old.engine, tmp_path)
+    assert '"audit.recovered' in path.read_text().replace("\\", "")
+    assert lost.old.problem(*lost.old.anchors, *lost.anchors) is None
+    path.unlink()
+    assert lost.old.problem(*lost.old.anchors, *lost.anchors) is None
+
+
+@contextmanager
+def backup(engine: Engine, url: str, folder: Path) -> Iterator[Engine]:
+    """The database as it is now."""
+    if engine.dialect.name == "sqlite":
+        with engine.connect() as connection:
+            connection.exec_driver_sql("COMMIT")
+            connection.exec_driver_sql("PRAGMA wal_checkpoint(TRUNCATE)")
+        shutil.copy(folder / "bot.db", folder / "old.db")
+        made = open_engine(f"sqlite:///{folder}/old.db")
+    else:
+        engine.dispose()
+        server, _, name = url.rpartition("/")
+        with psycopg.connect(f"{server}/postgres", autocommit=True) as admin:
+            admin.execute(f"CREATE DATABASE {name}_old TEMPLATE {name}".encode())
+        made = open_engine(f"{url}_old")
+    yield made
+    made.dispose()

@@ -1,0 +1,58 @@
+"""A request whose events say that it became what the bot lets none become is found, also where its row agrees."""
+
+from __future__ import annotations
+
+import pytest
+from sqlalchemy import Engine, update
+
+from bot.approvals.repository import request_event
+from bot.commands.submission import creation_event
+from bot.core.events import Event, EventType
+from bot.store import SqlRequestRepository
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import request
+from bot.store.ledger.chain import append_event
+from bot.store.ledger.verify_requests import STATE_BY_EVENT
+from tests.store.conftest import now_us
+from tests.store.ledger.test_tampering import Case, case
+
+__all__ = ["case"]
+
+
+def goes_on(engine: Engine, id_: str, *kinds: EventType) -> None:
+    """The ledger says so, each event in its place, and the request's row says the same."""
+    its = SqlRequestRepository(engine, now_us).get(id_)
+    assert its is not None
+    with write_tx(engine) as connection:
+        for kind in kinds:
+            told = (
+                creation_event(its) if kind is EventType.REQUEST_CREATED else request_event(its, kind, "T1/UEVE", "x")
+            )
+            append_event(connection, told, now_us())
+        connection.execute(update(request).where(request.c.id == id_).values(state=STATE_BY_EVENT[kinds[-1]]))
+
+
+@pytest.mark.parametrize(
+    ("id_", "kinds", "problem"),
+    [
+        (
+            "r1",
+            (EventType.REQUEST_DENIED, EventType.REQUEST_APPROVED),
+            "request.denied cannot follow on succeeded at 12",
+        ),
+        ("r2", (EventType.RUN_CLAIMED,), "run.claimed cannot follow on pending at 12"),
+        ("r2", (EventType.REQUEST_DENIED, EventType.REQUEST_CREATED), "request.created cannot follow on denied at 13"),
+        ("r3", (EventType.REQUEST_CREATED,), "request.created cannot follow on pending at 12"),
+    ],
+)
+def test_a_life_that_no_request_can_have_is_found(
+    case: Case, id_: str, kinds: tuple[EventType, ...], problem: str
+) -> None:
+    goes_on(case.engine, id_, *kinds)
+    assert case.problem(*case.anchors) == f"request {id_}: {problem}"
+
+
+def test_what_was_never_asked_for_cannot_be_approved(case: Case) -> None:
+    with write_tx(case.engine) as connection:
+        append_event(connection, Event(EventType.REQUEST_APPROVED, "T1/UEVE", request_id="r9"), now_us())
+    assert case.problem() == "request r9: request.approved cannot follow on nothing at 12"

@@ -1,0 +1,124 @@
+"""What is not of its kind, in an event or in a cell, is found and named: it never ends the reading."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+from sqlalchemy import insert, select, update
+
+from bot.core.action import Json
+from bot.core.events import Event, EventType, canonical, chain_hash
+from bot.store import LedgerIntegrityError, SqlCheckpoints, TrustSources, VerificationResult, verify_database
+from bot.store.db.engine import write_tx
+from bot.store.db.tables import audit_event, audit_head
+from bot.store.ledger.chain import append_event
+from tests.store.conftest import now_us
+from tests.store.ledger.test_chain import without_guards
+from tests.store.ledger.test_tampering import KEYS, SIGNER, Case, case
+
+__all__ = ["case"]
+
+OF_R1 = Event(EventType.RUN_FINISHED, "bot", "pve-prod", None, "r1", "done")
+DEEP = "[" * 100_000
+
+
+def appended(case: Case, event: Event, **detail: Json) -> None:
+    """With all guards on, as whoever has the bot's login can."""
+    with write_tx(case.engine) as connection:
+        append_event(connection, replace(event, detail=detail), now_us())
+
+
+@pytest.mark.parametrize(
+    ("event", "detail"),
+    [
+        (Event(EventType.AUDIT_PRUNED, "bot"), {}),
+        (Event(EventType.AUDIT_PRUNED, "bot"), {"to": [1]}),
+        (Event(EventType.AUDIT_HELD, "bot"), {}),
+        (Event(EventType.AUDIT_RECOVERED, "bot"), {}),
+        (Event(EventType.AUDIT_RECOVERED, "bot"), {"kept_number": "x", "lost_number": 3}),
+        (OF_R1, {"step": 0, "output": {"bytes": 1}}),
+        (OF_R1, {"step": [0]}),
+    ],
+)
+def test_an_event_without_what_its_kind_has_is_named(case: Case, event: Event, detail: dict[str, Json]) -> None:
+    appended(case, event, **detail)
+    assert case.problem(*case.anchors) == "body is no event of its kind at 12"
+
+
+def appended_as(case: Case, written: str, instead: str) -> None:
+    """An event whose text says something so *instead*. Its hash is right, so no guard refuses it."""
+    with write_tx(case.engine) as connection:
+        head = connection.execute(select(audit_head)).one()
+        row: dict[str, Json] = {"seq": head.seq + 1, "event_id": "x", "at_us": head.at_us, "kind": "bot.started"}
+        row |= {"actor": "bot", "cluster": None, "action": None, "request_id": None, "outcome": None}
+        body = canonical({"v": 1, **row, "detail": {"n": 1}}).replace(written, instead)
+        hash_ = chain_hash(head.hash, body)
+        connection.execute(insert(audit_event).values(chain=1, **row, body=body, prev_hash=head.hash, hash=hash_))
+        connection.execute(update(audit_head).values(seq=row["seq"], hash=hash_))
+
+
+@pytest.mark.parametrize(
+    ("written", "instead"), [('"n":1', '"n": 1'), ('"n":1', '"n":1,"n":1'), ('"n":1', '"n":1.5'), ('"v":1', '"v":2')]
+)
+def test_an_event_that_the_bot_would_write_otherwise_is_named_and_not_signed(
+    case: Case, written: str, instead: str
+) -> None:
+    """Once it were signed, every export with it would be broken."""
+    appended_as(case, written, instead)
+    assert verify_database(case.engine, TrustSources(KEYS, case.anchors)) == VerificationResult(
+        11, "body is no event at 12"
+    )
+    with pytest.raises(LedgerIntegrityError, match="body is no event at 12"):
+        SqlCheckpoints(case.engine, now_us).sign(SIGNER)
+
+
+def test_what_the_bot_writes_is_signed(case: Case) -> None:
+    """So that the refusals above are for the text, not for who wrote it."""
+    appended_as(case, "", "")
+    assert SqlCheckpoints(case.engine, now_us).sign(SIGNER)
+
+
+def test_a_vote_whose_number_is_a_word_is_one_too_many(case: Case) -> None:
+    appended(case, replace(OF_R1, kind=EventType.VOTE_RECORDED, outcome="approve"), person="bob", number="x")
+    assert case.problem() == "request r1: 1 votes in its rows, 2 in its events"
+
+
+def test_only_the_first_event_says_whose_ledger_it_is(case: Case) -> None:
+    appended(case, Event(EventType.LEDGER_STARTED, "bot"), deployment="x")
+    assert case.problem(*case.anchors) is None
+
+
+@pytest.mark.parametrize(
+    ("statement", "problem"),
+    [
+        (f"UPDATE audit_checkpoint SET frontier = '{DEEP}' WHERE number = 2", "checkpoint 2: its frontier is not"),
+        (f"UPDATE request SET why = '{DEEP}' WHERE id = 'r1'", "request r1: its why is not"),
+        (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester is not"),
+    ],
+)
+def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) -> None:
+    without_guards(case.engine, statement)
+    assert problem in str(case.problem(*case.anchors))
+
+
+@pytest.mark.parametrize(
+    ("statement", "problem"),
+    [
+        ("UPDATE audit_checkpoint SET at_us = at_us + 0.5 WHERE number = 2", "checkpoint 2: it is none"),
+        ("UPDATE audit_checkpoint SET size = 'x' WHERE number = 2", "checkpoint 2: it is none"),
+        ("UPDATE audit_checkpoint SET signature = x'00' WHERE number = 2", "checkpoint 2: it is none"),
+        ("UPDATE request_vote SET number = 'x'", "request r1: vote of bob: its number is not"),
+        ("UPDATE audit_blob SET digest = x'00'", "request r1: step 2: what it printed is missing"),
+        ("UPDATE request SET reason = CAST(x'ff' AS TEXT) WHERE id = 'r1'", "something is no text"),
+        ("UPDATE audit_event SET actor = CAST(x'ff' AS TEXT) WHERE seq = 4", "something is no text"),
+        ("UPDATE audit_checkpoint SET root = CAST(x'ff' AS TEXT) WHERE number = 2", "something is no text"),
+        ("UPDATE request SET by_glass = 'x' WHERE id = 'r1'", "request r1: its by_glass is not"),
+        ("UPDATE audit_head SET seq = x'ff'", "the head says"),
+    ],
+)
+def test_sqlite_keeps_anything_anywhere_and_it_is_named(case: Case, statement: str, problem: str) -> None:
+    if case.engine.dialect.name != "sqlite":
+        return
+    without_guards(case.engine, statement)
+    assert problem in str(case.problem(*case.anchors))

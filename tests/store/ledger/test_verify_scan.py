@@ -1,0 +1,29 @@
+"""A walk over rows comes to the same end, however they are read."""
+
+from __future__ import annotations
+
+import pytest
+
+from bot.core.events import GENESIS, EventType, canonical, chain_hash
+from bot.ledger.batch_verify import verify_batch
+from bot.store.ledger.verify_scan import LedgerScan, VerificationError
+
+VALUES = (1, "e1", 5, EventType.LEDGER_STARTED, "bot", None, None, None, None)
+COLUMNS = ("seq", "event_id", "at_us", "kind", "actor", "cluster", "action", "request_id", "outcome")
+
+
+def test_a_row_that_is_only_read_slowly_counts_as_any_other() -> None:
+    told = {name: value for name, value in zip(COLUMNS, VALUES, strict=True) if value is not None}
+    body = canonical({"v": 1, **told, "detail": {"deployment": "here"}})  # the quick reader wants all of them named
+    assert verify_batch([(*VALUES, body, GENESIS, chain_hash(GENESIS, body))], 1, ()) is None
+    walk = LedgerScan([])
+    walk.add_rows([(*VALUES, body, GENESIS, chain_hash(GENESIS, body))])
+    assert (walk.deployment, walk.tree.size, walk.at_us) == ("here", 1, 5)
+
+
+def test_what_is_no_time_is_named() -> None:
+    """SQLite keeps a word where a number should be."""
+    values = (1, "e1", "noon", *VALUES[3:])
+    body = canonical({"v": 1, **dict(zip(COLUMNS, values, strict=True))})
+    with pytest.raises(VerificationError, match="time goes back at 1"):
+        LedgerScan([]).add_rows([(*values, body, GENESIS, chain_hash(GENESIS, body))])

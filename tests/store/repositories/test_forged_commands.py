@@ -1,0 +1,118 @@
+"""A command that somebody wrote into the database is not carried out, and the ledger says so."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine, delete, insert, select, update
+
+from bot.core.events import Event, EventType
+from bot.core.identity import Account
+from bot.ledger.mac import NO_MAC, RowMac
+from bot.store import SqlCheckpoints, SqlInbox, SqlLedger
+from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.tables import inbox as table
+from tests.store.conftest import now_us
+from tests.store.ledger.test_retention import pruned
+from tests.store.repositories.test_inbox import ASKED
+from tests.store.sample_database import SIGNER
+
+ANSWERED = Event(EventType.COMMAND_ANSWERED, str(ASKED.account), detail={"key": ASKED.key})
+
+
+@pytest.fixture
+def inbox(engine: Engine) -> SqlInbox:
+    return SqlInbox(engine, now_us, stamp=RowMac(b"ours"))
+
+
+def keys(inbox: SqlInbox) -> list[str]:
+    return [asked.key for asked in inbox.take(5, now_us=now_us())]
+
+
+def refused(ledger: SqlLedger) -> list[str]:
+    return [
+        str(row.parsed_body["detail"]["key"]) for row in ledger.page(kind=EventType.COMMAND_REFUSED) if row.parsed_body
+    ]  # type: ignore[index,call-overload]  # as the bot writes it
+
+
+def answered(inbox: SqlInbox) -> dict[str, object]:
+    """Its row, as somebody may have kept it."""
+    inbox.put(ASKED)
+    with read_tx(inbox.engine) as connection:
+        row = dict(connection.execute(select(table)).one()._mapping)
+    [taken] = inbox.take(5, now_us=now_us())
+    inbox.finish(taken, ANSWERED, [])
+    return row
+
+
+@pytest.mark.parametrize("stamp", [NO_MAC, RowMac(b"theirs")], ids=["no stamp", "a stamp by another key"])
+def test_a_forged_command_is_refused_and_one_beside_it_is_done(
+    inbox: SqlInbox, ledger: SqlLedger, stamp: RowMac
+) -> None:
+    replace(inbox, stamp=stamp).put(replace(ASKED, key="forged"))
+    inbox.put(ASKED)
+    assert keys(inbox) == ["k1"]
+    assert refused(ledger) == ["forged"]
+    assert keys(inbox) == []
+    assert refused(ledger) == ["forged"]
+
+
+def test_another_bot_with_the_key_takes_it_and_without_a_key_whatever_is_there(inbox: SqlInbox) -> None:
+    inbox.put(ASKED, replace(ASKED, key="k2"))
+    [first] = SqlInbox(inbox.engine, now_us, stamp=RowMac(b"ours")).take(1, now_us=now_us())
+    assert replace(first, id=0) == ASKED
+    assert keys(SqlInbox(inbox.engine, now_us)) == ["k2"]
+
+
+def test_a_command_is_not_taken_in_the_name_of_somebody_else(inbox: SqlInbox, ledger: SqlLedger) -> None:
+    inbox.put(ASKED)
+    with write_tx(inbox.engine) as connection:
+        text = connection.execute(select(table.c.asked)).scalar_one().replace(ASKED.account.user, "U2")
+        connection.execute(update(table).values(asked=text))
+    assert (keys(inbox), refused(ledger)) == ([], ["k1"])
+
+
+@pytest.mark.parametrize("garbage", ["", "{", "5", "null\n"])
+def test_what_is_no_command_keeps_no_other_from_being_done(inbox: SqlInbox, garbage: str) -> None:
+    with write_tx(inbox.engine) as connection:
+        connection.execute(insert(table).values(dedupe_key="x", asked=garbage, at_us=0))
+    inbox.put(ASKED)
+    assert keys(inbox) == ["k1"]
+
+
+@pytest.mark.parametrize("key", ["k1", "another"])
+def test_a_command_that_was_answered_is_not_done_again_from_another_row(
+    inbox: SqlInbox, ledger: SqlLedger, key: str
+) -> None:
+    row = answered(inbox)
+    with write_tx(inbox.engine) as connection:
+        connection.execute(delete(table))
+        connection.execute(insert(table).values({**row, "id": 99, "dedupe_key": key}))
+    assert (keys(inbox), refused(ledger)) == ([], [key])
+
+
+def test_nor_when_its_answer_is_in_an_archive(inbox: SqlInbox, ledger: SqlLedger, tmp_path: Path) -> None:
+    answered(inbox)
+    for _ in range(2):
+        ledger.record(Event(EventType.BOT_STARTED, "bot"))
+        assert SqlCheckpoints(inbox.engine, now_us).sign(SIGNER)
+    pruned(inbox.engine, tmp_path)
+    assert ledger.page(kind=EventType.COMMAND_ANSWERED) == []
+    with write_tx(inbox.engine) as connection:
+        connection.execute(update(table).values(done_us=None, claimed_by=None))
+    assert (keys(inbox), refused(ledger)) == ([], ["k1"])
+
+
+def test_nor_from_its_own(inbox: SqlInbox, ledger: SqlLedger) -> None:
+    answered(inbox)
+    with write_tx(inbox.engine) as connection:
+        connection.execute(update(table).values(done_us=None, claimed_by=None))
+    assert (keys(inbox), refused(ledger)) == ([], ["k1"])
+
+
+def test_what_a_dead_bot_had_taken_and_not_answered_is_still_done(inbox: SqlInbox) -> None:
+    inbox.put(replace(ASKED, account=Account("T1", "U1"), at_us=now_us()))
+    assert keys(inbox) == ["k1"]
+    assert [one.key for one in SqlInbox(inbox.engine, now_us, stamp=inbox.stamp).take(5, now_us=1 << 52)] == ["k1"]

@@ -1,0 +1,56 @@
+"""What monitoring is told of the database is what is in it."""
+
+from __future__ import annotations
+
+from sqlalchemy import Engine
+
+from bot.approvals.request import State, Trigger
+from bot.core.events import Event, EventType
+from bot.core.names import Secret
+from bot.ledger.checkpoint import Signer
+from bot.store import SqlCheckpoints, SqlLedger, SqlOutbox, SqlRequestRepository, StoreMetrics
+from bot.store.db.engine import read_tx
+from tests.store.conftest import now_us
+from tests.store.sample_requests import apply_triggers, full_update, store_request
+
+READ = Event(EventType.AUDIT_READ, "os/root", outcome="answered", detail={"what": "verify", "problem": None})
+BROKEN = Event(
+    EventType.AUDIT_READ, "os/root", outcome="broken", detail={"what": "verify", "problem": "gap: 7 is missing"}
+)
+
+
+def test_requests_that_are_not_over_are_counted_by_state(engine: Engine) -> None:
+    vitals, docket = StoreMetrics(engine), SqlRequestRepository(engine, now_us)
+    store_request(engine, "r1")
+    store_request(engine, "r2", cluster="other")
+    apply_triggers(docket, "r2", Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE)
+    found = {state: vitals.requests(state) for state in State}
+    assert {state: count for state, count in found.items() if count} == {State.PENDING: 1, State.INDETERMINATE: 1}
+
+
+def test_messages_are_behind_until_slack_has_them(engine: Engine) -> None:
+    vitals, outbox, request = StoreMetrics(engine), SqlOutbox(engine), store_request(engine, "r1")
+    SqlRequestRepository(engine, now_us).change("r1", lambda _now, _at_us: full_update(request))
+    assert vitals.outbox_backlog() == 1
+    [letter] = outbox.due(5, now_us=now_us())
+    outbox.sent(letter, now_us=now_us())
+    assert vitals.outbox_backlog() == 0
+
+
+def test_the_last_signature_counts_and_only_a_whole_ledger_was_verified(engine: Engine, ledger: SqlLedger) -> None:
+    vitals = StoreMetrics(engine)
+    assert (vitals.checkpoint_us(), vitals.verified_us()) == (0, 0)
+    signed = SqlCheckpoints(engine, now_us).sign(Signer.of(Secret("01" * 32)))
+    whole = ledger.row(ledger.record(READ))
+    ledger.record(BROKEN)
+    assert signed is not None
+    assert whole is not None
+    for _ in range(2):  # the second time nothing is new
+        assert (vitals.checkpoint_us(), vitals.verified_us()) == (signed.checkpoint.at_us, whole.at_us)
+
+
+def test_connections_in_use_are_told(engine: Engine) -> None:
+    vitals = StoreMetrics(engine)
+    used, free = vitals.connections()
+    with read_tx(engine):
+        assert vitals.connections() == (used + 1, free - 1)

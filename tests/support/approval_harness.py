@@ -1,0 +1,106 @@
+"""The judge on a real database, with people, rules and channels that are as a test says."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field
+from itertools import count
+
+from sqlalchemy import Engine
+
+from bot.approvals.messages import Interaction, InteractionType
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Request, Transition, Trigger
+from bot.approvals.requirements import ANYONE, ApprovalRequirements, ApproverQuota
+from bot.commands.submission import Submission
+from bot.core.events import Event, EventType
+from bot.core.i18n import UserError, verbatim
+from bot.core.identity import Account, User
+from bot.core.plan import Plan
+from bot.services.approval_service import ApprovalService
+from bot.store import SqlRequestRepository
+from tests.support.builders import ALICE, BOB, CAROL, NOON_US, make_request
+
+
+@dataclass
+class FakeDirectory:
+    known: dict[str, User]
+    asked: list[str] = field(default_factory=list)
+
+    def who_now(self, account: Account) -> User:
+        self.asked.append(account.user)
+        if account.user not in self.known:
+            raise UserError(verbatim("Slack does not say"))
+        return self.known[account.user]
+
+
+TWO = ApprovalRequirements((ApproverQuota(ANYONE, 2),))
+
+
+@dataclass
+class FakePolicy:
+    """A workflow as far as the judge and a sweep know it."""
+
+    demand: ApprovalRequirements | None = TWO
+    askers: frozenset[str] = frozenset()  # the group of those who may ask, none for everybody
+
+    def demand_now(self, _plan: Plan) -> ApprovalRequirements | None:
+        return self.demand
+
+    def may_ask(self, who: User, _plan: Plan) -> bool:
+        return self.askers <= who.groups
+
+
+@dataclass
+class FakeChannels:
+    """*shared*: with another organisation, by now."""
+
+    shared: set[str] = field(default_factory=set)
+    asked: list[str] = field(default_factory=list)
+
+    def require_ours_now(self, channel: str) -> None:
+        self.asked.append(channel)
+        if channel in self.shared:
+            raise UserError(verbatim(f"{channel} is shared"))
+
+
+@dataclass
+class ApprovalHarness:
+    judge: ApprovalService
+    people: FakeDirectory
+    recorded: list[Event]
+    rules: FakePolicy
+    channels: FakeChannels
+
+    def hear(
+        self,
+        who: User,
+        deed: InteractionType = InteractionType.APPROVE,
+        id_: str = "abc-1",
+        channel: str | None = None,
+        reason: str = "",
+    ) -> str:
+        act = Interaction(deed, id_, "button", make_request().plan_hash, reason=reason)
+        return self.judge.handle(act, who.account, channel).render("en")
+
+    @property
+    def request(self) -> Request:
+        found = self.judge.docket.get("abc-1")
+        assert found is not None
+        return found
+
+    def lose(self, id_: str = "abc-1") -> None:
+        """It ran, and nobody knows what became of it."""
+        for move in (Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE):
+            self.judge.docket.change(id_, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
+
+
+def make_harness(engine: Engine) -> ApprovalHarness:
+    """Alice has asked for what takes two others."""
+    docket = SqlRequestRepository(engine, count(NOON_US).__next__)
+    docket.file(Submission(make_request(demand=TWO), ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
+    people = FakeDirectory({one.account.user: one for one in (ALICE, BOB, CAROL)})
+    recorded: list[Event] = []
+    rules, channels = FakePolicy(), FakeChannels()
+    alarm = lambda _request, _said: ()  # noqa: E731 - one use, one line
+    judge = ApprovalService(docket, people, recorded.append, alarm, "ops", rules=rules, channels=channels)
+    return ApprovalHarness(judge, people, recorded, rules, channels)

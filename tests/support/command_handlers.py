@@ -1,0 +1,20 @@
+"""A clerk for commands that only read."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Any, cast
+
+from bot.commands.processor import CommandProcessor
+from bot.services.inbox_worker import CommandHandler, Directory
+
+
+class Unused:
+    """What no read may touch."""
+
+    def __getattr__(self, name: str) -> Any:
+        raise NotImplementedError(name)
+
+
+def read_only_handler(flow: CommandProcessor, directory: Directory, now_us: Callable[[], int]) -> CommandHandler:
+    return CommandHandler(flow, directory, Unused(), cast(Any, Unused()), now_us, lambda: "unused")

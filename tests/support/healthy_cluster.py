@@ -1,0 +1,93 @@
+"""Three simulated members on two links, all well: what changes a live cluster is asked of them."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any
+
+from bot.actions import load_actions
+from bot.cluster.conf.packed import PackedConf
+from bot.commands.gather import FactCollector
+from bot.commands.parser import parse
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
+from bot.core.i18n import verbatim
+from bot.core.names import NodeName
+from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.clock import now_us
+
+THREE = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3)
+
+ADD = "links add 2 pve01=10.0.0.11 pve02=10.0.0.12 pve03=10.0.0.13"
+"""A third link, over the network of the host names."""
+
+
+@dataclass
+class HealthyNodes:
+    """*silent*: nodes that do not answer the bot."""
+
+    cluster: SimulatedCluster = field(default_factory=lambda: SimulatedCluster(ClusterState(THREE)))
+    silent: frozenset[str] = frozenset()
+    names: tuple[NodeName, ...] = tuple(map(NodeName, THREE.nodes))
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
+        if call.node in self.silent:
+            return NodeUnreachableError(verbatim("no route"))
+        said = self.cluster.run(str(call.node), call.argv)  # a plain word, as it comes over SSH
+        return CommandResult(call.node, said.exit, said.stdout, said.stderr, sent_at_us=now_us())
+
+
+def without_corosync(*stopped: str) -> HealthyNodes:
+    nodes = HealthyNodes()
+    for node in stopped:
+        nodes.cluster.service(node, "corosync", runs=False)
+    return nodes
+
+
+def replace_command(old: str, new: str) -> str:
+    """What the form of `corosync edit` sends when *old* was made *new* in it."""
+    report = _edit(HealthyNodes())
+    text, since = str(report.data["text"]), report.data["since"]
+    assert old in text
+    return f"corosync replace {PackedConf.pack(text.replace(old, new))} --since {since}"
+
+
+def _edit(nodes: HealthyNodes) -> Report:
+    command = parse("corosync edit", load_actions())
+    facts = FactCollector(nodes).gather(command.verb.facts)
+    report: Report = command.verb.report(command.args, facts, facts)
+    return report
+
+
+def gather_facts(line: str, nodes: HealthyNodes | None = None) -> Any:
+    """The facts of what *line* asks for."""
+    command = parse(line, load_actions())
+    return FactCollector(nodes or HealthyNodes(), on=command.verb.on(command.args)).gather(
+        command.verb.facts, partial(command.verb.further, command.args)
+    )
+
+
+REGISTER = "certs acme account register second ops@example.com"
+ADD_PLUGIN = "certs acme plugin add second --api cf"
+DOMAIN = "certs acme domain pve01.example.com pve.example.com --node pve01 --plugin cloudflare"
+ORDER = "certs acme order --node pve03"
+ACME_LINES = (REGISTER, ADD_PLUGIN, DOMAIN, ORDER)
+ACME_FILES = (
+    (
+        "nodes/pve03/config",
+        "#the notes of pve03\nacme: account=default\nacmedomain0: domain=pve03.example.com,plugin=cloudflare\n",
+    ),
+    ("priv/acme/default", "{}"),
+    ("priv/acme/plugins.cfg", "dns: cloudflare\n\tapi cf\n\tdata c2VjcmV0\n\n"),
+)
+
+
+def with_acme(line: str, *, without: str = "") -> Any:
+    """The facts where there is an account, a plugin, and a domain of pve03; but for the file *without*."""
+    files = (*THREE.files, *(pair for pair in ACME_FILES if pair[0] != without))
+    return gather_facts(line, HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, files=files)))))

@@ -1,0 +1,24 @@
+"""Healthy answers to the node checks, to complete recordings that cover corosync only."""
+
+from bot.cluster.corosync.pmxcfs_log import PmxcfsLog
+from bot.cluster.ha.status import Lrms
+from bot.cluster.host.clock import Clock
+from bot.cluster.host.root_disk import RootDisk, RootInodes
+from bot.cluster.host.services import Daemons
+from bot.cluster.pve.node_metrics import NodeMetrics
+
+NODES = [f"pve0{number}" for number in range(1, 6)]
+METRICS = "".join(f"pve-node-9.0/{node}:600::0:0.2\n" for node in NODES)
+ANSWERS = {
+    Clock: "0.000000000\n",
+    Lrms: "",
+    NodeMetrics: f"==> /etc/pve/.rrd <==\n{METRICS}",
+    PmxcfsLog: "",
+    RootDisk: "/dev/mapper/pve-root 12340592 74504 12266088 1% /\n",
+    RootInodes: "6291456 6203114\n",
+    Daemons: "Id=pvestatd.service\nLoadState=loaded\nActiveState=active\nResult=success\nExecMainStatus=0\n",
+}
+
+
+def healthy_reads():
+    return {(node, " ".join(fact.ARGV)): text for node in NODES for fact, text in ANSWERS.items()}

@@ -1,0 +1,98 @@
+"""Runs a bot command through the real workflow against in-process nodes."""
+
+import io
+from contextlib import redirect_stdout
+from dataclasses import dataclass
+from pathlib import Path
+
+from bot.actions import load_actions
+from bot.cli.output import print_report
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.result import Response
+from bot.connectors.ssh import messages
+from bot.connectors.ssh.login import Login
+from bot.core.action import Severity
+from bot.core.names import ClusterName
+from bot.core.plan import Host
+from tests.support.builders import ALICE
+
+ACTIONS = load_actions()
+
+
+@dataclass(frozen=True)
+class Result:
+    answer: Response
+
+    @property
+    def report(self):
+        return self.answer.report
+
+    @property
+    def plan(self):
+        assert self.answer.proposal, self.text
+        return self.answer.proposal.plan
+
+    @property
+    def refused(self):
+        return self.answer.blocked or self.answer.refusal is not None
+
+    @property
+    def findings(self):
+        if self.answer.proposal:
+            return self.plan.findings
+        return self.report.findings if self.report else ()
+
+    @property
+    def codes(self):
+        return [finding.code for finding in self.findings]
+
+    @property
+    def alarms(self):
+        """The codes of the warnings and problems, in the order shown."""
+        return [finding.code for finding in self.findings if finding.level in {Severity.WARNING, Severity.BAD}]
+
+    def finding(self, code):
+        """The only finding with *code*."""
+        assert self.codes.count(code) == 1, (self.codes, self.text)
+        return self.findings[self.codes.index(code)]
+
+    @property
+    def text(self):
+        """The answer as the command line prints it; for a proposal, its summary."""
+        if self.report is None:
+            return (self.answer.refusal or self.answer.proposal.plan.words).render("en")
+        with redirect_stdout(io.StringIO()) as printed:
+            print_report(self.report, "en")
+        return printed.getvalue()
+
+
+class _PlanningExecutor:
+    def host(self, node):
+        return Host(f"root@{node}:22", f"SHA256:{node}")
+
+
+def run(nodes, line, **cluster_options):
+    """Answer *line* from *nodes*. A change is planned but not executed."""
+    cluster = Cluster(ClusterName("lab"), nodes, hands=_PlanningExecutor(), **cluster_options)
+    return Result(CommandProcessor({cluster.name: cluster}, ACTIONS).process(line, ALICE))
+
+
+def ssh_failure(message, node, **values):
+    """What the SSH layer returns for *message*, one of `bot.connectors.ssh.messages`."""
+    return messages.unreachable_error(
+        message, Login(node, 22, "root", Path("/etc/pve-cluster-bot/id_ed25519")), **values
+    )
+
+
+def split_option(args, *names):
+    """Return the values of the option spelled as any of *names*, and the remaining arguments."""
+    values, remaining, args = [], [], iter(args)
+    for arg in args:
+        name, equals, value = arg.partition("=")
+        if name in names:
+            values.append(value if equals else next(args))
+        elif arg[:2] in names:
+            values.append(arg[2:])
+        else:
+            remaining.append(arg)
+    return values, remaining

@@ -1,0 +1,93 @@
+"""An export of a real ledger, to be altered and verified."""
+
+from __future__ import annotations
+
+import json
+import subprocess
+import sys
+from collections.abc import Callable
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+from sqlalchemy import Engine
+
+from bot.core.action import Json
+from bot.core.events import Event, EventType
+from bot.core.names import Secret
+from bot.ledger import verify_audit
+from bot.ledger.checkpoint import SignedCheckpoint, Signer
+from bot.ledger.query import AuditQuery
+from bot.store import SignedExport, SqlCheckpoints, SqlLedger, query_condition
+from tests.conftest import NOON_US
+
+SIGNER, STRANGER = Signer.of(Secret("01" * 32)), Signer.of(Secret("02" * 32))
+KEY = SIGNER.public.hex()
+Lines = list[dict[str, Any]]
+
+
+@dataclass(frozen=True)
+class ExportFixture:
+    """An export of some rows, and the checkpoints before it."""
+
+    engine: Engine
+    folder: Path
+    checkpoints: tuple[SignedCheckpoint, ...]
+
+    @property
+    def path(self) -> Path:
+        return self.folder / "export.jsonl"
+
+    @property
+    def anchors(self) -> Path:
+        return self.folder / "anchors.jsonl"
+
+    def write(self, only: str | None = None) -> Lines:
+        chosen = query_condition(AuditQuery(request=only)) if only else None
+        lines = [*SignedExport(self.checkpoints[-1], SIGNER.public, chosen).lines(self.engine)]
+        self.anchors.write_text("".join(f"{one.line}\n" for one in self.checkpoints))
+        told = [json.loads(line) for line in lines]
+        self.put(told)
+        return told
+
+    def put(self, told: Lines) -> None:
+        self.path.write_text("".join(f"{json.dumps(one, separators=(',', ':'))}\n" for one in told))
+
+    def altered(self, alter: Callable[[Lines], object]) -> tuple[int, str]:
+        """What is said of it once somebody did that to its lines."""
+        told = self.write()
+        alter(told)
+        self.put(told)
+        return self.here()
+
+    def verify(self, *words: str) -> tuple[int, str]:
+        """By a bare Python, which sees nothing of this project."""
+        argv = [sys.executable, "-I", verify_audit.__file__, str(self.path), *words]
+        done = subprocess.run(argv, capture_output=True, text=True, check=False, cwd="/", env={"PATH": "/usr/bin:/bin"})
+        assert done.stderr == ""
+        return done.returncode, done.stdout.strip()
+
+    def here(self, *anchors: Path, keys: tuple[str, ...] = (KEY,)) -> tuple[int, str]:
+        return verify_audit.verify(str(self.path), keys, [str(one) for one in anchors])
+
+
+def make_export(engine: Engine, folder: Path) -> ExportFixture:
+    ledger, checkpoints = SqlLedger(engine, lambda: NOON_US), SqlCheckpoints(engine, lambda: NOON_US)
+    signed = []
+    for number in range(9):
+        request = "r1" if number % 3 == 0 else None
+        detail: dict[str, Json] = {"line": f"é\u2028{number}\r", "n": number}
+        ledger.record(Event(EventType.COMMAND_ANSWERED, "T1/U1", "prod", "status", request, "good", detail))
+        if number % 2 == 0:
+            signed.append(checkpoints.sign(SIGNER))
+    return ExportFixture(engine, folder, tuple(one for one in signed if one))
+
+
+def first(told: Lines, kind: str = "event") -> dict[str, Any]:
+    return next(one for one in told if one["type"] == kind)
+
+
+def rewrite_event(one: dict[str, Any], **values: object) -> None:
+    """By somebody who knows how a row is hashed."""
+    one["body"] = json.dumps({**json.loads(one["body"]), **values}, sort_keys=True, separators=(",", ":"))
+    one["hash"] = verify_audit.chain_hash(one["prev_hash"], one["body"])

@@ -1,0 +1,196 @@
+"""One request and all that runs it: a real database, a node that outlives whoever talks to it, people, rules."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from pathlib import Path
+
+import pytest
+from sqlalchemy import Engine
+
+from bot.approvals.messages import InboundCommand, OutboundMessage
+from bot.approvals.repository import RequestUpdate
+from bot.approvals.request import Progress, Request, Transition, Trigger, Verdict, Vote
+from bot.cluster.host.clock import Clock
+from bot.commands.gather import StepExecutor
+from bot.commands.policy import Rule
+from bot.commands.processor import Cluster, CommandProcessor
+from bot.commands.submission import build_request
+from bot.core.action import Action, CommandResult, NodeUnreachableError, RemoteCommand, Report
+from bot.core.i18n import UserError, verbatim
+from bot.core.identity import Account, MembershipStatus, User
+from bot.core.names import ClusterName, NodeName, Secret
+from bot.core.step_ticket import StepTicket
+from bot.ledger.mac import NO_MAC, RowMac
+from bot.services.clock import now_us
+from bot.services.execution.runner import Runner
+from bot.services.execution.step_monitor import StepMonitor
+from bot.store import SqlRequestRepository, open_engine
+from bot.store.db.engine import write_tx
+from bot.store.repositories.requests import insert_request
+from tests.app.dispatch.directory import OpenDirectory
+from tests.app.dispatch.harness import ALICE, BOB, ONE_OTHER
+from tests.app.dispatch.nodes import FileNodes, NodeBehavior
+from tests.app.dispatch.sample_action import NUMBER, WORK
+
+HOUR_US = 3_600_000_000
+BUSY = "a2"
+
+
+@dataclass(frozen=True)
+class ScriptedNodes(FileNodes):
+    """*number*: what it says when it is asked, None for nothing; *then*: after something was started, each time anew, None for nothing any more.
+    *clock*: what its `date` says, Unix time in seconds; it is asked at 0. *meanwhile*, *afterwards*: happens right before and after a start.
+    """
+
+    number: int | None = NUMBER
+    then: int | Callable[[], int] | None = NUMBER
+    clock: str = "0.000000000"
+    is_silent: bool = False
+    meanwhile: Callable[[], object] = lambda: None
+    afterwards: Callable[[], object] = lambda: None
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        number = self._then() if self.sent() else self.number
+        if number is None:
+            return [NodeUnreachableError(verbatim("no route")) for _ in calls]
+        return [CommandResult(call.node, 0, self.clock if call.argv == Clock.ARGV else str(number)) for call in calls]
+
+    def _then(self) -> int | None:
+        return self.then() if callable(self.then) else self.then
+
+    def boot_id(self, node: NodeName) -> str:
+        if self.is_silent:
+            raise NodeUnreachableError(verbatim("no route"))
+        return super().boot_id(node)
+
+    def start(self, ticket: StepTicket) -> str:
+        self.meanwhile()
+        said = super().start(ticket)
+        self.afterwards()
+        return said
+
+
+@dataclass
+class FakeDirectory:
+    """Whoever voted, as they are now; None: nobody says. *asker*: what became of who asked. *groups*: of everybody.
+    *unknown*: those of which nobody says who is in them.
+    """
+
+    standing: MembershipStatus | None = MembershipStatus.MEMBER
+    asker: MembershipStatus = MembershipStatus.MEMBER
+    person: str = ""
+    groups: frozenset[str] = frozenset({"ops"})
+    unknown: frozenset[str] = frozenset()
+
+    def who_now(self, account: Account) -> User:
+        if self.standing is None:
+            raise UserError(verbatim("Slack does not answer"))
+        unknown = dict.fromkeys(self.unknown, "timeout")
+        now = replace(OpenDirectory().who(account), groups=self.groups - self.unknown, unknown_groups=unknown)
+        if account == ALICE:
+            return replace(now, standing=self.asker, person=self.person or now.person)
+        return replace(now, standing=self.standing)
+
+
+@dataclass
+class RunnerHarness:
+    engine: Engine
+    nodes: ScriptedNodes
+    people: FakeDirectory = field(default_factory=FakeDirectory)
+    told: list[Report] = field(default_factory=list)
+    rule: Rule = ONE_OTHER
+    glass_group: str = "ops"  # everybody's
+    action: Action = WORK
+    sleep: Callable[[float], object] = lambda _s: None  # of the runner, between two looks
+    stamp: RowMac = NO_MAC
+
+    def __post_init__(self) -> None:
+        self.docket = SqlRequestRepository(self.engine, now_us, stamp=self.stamp)
+
+    def workflow(self, **nodes: object) -> CommandProcessor:
+        with_them = replace(self.nodes, **nodes)  # type: ignore[arg-type]  # by name
+        cluster = Cluster(ClusterName("a"), with_them, frozenset({"C1"}), hands=with_them)
+        return CommandProcessor({cluster.name: cluster}, {WORK.name: self.action}, (self.rule,))
+
+    def runner(self, **nodes: object) -> Runner:
+        workflow = self.workflow(**nodes)
+        hands = {name: cluster.hands for name, cluster in workflow.clusters.items() if cluster.hands}
+        return self.runner_of(workflow, hands)
+
+    def runner_without_cluster(self) -> Runner:
+        """Configured anew, without the cluster."""
+        return self.runner_of(CommandProcessor({}, {WORK.name: WORK}, (self.rule,)), {})
+
+    def runner_of(self, workflow: CommandProcessor, hands: Mapping[ClusterName, StepExecutor]) -> Runner:
+        follower = StepMonitor(hands, now_us, lambda _s: None, Secret)
+        parts = (self.docket, workflow, self.people, self.tell, follower)
+        return Runner(*parts, self.sleep, "me", self.glass_group)
+
+    def tell(self, _request: Request, report: Report) -> tuple[OutboundMessage, ...]:
+        self.told.append(report)
+        return ()
+
+    def asked(self, id_: str = "a1", **nodes: object) -> str:
+        who = OpenDirectory().who(ALICE)
+        answer = self.workflow(**nodes).process("work", who)
+        assert answer.proposal is not None, answer
+        new = build_request(answer.proposal, InboundCommand(id_, "work", ALICE, "slack", 0), who, id_, "C1", now_us())
+        with write_tx(self.engine) as connection:
+            insert_request(connection, new, (), now_us(), self.stamp)
+        return id_
+
+    def approved(
+        self,
+        id_: str = "a1",
+        *,
+        after_us: int = 0,
+        within_us: int = HOUR_US,
+        by_glass: bool = False,
+        breaker: Account = ALICE,
+        **nodes: object,
+    ) -> str:
+        """*breaker*: of the glass; the account of who asked, or another one of theirs."""
+
+        def edit(now: Request, at_us: int) -> RequestUpdate:
+            begin_us = at_us + after_us
+            times = {"approved_us": at_us, "not_before_us": begin_us, "execute_by_us": begin_us + within_us}
+            who = (breaker, now.person, now.name) if by_glass else (BOB, "bob", "bob")
+            vote = Vote(Verdict.APPROVE, *who, now.plan_hash, at_us, "button")
+            return RequestUpdate(
+                str(vote.account), Transition(Trigger.APPROVE, fields={**times, "by_glass": by_glass}), vote=vote
+            )
+
+        self.docket.change(self.asked(id_, **nodes), edit)
+        return id_
+
+    def request(self, id_: str = "a1") -> Request:
+        found = self.docket.get(id_)
+        assert found is not None
+        return found
+
+    def why(self) -> str:
+        why = self.request().why
+        assert why is not None
+        assert why.render("fr") != why.render("en") or why.render("en") == "worked"
+        return why.render("en")
+
+    def sets(self, **fields: object) -> None:
+        self.docket.change("a1", lambda _now, _at_us: RequestUpdate(fields=fields))
+
+    def progress(self) -> list[Progress]:
+        return [step.progress for step in self.request().steps]
+
+
+def die() -> None:
+    raise KeyboardInterrupt
+
+
+@pytest.fixture
+def world(sqlite_url: str, tmp_path: Path) -> Iterator[RunnerHarness]:
+    engine = open_engine(sqlite_url)
+    nodes = ScriptedNodes(tmp_path / "a")
+    nodes.made(NodeBehavior(lasts_s=(0.0,)))
+    yield RunnerHarness(engine, nodes)
+    engine.dispose()

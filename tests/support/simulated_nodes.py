@@ -1,0 +1,39 @@
+"""The demo's nodes without SSH between: what they say, as values."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from bot.commands.processor import Cluster
+from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.i18n import verbatim
+from bot.core.names import ClusterName, NodeName
+from bot.demo.cluster.model.state import Power
+from bot.demo.cluster.simulated import SimulatedCluster
+from bot.services.clock import now_us
+
+
+@dataclass
+class SimulatedNodes:
+    """One that is off gives no answer, as over SSH."""
+
+    cluster: SimulatedCluster
+    asked: list[RemoteCommand] = field(default_factory=list)
+
+    @property
+    def names(self) -> tuple[NodeName, ...]:
+        return tuple(NodeName(node) for node in self.cluster.situation.layout.nodes)
+
+    def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
+        self.asked += calls
+        return [self._answer(call) for call in calls]
+
+    def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
+        if self.cluster.situation.power_of(call.node) is not Power.ON:
+            return NodeUnreachableError(verbatim("no route"))
+        said = self.cluster.run(call.node, call.argv)
+        return CommandResult(call.node, said.exit, said.stdout, said.stderr, sent_at_us=now_us())
+
+    def as_cluster(self, name: str = "pve-prod") -> Cluster:
+        return Cluster(ClusterName(name), self, frozenset({"C0OPS"}))

@@ -1,0 +1,17 @@
+"""Actions that do nothing: for tests of the command line."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from bot.core.action import Action, NoArgs, NoFacts, Report, Severity, Subcommand
+from bot.core.i18n import verbatim
+
+
+def stub_subcommand(name: str, args: type[Any] = NoArgs) -> Subcommand[Any, Any]:
+    report = Report(Severity.GOOD, verbatim("ok"))
+    return Subcommand(name=name, summary=verbatim("s"), args=args, facts=NoFacts, report=lambda _a, _f, _g: report)
+
+
+def stub_action(name: str, *verbs: Subcommand[Any, Any]) -> Action:
+    return Action(name=name, summary=verbatim("s"), verbs=verbs)
