@@ -1,0 +1,1 @@
+"""Adapters for external systems other than Slack and the database. Its subpackages are independent."""

@@ -1,4 +1,4 @@
-"""One POST to somebody else's server, of whose answer only the status counts."""
+"""HTTP POST for webhooks, where only the response status matters."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ TIMEOUT_S = 10.0
 
 @dataclass(frozen=True)
 class PostResult:
-    """*host*: what may be shown of the address. *status*: None where there was no answer, and then *why*."""
+    """The result of a POST. `host` is safe to show. Without a response, `status` is None and `why` is the error."""
 
     host: str
     status: int | None = None
@@ -27,7 +27,7 @@ class PostResult:
 
 
 def post(url: Secret, body: bytes, headers: Mapping[str, str]) -> PostResult:
-    """*url* may hold a token. Nobody is followed elsewhere, and what the answer says, perhaps without end, is not read."""
+    """Post to a secret URL. Redirects are not followed, and the response body, which may be endless, is not read."""
     address = url.reveal()
     host = urlsplit(address).hostname or "?"
     try:

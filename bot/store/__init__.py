@@ -1,4 +1,8 @@
-"""The database: what arrived, what must be sent, and the ledger of everything that happened."""
+"""Persistence on SQLite or PostgreSQL.
+
+Each subpackage imports only those after it: `admin` (maintenance commands), `repositories` (working state), `ledger`
+(the audit log) and `db` (connections and schema).
+"""
 
 from bot.store.admin.migrate import (
     CurrentSchema,

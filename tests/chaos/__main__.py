@@ -1,4 +1,4 @@
-"""`make chaos`: all that CI draws from, at length. An hour or more; it ends with the first thing that must never be."""
+"""`make chaos`: run all the chaos tests that CI samples. Takes an hour or more and stops at the first failure."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def _kill_workers(server: Server, times: int) -> None:
 
 
 def _kill_servers(server: Server, times: int) -> None:
-    """On PostgreSQL at some points only: until the next bot takes over, a minute passes."""
+    """Crash `serve` at every point on SQLite, and at a sample on PostgreSQL, where each takeover is slow."""
     for point in SERVED:
         for transport in ("socket", "http"):
             for _ in range(times):

@@ -1,4 +1,4 @@
-"""A fuse in a process of the test's own: at one call of a port, before or after it, the process kills itself."""
+"""Injection of SIGKILL into the current process, before or after a chosen method call."""
 
 from __future__ import annotations
 
@@ -16,8 +16,9 @@ When = Literal["before", "after"]
 
 @dataclass(frozen=True)
 class CrashPoint:
-    """*number*: which call of *port* it is, of those that count: not one that takes nothing from the inbox, nor one that
-    only writes down what a step printed meanwhile.
+    """The moment before or after call `number` of the method named `port`.
+
+    Empty inbox polls and updates that only store live output are not counted.
     """
 
     port: str
@@ -29,14 +30,14 @@ class CrashPoint:
 
     @classmethod
     def read(cls, text: str) -> Self:
-        """The opposite of `str`."""
+        """Parse the result of `str`."""
         when, port, number = text.split("-")
         return cls(port, int(number), "before" if when == "before" else "after")
 
 
 @dataclass
 class CrashInjector:
-    """*is_lit*: whether calls count yet. They may come from any thread."""
+    """A thread-safe call counter that kills the process. Calls count only while `is_lit`."""
 
     point: CrashPoint
     is_lit: bool = True
@@ -45,7 +46,7 @@ class CrashInjector:
     _lock: Lock = field(default_factory=Lock)
 
     def install(self, owner: type) -> None:
-        """At the port of *owner*, in this process alone."""
+        """Wrap the crash point's method on `owner`, in this process only."""
         call = getattr(owner, self.point.port)
 
         @functools.wraps(call)
@@ -58,7 +59,7 @@ class CrashInjector:
         setattr(owner, self.point.port, wrapped)
 
     def _crash_if_due(self, when: When, step: int) -> None:
-        """A call counts when it is over; one that is about to be made is the next."""
+        """Kill the process if this is the crash point. A call is counted when it returns."""
         if not self.is_lit:
             return
         with self._lock:

@@ -1,4 +1,4 @@
-"""Where a bot may be killed between a click and the report: before or after each thing that it asks of a port."""
+"""The crash points of a worker: before and after each adapter call between approval and report."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def around(port: str, *numbers: int) -> list[CrashPoint]:
     return [CrashPoint(port, number, when) for number in numbers for when in ("before", "after")]
 
 
-# The changes of a request with two steps: 1 the vote, 2 the claim, 3 and 5 the steps begin, 4 and 6 they end, 7 the report.
+# Updates of a two-step request: 1 vote, 2 claim, 3 and 5 step starts, 4 and 6 step ends, 7 report.
 POINTS = (
     CrashPoint("take", 1, "after"),
     *around("change", 1),
@@ -45,7 +45,7 @@ POINTS = (
 )
 
 
-# Between the row "about to run" and the first remote byte: such a step is proved never to have run, and never will.
+# Crashes after a step is recorded as started but before it is sent. The next worker proves it never ran, and aborts.
 NEVER_STARTED = {
     CrashPoint("change", 3, "after"): 0,
     CrashPoint("start", 1, "before"): 0,
@@ -55,6 +55,6 @@ NEVER_STARTED = {
 
 
 def run_until_crash(task: WorkerSpec, said: Connection, point: CrashPoint, owner: type) -> None:
-    """A bot that kills itself there. *owner*: of the port, which is wrapped in this process: it is the test's own."""
+    """Run a worker that kills itself at `point`, which names a method of `owner`."""
     CrashInjector(point).install(owner)
     main(task, said)

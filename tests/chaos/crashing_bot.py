@@ -1,6 +1,6 @@
-"""`python -m tests.chaos.crashing_bot POINT WORDS`: `python -m bot WORDS`, which kills itself at POINT, counted from a click on.
+"""`python -m tests.chaos.crashing_bot POINT ARGS`: run the bot and kill it at POINT, counted from a click.
 
-The product knows nothing of it: what it asks of its ports is wrapped here, in this process, before it starts.
+The adapters are wrapped before the bot starts, so the product needs no test hooks.
 """
 
 from __future__ import annotations
@@ -37,7 +37,7 @@ def main() -> None:
 
 
 def _arm_on_click(fuse: CrashInjector) -> None:
-    """Not by a command that is typed: whoever asks has their card before anybody clicks."""
+    """Start counting at the first interaction, so that the slash command still gets its card."""
     put = SqlInbox.put
 
     @functools.wraps(put)

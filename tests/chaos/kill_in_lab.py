@@ -1,4 +1,4 @@
-"""The same bots on a real node: what it runs, it runs by its own systemd, over SSH."""
+"""Worker crash tests against a lab node with real sshd and systemd."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ EXECUTOR_METHODS = frozenset({"boot_id", "start", "trace"})
 
 @dataclass(frozen=True)
 class LabTask(WorkerSpec):
-    """It looks at files, and changes a real node."""
+    """A worker setup that reads facts from files and runs steps on a lab node."""
 
     lab: Lab | None = None
 
@@ -48,7 +48,7 @@ def lab_deployment(lab: Lab, folder: Path) -> Iterator[DispatchHarness]:
 
 
 def check_lab_crash(one: DispatchHarness, lab: Lab, point: CrashPoint) -> None:
-    """Fail unless every step ran exactly once on the node, and all of it was told."""
+    """Assert that each step ran once on the node and was recorded."""
     lab.exec(PVE01, "rm", "-f", WORKED, check=True)
     request = crash_and_resume(one, point, SshNodes if point.port in EXECUTOR_METHODS else PORTS[point.port])
     ran = lab.exec(PVE01, "sh", "-c", f"cat {WORKED} 2>/dev/null || true", check=True).stdout.split()

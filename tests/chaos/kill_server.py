@@ -1,4 +1,4 @@
-"""The real `serve` between a local Slack and its nodes, killed between a click and the report, and started again."""
+"""Crash the real `serve` between approval and report, restart it, and check the outcome."""
 
 from __future__ import annotations
 
@@ -29,9 +29,9 @@ from tests.demo.demo_process import Demo, Site
 from tests.demo.request_cards import Card, submit_request
 
 LINE = "expected 1"
-NODES = (HELD, SURVIVOR, HELD)  # hold corosync, set the number, let go: where each of its steps runs
-# The changes of three steps: 1 the vote, 2 the claim, 3, 5, 7 the steps begin, 4, 6, 8 they end, 9 the report. What is
-# sent: 1 the answer to who clicked; then how it ended, in the thread and to who asked.
+NODES = (HELD, SURVIVOR, HELD)  # where the steps run: hold corosync, set expected votes, release
+# Updates of a three-step request: 1 vote, 2 claim, 3, 5, 7 step starts, 4, 6, 8 step ends, 9 report.
+# Messages: 1 the reply to the approver, then the outcome in the thread and to the requester.
 POINTS = (
     *both("put", 1),
     CrashPoint("take", 1, "after"),
@@ -58,15 +58,15 @@ NEVER_STARTED = {
     CrashPoint("change", 7, "after"): 2,
     CrashPoint("start", 3, "before"): 2,
 }
-# Both letters of the end are on their way at once; one that Slack has and the database does not know of is sent again.
+# Both outcome messages are sent concurrently. One that was delivered but not yet marked as sent is repeated.
 MAY_REPEAT = frozenset(both("sent", 2))
-CARDS = 3  # in the channel, and with the two who can approve, of whom one reads French
-EXIT_TIMEOUT_S, SETTLE_TIMEOUT_S = 60, 180  # on PostgreSQL a bot is dead when nothing was heard of it for 20 s
+CARDS = 3  # the channel and two approvers, one of whom reads French
+EXIT_TIMEOUT_S, SETTLE_TIMEOUT_S = 60, 180  # a takeover on PostgreSQL needs 20 s without a heartbeat
 
 
 @dataclass(frozen=True)
 class ServerEnvironment:
-    """What outlives a bot: its Slack, its nodes and its database."""
+    """The Slack simulator, nodes and database, which outlive the bot."""
 
     shell: Shell
     slack: LocalSlack
@@ -79,21 +79,21 @@ class ServerEnvironment:
             self.slack.connect_http(f"http://127.0.0.1:{bot.port}/slack/events")
 
     def request(self) -> Request:
-        """The only one there is."""
+        """Return the only request."""
         (found,) = SqlRequestRepository(self.engine, now_us).find(tuple(State))
         return found
 
     def cards(self, demo: Site) -> list[Card]:
-        """As the database has them."""
+        """Return the cards recorded in the database."""
         with read_tx(self.engine) as connection:
             return [Card(demo, row.ts, row.channel) for row in connection.execute(select(card))]
 
     def is_quiet(self) -> bool:
-        """Nothing waits to be done, to be sent or to be drawn."""
+        """Return whether no command, message or card update is pending."""
         return self._no_rows_match(inbox.c.done_us.is_(None), outbox.c.done_us.is_(None), card.c.due_us.is_not(None))
 
     def is_answered(self) -> bool:
-        """Who asked has all that the bot has to say so far."""
+        """Return whether all messages are delivered."""
         return self._no_rows_match(outbox.c.done_us.is_(None))
 
     def _no_rows_match(self, *waits: ColumnElement[bool]) -> bool:
@@ -104,15 +104,15 @@ class ServerEnvironment:
 def check_server_crash(
     point: CrashPoint, folder: Path, url: str, ground: TargetCluster, transport: str = "socket"
 ) -> None:
-    """Fail unless all ran exactly once on the nodes, and Slack, database and ledger say the same of it.
+    """Assert that each step ran once, and that Slack, the database and the ledger agree.
 
-    *folder*: holds the keys to *ground*.
+    `folder` holds the cluster's SSH keys.
     """
     with server_environment(folder, url, ground, transport) as one:
         shown, form = _approve_and_crash(one, point)
         with start_server(one.shell) as second:
             one.hears(second)
-            if form:  # as whoever reads that it was not taken
+            if form:  # resubmit, as a user would after an error
                 assert shown.send(form, "U0BOB", one.ground.cluster)["ack"]["ok"]
             until(lambda: one.request().state not in OPEN and one.is_quiet(), SETTLE_TIMEOUT_S)
             _assert_ended(one, point, shown)
@@ -124,7 +124,7 @@ def server_environment(folder: Path, url: str, ground: TargetCluster, transport:
     with LocalSlack() as slack:
         shell = Shell(folder, secrets(slack)).configure(slack_table(slack, transport), DATABASE, tables(ground.ports))
         (folder / "url").write_text(url)
-        # People act on that Slack as on a demo's.
+        # Let the demo helpers drive this Slack simulator.
         (folder / "demo.json").write_text(json.dumps({"url": slack.url, "token": slack.sim_token}))
         engine = open_engine(url)
         try:
@@ -134,7 +134,7 @@ def server_environment(folder: Path, url: str, ground: TargetCluster, transport:
 
 
 def _approve_and_crash(one: ServerEnvironment, point: CrashPoint) -> tuple[Card, str]:
-    """Alice's card, and Bob's form if he reads in it that it was not taken, else ""."""
+    """Return Alice's card, and Bob's form if its submission was not acknowledged."""
     with start_server(one.shell, "tests.chaos.crashing_bot", str(point)) as first:
         one.hears(first)
         shown = submit_request(Demo(one.shell.folder, first.process), LINE)

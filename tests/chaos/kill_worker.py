@@ -1,4 +1,4 @@
-"""A bot is killed at a point between the click and the report; the next one brings the request to its end."""
+"""Crash a worker between approval and report, and check that the next one finishes the request."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ HABITS = NodeBehavior(lasts_s=(0.02, 0.1), delay_s=0.01)
 
 
 def check_worker_crash(point: CrashPoint, folder: Path, url: str) -> None:
-    """On nodes made of files. Fail unless everything ran exactly once, and all of it was told."""
+    """Assert that each step ran once and was recorded, using file-backed nodes."""
     with dispatch_harness(folder, url, ("a",), HABITS) as one:
         request = crash_and_resume(one, point, PORTS[point.port])
         nodes, tickets = one.task.nodes("a"), [f"{request.id}-{n}" for n in range(expected_steps(request, point))]
@@ -28,7 +28,7 @@ def check_worker_crash(point: CrashPoint, folder: Path, url: str) -> None:
 
 
 def crash_and_resume(one: DispatchHarness, point: CrashPoint, owner: type) -> Request:
-    """The request, after one bot was killed and the next has ended it."""
+    """Crash one worker, let another finish, and return the request."""
     id_ = one.asked()
     one.clicks(id_)
     first = one.starts(run_until_crash, point, owner)
@@ -45,12 +45,12 @@ def crash_and_resume(one: DispatchHarness, point: CrashPoint, owner: type) -> Re
 
 
 def expected_steps(request: Request, point: CrashPoint) -> int:
-    """How many of its steps ran."""
+    """Return how many steps should have run."""
     return NEVER_STARTED.get(point, len(request.steps))
 
 
 def assert_recorded_once(engine: Engine, request: Request) -> None:
-    """Fail unless one vote counts, and the ledger has each thing that happened once."""
+    """Assert that one vote counts and that the ledger has each event once."""
     assert len(request.votes_for(Verdict.APPROVE)) == 1
     ledger = SqlLedger(engine, now_us)
     kinds = [row.kind for row in ledger.page(limit=100) if row.request_id == request.id]

@@ -1,4 +1,4 @@
-"""The same ground in the lab: real corosync, systemd and sshd, which a bot outside reaches through ports of the loopback."""
+"""A `TargetCluster` in the lab, with real corosync, systemd and sshd behind loopback relays."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CHUNK, CONNECT_S = 65_536, 5.0
 
 @contextmanager
 def lab_target(lab: Lab, folder: Path) -> Iterator[TargetCluster]:
-    """Of two nodes. Both are members again afterwards."""
+    """Break quorum in a two-node lab, and restore it afterwards."""
     shutil.copy(lab.key, folder / KEY)
     with ExitStack() as last:
         ports = {node: last.enter_context(_relay(lab, node)) for node in lab.members}
@@ -47,7 +47,7 @@ def _known_hosts_line(lab: Lab, node: str, port: int) -> str:
 
 
 def _sent(lab: Lab, id_: str) -> list[str]:
-    """As systemd wrote down each start, also one that was refused."""
+    """Return the start attempts in systemd's journal, including refused ones."""
     found = []
     for node in lab.members:
         journal = "journalctl --sync && journalctl --output=short-unix _PID=1"
@@ -65,7 +65,7 @@ def _ran(lab: Lab, id_: str) -> dict[str, str]:
 
 @contextmanager
 def _relay(lab: Lab, node: str) -> Iterator[int]:
-    """A port of the loopback that leads to the sshd of *node*."""
+    """Yield a loopback port that forwards to the node's sshd."""
 
     class Relay(socketserver.BaseRequestHandler):
         def handle(self) -> None:
@@ -85,7 +85,7 @@ def _relay(lab: Lab, node: str) -> Iterator[int]:
 
 
 def _pump(one: socket.socket, other: socket.socket) -> None:
-    """Until either end is gone; then both are."""
+    """Copy data until either socket closes, then shut down both."""
     with suppress(OSError):
         while data := one.recv(CHUNK):
             other.sendall(data)

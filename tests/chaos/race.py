@@ -1,4 +1,4 @@
-"""One process of many that all want to run the same requests."""
+"""One of several processes that compete to run the same requests."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from tests.app.dispatch.worker import WorkerSpec, build_services
 
 
 def compete(task: WorkerSpec, said: Connection) -> None:
-    """Take what is approved in any order, until nothing is left; no dispatcher keeps two from wanting the same."""
+    """Run approved requests in random order until none is left, bypassing the dispatcher."""
     engine = open_checked_engine(task.url)
     with ExitStack() as last:
         office = build_services(task, engine, [last.enter_context(task.reached(name)) for name in task.clusters])
-    # What is reached there are files: nothing is closed by leaving them.
+    # File-backed nodes remain usable after the context exits.
     said.send("")
     while line := [one for one in office.docket.line() if one.state in {State.APPROVED, State.RUNNING}]:
         approved = [one.id for one in line if one.state is State.APPROVED]

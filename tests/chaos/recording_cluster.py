@@ -1,4 +1,4 @@
-"""Simulated nodes that count what is sent to them to be run, and tell what ran there."""
+"""A simulated cluster that records the steps sent to it."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ UNIT = f"--unit={unit_name('')}"
 
 
 class RecordingCluster(SimulatedCluster):
-    """Nothing runs there that was not sent."""
+    """A cluster that records every attempt to start a unit."""
 
     def __init__(self, situation: ClusterState, file: Path) -> None:
         super().__init__(situation, file=file)
@@ -27,11 +27,11 @@ class RecordingCluster(SimulatedCluster):
         return super().run(node, argv, stdin)
 
     def sent(self, id_: str) -> list[str]:
-        """The tickets of the request *id_* that somebody wanted started, each time."""
+        """Return the request's ticket ids, once per start attempt."""
         return [ticket for ticket in self._sent if ticket.startswith(f"{id_}-")]
 
     def ran(self, id_: str) -> dict[str, str]:
-        """By ticket, the node on which it ran well."""
+        """Map the request's successful tickets to their nodes."""
         kept = json.loads(self._disks.read_text())["tickets"]
         by_node = ((node, ticket, left) for node, of_node in kept.items() for ticket, left in of_node.items())
         ran = {ticket: node for node, ticket, left in by_node if left["result"] == "success exited 0"}

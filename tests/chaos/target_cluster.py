@@ -1,4 +1,4 @@
-"""The nodes under a bot that is killed: they outlive it, and tell what was sent to them and what ran there."""
+"""The cluster for server crash tests. It outlives the bot and records what was sent and run."""
 
 from __future__ import annotations
 
@@ -16,10 +16,14 @@ SURVIVOR, HELD = "pve01", "pve02"
 
 @dataclass(frozen=True)
 class TargetCluster:
-    """LEFT has lost its quorum; HELD is on, its corosync is not: it must be held while the number is set.
+    """A cluster where SURVIVOR has lost quorum, and HELD is up with corosync stopped.
 
-    *cluster*: its own name. *ports*: of the nodes' SSH servers on the loopback. *sent*: the tickets of a request that
-    were to be started, each time. *ran*: those that ran well, and where.
+    Corosync on HELD must be kept stopped while expected votes are lowered.
+
+    Attributes:
+        ports: Each node's SSH port on loopback.
+        sent: Returns a request's ticket ids, once per start attempt.
+        ran: Maps a request's successful tickets to their nodes.
     """
 
     cluster: str

@@ -41,7 +41,7 @@ def is_frozen(bot):
 
 @contextmanager
 def two_bots(folder, url, point):
-    """Whichever bot reaches *point* first freezes there."""
+    """Whichever bot reaches `point` first freezes there."""
     program = ("tests.chaos.freezing_bot", point, str(folder / "frozen"))
     with (
         simulated_target(folder) as ground,
@@ -62,7 +62,7 @@ def answers(site, user):
 
 
 def survive_freeze(world, site, bots, waiting):
-    """Check that the stall is reported and that *waiting* users get answers in time. Return (frozen, healthy)."""
+    """Check that the stall is reported and that `waiting` users get answers in time. Return (frozen, healthy)."""
     until(lambda: any(map(is_frozen, bots)), 60)
     frozen_at = time.monotonic()
     healthy, frozen = sorted(bots, key=is_frozen)

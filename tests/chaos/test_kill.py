@@ -1,4 +1,4 @@
-"""A bot killed anywhere between the click and the report: run once, nothing lost, nothing stuck. `make chaos` tries all."""
+"""After a worker crash, no request is repeated, lost or stuck. `make chaos` tries every crash point."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The real `serve` killed between a click and the report: run once, nothing lost, nothing stuck. `make chaos` tries all."""
+"""After a crash of `serve`, no request is repeated, lost or stuck. `make chaos` tries every crash point."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Six processes that all want the same two hundred approved requests: no step runs twice, and what is told of each is so."""
+"""Six processes compete for 200 requests. No step runs twice, and every outcome is reported correctly."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A short draw of the torture, with a fixed seed; `make chaos` runs it at length."""
+"""A short torture run with a fixed seed. `make chaos` runs longer ones."""
 
 from __future__ import annotations
 

@@ -1,6 +1,6 @@
-"""Bots that are killed, stopped and cut off from their database at random, while people ask, click twice and too late.
+"""Random kills, freezes and database crashes, while users submit requests and click twice or too late.
 
-Whatever happens: nothing is started twice, lost, run too late, run beside another of its cluster, or left to stand.
+No request may start twice, get lost or stuck, run late, or overlap with another on its cluster.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ DRAIN_S = 120
 
 @dataclass(frozen=True)
 class TortureSettings:
-    """*for_s*: how long. *crash*: makes the database crash, once, in the middle; None: it does not."""
+    """The settings of a run that lasts `for_s`. If given, `crash` crashes the database once, halfway."""
 
     seed: int
     for_s: float
@@ -56,19 +56,19 @@ class Torture:
         end_s = time.monotonic() + self.plan.for_s
         crash_s = end_s - self.plan.for_s / 2
         while time.monotonic() < end_s:
-            with suppress(UserError):  # a database that is away
+            with suppress(UserError):  # the database may be down
                 self._simulate_users()
             self._inject_fault(bots)
             if self.plan.crash and time.monotonic() > crash_s:
                 crash_s = float("inf")
                 self.plan.crash()
                 self.done["crashes"] += 1
-            time.sleep(self.chance.uniform(0, 0.1))  # the pace of it all; nothing is waited for
+            time.sleep(self.chance.uniform(0, 0.1))  # pacing, not synchronization
         for _, bot in self.waking:
             bot.send(signal.SIGCONT)
 
     def _simulate_users(self) -> None:
-        """One asks, somebody clicks, perhaps twice and at once; and for some it is too late."""
+        """Submit a request and approve it, sometimes repeatedly or too late."""
         cluster = self.chance.choice(CLUSTERS)
         id_ = self.office.asked(cluster)
         self.asked.append(id_)
@@ -89,7 +89,7 @@ class Torture:
             self.office.clicks(id_, who=CAROL if number == 2 else BOB)
 
     def settle(self) -> None:
-        """People look at what nobody knows, and say."""
+        """Reconcile indeterminate requests, as users would."""
         self.office.minute_passes()
         for request in self.office.docket.find((State.INDETERMINATE,)):
             self.done["people said"] += 1
@@ -114,7 +114,7 @@ class Torture:
             self._kill(bots, number)
 
     def _stop(self, bot: Worker) -> None:
-        """Longer than it takes to count as dead."""
+        """Freeze a worker for long enough to count as dead."""
         bot.send(signal.SIGSTOP)
         self.waking.append((time.monotonic() + 2 * self.office.task.dead_s, bot))
         self.done["stops"] += 1
@@ -131,7 +131,7 @@ BOB = Account("T1", "bob")
 
 
 def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
-    """What was done and what became of it. Fail if anything is as it must never be."""
+    """Run the test, assert the invariants, and return the counts of faults and outcomes."""
     with dispatch_harness(folder, url, CLUSTERS, HABITS, ONE_OTHER, SHORT) as one:
         torture = Torture(plan, one, random.Random(plan.seed))
         torture.run()
@@ -144,7 +144,7 @@ def run_torture(plan: TortureSettings, folder: Path, url: str) -> Counter[str]:
 
 
 def _drain(torture: Torture) -> None:
-    """Nothing stands: every click is answered, every request that was approved is at an end."""
+    """Wait until every click is answered and every approved request has ended."""
 
     def is_drained() -> bool:
         with suppress(UserError):

@@ -1,4 +1,4 @@
-"""One clock for the process and for PostgreSQL, whose own is overshadowed: tests say what time it is."""
+"""A settable clock for both the process and PostgreSQL."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ START_US = 1_800_000_000_000_000
 
 @dataclass
 class Clock:
-    """One clock for the process and, on PostgreSQL, for the database: its own is overshadowed."""
+    """A test clock. On PostgreSQL it shadows `clock_timestamp()`."""
 
     engine: Engine
     at_us: int = START_US

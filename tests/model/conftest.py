@@ -1,4 +1,4 @@
-"""The databases of the store's tests, and the time in them."""
+"""The store's database fixtures, with a settable clock."""
 
 import pytest
 from sqlalchemy import Engine

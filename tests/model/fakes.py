@@ -1,4 +1,4 @@
-"""The people and the one node of the model, as the ports of the real code know them."""
+"""Fake adapters for the model's users and its single node."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ def account(name: str) -> Account:
 
 @dataclass
 class FakePeople:
-    """The people of the model, as they are now."""
+    """The model's user directory. `gone` deactivates user m."""
 
     gone: bool = False
 
@@ -44,7 +44,7 @@ class FakePeople:
 
 @dataclass(frozen=True)
 class ReadOnlyNodes:
-    """What workflow and filing ask: the number, and who the node is."""
+    """The reads needed for planning: the node's number and identity."""
 
     node: FakeNode
     names: tuple[NodeName, ...] = (PVE01,)
@@ -58,9 +58,9 @@ class ReadOnlyNodes:
 
 @dataclass
 class FakeNode:
-    """One node, as run.py says: whoever burns the ticket first has it, and a boot keeps only what was written.
+    """A node where each ticket can be spent once, and only written results survive a reboot.
 
-    *number*: the fact that plans rest on; a guard is the number that it wants to find.
+    `number` is the fact that plans depend on. A step's guard is the number it expects.
     """
 
     number: int = 0
@@ -91,7 +91,7 @@ class FakeNode:
         return True
 
     def end(self, result: str) -> None:
-        """Of whatever runs there; "": the node dies."""
+        """End the running step with `result`, which is empty if the node dies."""
         for id_, trace in self.tickets.items():
             if trace.is_active:
                 self.tickets[id_] = replace(trace, is_active=False, result=result)
@@ -106,7 +106,7 @@ class FakeNode:
 
 @dataclass(frozen=True)
 class SteppedNodes:
-    """The nodes of one worker: start, trace and burn are acts."""
+    """A step executor that pauses its worker before each operation."""
 
     node: FakeNode
     hand: SteppedWorker

@@ -1,8 +1,8 @@
-"""The approval flow as an abstract machine: what may happen next in each state, by people, clock, workers and node.
+"""The approval flow as a state machine, driven by users, the clock, workers and the node.
 
-Small on purpose, so that all of it can be searched. One request, one step, two workers; a worker keeps what it last
-saw and does one thing at a time, so that anything may happen between two of its acts. A mutant (a word in *bugs*)
-changes one rule into the mistake of a real system.
+It is small enough to search exhaustively: one request, one step and two workers. A worker acts on what it last read,
+and anything can happen between two of its operations. Each name in `bugs` replaces one rule with a bug from a real
+system.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ class Phase(StrEnum):
 
 
 class TicketState(StrEnum):
-    """What became of the ticket on the node."""
+    """The state of the ticket on the node."""
 
     WHOLE = "whole"
     BURNT = "burnt"
@@ -53,7 +53,13 @@ class TicketState(StrEnum):
 
 
 class Worker(NamedTuple):
-    """*fence*: of its claim, or the one it saw. *found*: what it will record. *valid*: the approvers, when it looked."""
+    """A worker's local state.
+
+    Attributes:
+        fence: The fencing token that it claimed or last read.
+        found: The outcome that it will record.
+        valid: Whether the approvals were valid when it checked.
+    """
 
     at: Phase = Phase.IDLE
     fence: int = 0
@@ -62,11 +68,11 @@ class Worker(NamedTuple):
 
 
 class ModelState(NamedTuple):
-    """*flaw*, *broken*: the invariant that the claim, then the run, went against."""
+    """One state of the model. `flaw` and `broken` name the invariant violated by the claim and by the run."""
 
     state: State = State.PENDING
     votes: frozenset[str] = frozenset()
-    said: frozenset[str] = frozenset()  # that it did run, when nobody knows
+    said: frozenset[str] = frozenset()  # who confirmed that an indeterminate run took effect
     tick: int = 0
     run_by: int = 0
     changed: bool = False  # the cluster, since the plan was made
@@ -85,12 +91,12 @@ class ModelState(NamedTuple):
 
     @property
     def is_untouched(self) -> bool:
-        """Approved, and no step begun: also if somebody has claimed it."""
+        """Whether the request is approved or claimed, with no step started."""
         return self.state is State.APPROVED or (self.state is State.RUNNING and self.progress == "todo")
 
 
 class Step(NamedTuple):
-    """*who*: an account, or the number of a worker."""
+    """A transition. `who` is an account or a worker number."""
 
     what: str
     who: str = ""
@@ -111,7 +117,7 @@ def successors(flow: ModelState, bugs: Bugs = NO_BUGS) -> Iterator[Successor]:
 
 
 def _environment_steps(flow: ModelState) -> Iterator[Successor]:
-    """Only where it can still matter: time and people until the step is begun, the cluster until the ticket is spent."""
+    """Yield outside events while they matter: time and users until the start, the cluster until the ticket is spent."""
     waits = flow.state is State.PENDING or flow.is_untouched
     if waits and flow.tick < LAST_TICK:
         yield Step("tick"), flow._replace(tick=flow.tick + 1)

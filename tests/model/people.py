@@ -1,4 +1,4 @@
-"""What people do to a request in the model, and when there are enough of them."""
+"""User actions and approval quotas in the model."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from tests.model.flow import (
 
 
 def meets_quota(accounts: Iterable[str], bugs: Bugs = NO_BUGS) -> bool:
-    """Whether distinct people, none of them the requester, fill both places."""
+    """Return whether distinct users other than the requester cover both groups."""
     people = {account if "accounts" in bugs else PERSON[account] for account in accounts}
     able = {
         p: GROUPS[PERSON[p]] | ({*REQUIRED_GROUPS} if "self" in bugs else set())
@@ -40,7 +40,7 @@ def active_accounts(flow: ModelState, accounts: frozenset[str]) -> frozenset[str
 
 
 def meets_correct_quota(accounts: frozenset[str]) -> bool:
-    """What must hold, whatever mistake the rules have."""
+    """Apply the correct quota, regardless of injected bugs."""
     return meets_quota(accounts - {"x"})
 
 

@@ -1,4 +1,4 @@
-"""One walk of the model on the real code: its steps as acts on a database, a judge, two workers and a fake node."""
+"""Replay of a model walk on the real code, with a database, two workers and a fake node."""
 
 from __future__ import annotations
 
@@ -59,7 +59,7 @@ NODES = {
 
 @dataclass
 class Replay:
-    """*now_us* and *set_now* are the clock that the database reads, too. *name*: of the cluster, and of the request."""
+    """One replay. `now_us` and `set_now` share the database's clock; `name` is the cluster and the request id."""
 
     engine: Engine
     now_us: Callable[[], int]
@@ -86,7 +86,7 @@ class Replay:
         self._submit()
 
     def take(self, step: Step) -> UserError | None:
-        """What the step does here; the refusal, if a person may not."""
+        """Perform a step. Return the error if a user action is refused."""
         if step.what in INTERACTIONS:
             return self._act(INTERACTIONS[step.what], step.who)
         if step.who.isdecimal():
@@ -97,7 +97,7 @@ class Replay:
         return None
 
     def differences(self, flow: ModelState) -> list[str]:
-        """Where what is differs from what the model says."""
+        """Return the differences between the real state and the model's."""
         request = self.request
         is_, says = self._actual(request), self._expected(flow, request)
         return [f"{key}: {is_[key]!r}, the model says {says[key]!r}" for key in is_ if is_[key] != says[key]]

@@ -1,4 +1,4 @@
-"""An action for tests: one step on one node, resting on one number."""
+"""A test action with one step, whose precondition is a single number."""
 
 from __future__ import annotations
 

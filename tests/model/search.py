@@ -1,4 +1,4 @@
-"""Searches every state that the model can reach, breadth first, so that a counterexample is a shortest one."""
+"""Breadth-first search of all reachable states, which finds shortest counterexamples."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Predecessor = tuple[Step, ModelState] | None
 
 @dataclass(frozen=True)
 class SearchResult:
-    """*broken*: the invariant, "" for none; *path*: the shortest way there. *states*: all that can be reached."""
+    """The violated invariant (`broken`, or empty), the shortest path to it, and the states visited."""
 
     broken: str
     path: tuple[Step, ...]
@@ -42,7 +42,7 @@ def search(bugs: Bugs = NO_BUGS) -> SearchResult:
 
 
 def violated_invariant(flow: ModelState) -> str:
-    """The invariant that does not hold here. I9: what is told is what happened."""
+    """Return the invariant that this state violates, if any. I9: the reported outcome is the real one."""
     if flow.broken:
         return flow.broken
     told_wrongly = (flow.state in NEVER_RAN and flow.runs > 0) or (flow.state is State.SUCCEEDED and flow.runs != 1)
@@ -50,7 +50,7 @@ def violated_invariant(flow: ModelState) -> str:
 
 
 def stuck_states(states: Mapping[ModelState, Predecessor], bugs: Bugs = NO_BUGS) -> list[ModelState]:
-    """Those from which no end can be reached any more."""
+    """Return the states from which no final state is reachable."""
     before: dict[ModelState, list[ModelState]] = {}
     for flow in states:
         for _, after in _canonical_successors(flow, bugs):
@@ -66,7 +66,7 @@ def stuck_states(states: Mapping[ModelState, Predecessor], bugs: Bugs = NO_BUGS)
 
 
 def _canonical_successors(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
-    """Two workers that change places are the same state."""
+    """Yield successors with their workers sorted, since workers are interchangeable."""
     for step, after in successors(flow, bugs):
         yield step, after._replace(workers=tuple(sorted(after.workers)))
 

@@ -1,4 +1,4 @@
-"""A worker that is let go one act at a time, and can be killed between two: the real code, in a thread that waits."""
+"""A thread that runs the real worker code one operation at a time, and can be killed in between."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ TIMEOUT_S = 120  # only a dead lock ever takes that long
 
 
 class Killed(BaseException):
-    """As if the process ended here: nothing of the code may catch it."""
+    """A simulated process death, which the code under test must not catch."""
 
 
 @dataclass
 class SteppedWorker:
-    """*work*: what it does, calling `wait` before each act. *at*: the act that it waits for."""
+    """A worker whose `work` calls `wait` before each operation. `at` names the pending operation."""
 
     work: Callable[[SteppedWorker], object]
     at: str = IDLE
@@ -30,7 +30,7 @@ class SteppedWorker:
     _is_killed: bool = False
 
     def go(self) -> None:
-        """On to the next act, or to the end; return when it is there."""
+        """Run until the next operation or the end."""
         if self.at == IDLE:
             self._is_killed = False
             Thread(target=self._run, daemon=True).start()
@@ -66,7 +66,7 @@ class SteppedWorker:
 
 @dataclass(frozen=True)
 class SteppedRepository:
-    """The docket of one worker: each change is an act."""
+    """A request repository that pauses its worker before each update."""
 
     docket: RequestRepository
     hand: SteppedWorker

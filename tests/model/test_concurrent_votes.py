@@ -1,4 +1,4 @@
-"""Two people at the same moment, and moves that cannot be, on both databases."""
+"""Concurrent votes and illegal transitions, on both databases."""
 
 from __future__ import annotations
 

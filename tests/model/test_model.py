@@ -1,7 +1,7 @@
-"""The whole of the model is searched: the design holds in all of it, and each mistake of a real system is found.
+"""Exhaustive model search: the invariants hold in every state, and each injected bug is found.
 
-Bounds: one request of one step, two workers, three ticks, two crashes, one reboot, three claims while somebody has the
-run. About 80,000 states, a few seconds; beyond 500,000 the search gives up and the test fails.
+Bounds: one request with one step, two workers, three ticks, two crashes, one reboot, and three claims while a worker
+is active. That is about 80,000 states and takes a few seconds. The search fails beyond 500,000.
 """
 
 import pytest

@@ -9,7 +9,7 @@ from random import Random
 from bot.approvals.request import OPEN
 from tests.model.flow import ModelState, Phase, Step, successors
 
-# People try more than they may: what the model does not offer must be refused, and change nothing.
+# Users also try actions that the model forbids. Those must be refused and change nothing.
 USER_ATTEMPTS = tuple(
     Step(what, who)
     for what, whos in {
@@ -21,7 +21,7 @@ USER_ATTEMPTS = tuple(
     }.items()
     for who in whos
 )
-# How likely, against 4 for the rest: else most walks end before anybody has approved, or run nothing.
+# The default weight is 4. Without weights, most walks would end before anything is approved or run.
 WEIGHTS = {"tick": 1, "cancels": 1, "denies": 1, "sweep": 2, "cluster changes": 1, "is deactivated": 2, "approves": 8}
 WEIGHTS |= {"stops": 1, "node reboots": 2}
 ATTEMPT_RATE = 0.2
@@ -29,7 +29,7 @@ ATTEMPT_RATE = 0.2
 
 @dataclass(frozen=True)
 class WalkStep:
-    """One step, whether the model knows it, and the state after it."""
+    """A step, whether the model allows it, and the resulting state."""
 
     step: Step
     allowed: bool
@@ -37,7 +37,7 @@ class WalkStep:
 
 
 def walk(seed: int, longest: int = 60) -> Iterator[WalkStep]:
-    """The same for the same *seed*. It goes on a little beyond the end: nothing must happen there any more."""
+    """Yield a reproducible walk. It continues briefly after the request ends, when nothing may change."""
     random, flow = Random(seed), ModelState()
     for _ in range(longest):
         offered = list(successors(flow))

@@ -1,4 +1,4 @@
-"""What a worker of the model does, one act at a time, and the invariants that a run can go against."""
+"""Worker operations in the model, and the invariants that a run can violate."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def worker_steps(flow: ModelState, bugs: Bugs) -> Iterator[Successor]:
 
 
 def _can_take_over(flow: ModelState) -> bool:
-    """A dead worker cannot be told from a slow one. Bounded: beyond MOST_CLAIMS only if nobody has it any more."""
+    """Allow takeovers from live workers too, as slow and dead look alike, but only up to MAX_CLAIMS."""
     return flow.state is State.RUNNING and (flow.fence < MAX_CLAIMS or _all_idle(flow))
 
 
@@ -47,8 +47,9 @@ def _set(flow: ModelState, number: int, worker: Worker) -> ModelState:
 
 
 def _precheck(flow: ModelState, number: int, bugs: Bugs) -> ModelState:
-    """Read the request; if nothing of it was begun, ask who its approvers are now, and look at the cluster again.
-    One that was left, and is stopped or late, needs no such look.
+    """Read the request and, if no step has started, recheck its approvers and the cluster.
+
+    An abandoned request that is stopped or overdue needs no recheck.
     """
     if not flow.is_untouched:
         return _set(flow, number, Worker(Phase.CLAIM, flow.fence))
@@ -102,7 +103,7 @@ def _begin(flow: ModelState, number: int, worker: Worker, bugs: Bugs) -> ModelSt
 
 
 def _start(flow: ModelState, number: int, worker: Worker, bugs: Bugs) -> ModelState:
-    """Ticket, guard and command are one remote step."""
+    """Spend the ticket, check the guard and start the command, as one remote operation."""
     flow = _set(flow, number, worker._replace(at=Phase.FOLLOW))
     if flow.node is not TicketState.WHOLE and not bugs & {"again", "noticket"}:
         return flow

@@ -1,4 +1,4 @@
-"""A process that appends: URL, how many."""
+"""A subprocess that appends events. Arguments: URL COUNT."""
 
 from __future__ import annotations
 

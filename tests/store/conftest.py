@@ -1,4 +1,4 @@
-"""A database of its own for each test, at head, on both engines."""
+"""A fresh, migrated database for each test, on SQLite and PostgreSQL."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ def empty_url(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[str]:
 
 @pytest.fixture(scope="session")
 def file_at_head(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """As `sqlite_at_head`, begun on the clock of these tests."""
+    """Create a migrated SQLite template, using the clock of these tests."""
     path = tmp_path_factory.mktemp("head") / "bot.db"
     store.upgrade(f"sqlite:///{path}", now_us)
     return path
@@ -50,7 +50,7 @@ def file_at_head(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture(scope="session")
 def postgres_at_head(postgres_server: str) -> str:
-    """The name of a database: a copy of it is quicker than all the migrations."""
+    """Create a migrated template database and return its name. Copying it is faster than migrating."""
     with psycopg.connect(f"{postgres_server}/postgres", autocommit=True) as admin:
         admin.execute("CREATE DATABASE at_head")
     store.upgrade(f"{postgres_server}/at_head", now_us)

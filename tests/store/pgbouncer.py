@@ -18,7 +18,7 @@ PROGRAM = Path("/usr/sbin/pgbouncer")
 
 @contextmanager
 def pooled(url, mode):
-    """Yield the URL of the same database behind PgBouncer, or *url* itself if *mode* is "direct"."""
+    """Yield the URL of the same database behind PgBouncer, or `url` itself if `mode` is "direct"."""
     if mode == "direct":
         yield url
         return

@@ -1,4 +1,4 @@
-"""A PostgreSQL server of its own, on the loopback, gone without a trace afterwards."""
+"""A temporary PostgreSQL server on loopback."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ import pytest
 
 @dataclass(frozen=True)
 class Server:
-    """*bin*: of its programs."""
+    """A PostgreSQL server whose programs are in `bin`."""
 
     bin: Path
     root: Path
@@ -27,11 +27,11 @@ class Server:
 
     @property
     def url(self) -> str:
-        """Without a database."""
+        """The URL without a database name."""
         return f"postgresql://bot:sesame@127.0.0.1:{self.port}"
 
     def new(self, name: str) -> str:
-        """The URL of a new database."""
+        """Create a database and return its URL."""
         with psycopg.connect(f"{self.url}/postgres", autocommit=True) as admin:
             admin.execute(f"CREATE DATABASE {name}".encode())
         return f"{self.url}/{name}"
@@ -41,7 +41,7 @@ class Server:
         self.control("-o", options, "-l", str(self.root / "log"), "-w", "start")
 
     def crash(self) -> None:
-        """As if its host had lost power; it is back at once."""
+        """Stop the server without a clean shutdown, and restart it."""
         self.control("-m", "immediate", "-w", "stop")
         self.start()
 

@@ -1,4 +1,4 @@
-"""A SQLite database with something in each of its tables."""
+"""A SQLite database with rows in every table."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def fill(url: str) -> None:
 
 
 def record_activity(engine: Engine) -> None:
-    """One request that waits to be run, one that waits for people, one whose run ended; the rest as it comes with them."""
+    """Store an approved, a pending and a failed request, with commands, checkpoints and cursors."""
     docket, ledger = SqlRequestRepository(engine, now_us), SqlLedger(engine, now_us)
     inbox, checkpoints = SqlInbox(engine, now_us), SqlCheckpoints(engine, now_us)
     checkpoints.sign(SIGNER)
@@ -70,7 +70,7 @@ def record_activity(engine: Engine) -> None:
 
 
 def prune(url: str, folder: Path) -> None:
-    """What was there before the first request, into a file."""
+    """Archive the events before the first request."""
     engine = open_engine(url)
     pruning = SqlPruning(engine, now_us, SIGNER, ("siem",))
     segment = pruning.segment(1 << 60)

@@ -1,4 +1,4 @@
-"""A request in the database, and votes on it."""
+"""Builders for stored requests and votes."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def sample_message(to: str = "C1") -> OutboundMessage:
 
 
 def full_update(of: Request) -> RequestUpdate:
-    """All that one change can write."""
+    """Build an update with a transition, fields, a vote, a step, a message and a card."""
     begun = StepRun(0, Progress.STARTED, 1, "boot-1", started_us=7)
     move = Transition(Trigger.APPROVE, fields=APPROVED)
     return RequestUpdate(
@@ -57,7 +57,7 @@ def apply_triggers(docket: SqlRequestRepository, id_: str, *moves: Trigger) -> R
 
 
 def corrupt_request(engine: Engine, id_: str, **columns: str) -> None:
-    """Somebody who can write to the database, guards and checks switched off meanwhile, writes that."""
+    """Overwrite a request's columns while triggers and constraints are disabled."""
     is_sqlite = engine.dialect.name == "sqlite"
     guards = [one.create[0] for one in request_triggers("sqlite") if one.name == "request_update"]
     off, on = ["DROP TRIGGER request_update", "PRAGMA ignore_check_constraints = ON"], guards
@@ -76,4 +76,4 @@ def corrupt_request(engine: Engine, id_: str, **columns: str) -> None:
         for statement in on:
             connection.exec_driver_sql(statement)
     if is_sqlite:
-        engine.dispose()  # with what that connection was told
+        engine.dispose()  # discard the connection that has the PRAGMA set

@@ -1,4 +1,4 @@
-"""Where checkpoints are kept outside of the database: whoever changes that cannot change these."""
+"""External storage for checkpoints, out of reach of someone who can alter the database."""
 
 from bot.connectors.anchors.file import FileAnchor
 from bot.connectors.anchors.webhook import WebhookAnchor, fetch_checkpoints

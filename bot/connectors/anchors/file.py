@@ -1,4 +1,4 @@
-"""A file to which every checkpoint is appended, one JSON object a line. Best on another host's disk."""
+"""An append-only file of checkpoints in JSON lines, ideally on another host's disk."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from pathlib import Path
 from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import SignedCheckpoint, parse_checkpoint
 
-TAIL_BYTES = 8192  # of the last line, and what a crash left of one after it
+TAIL_BYTES = 8192  # enough for the last line and an incomplete one after it
 
 
 @dataclass(frozen=True)
@@ -19,11 +19,11 @@ class FileAnchor:
 
     @property
     def missing(self) -> Text | None:
-        """That it is not there, in words."""
+        """A message if the file does not exist."""
         return None if self.path.exists() else MISSING.format(path=self.path)
 
     def last(self) -> SignedCheckpoint | None:
-        """The last that is there; None: there is none yet. Raise `Refused` if the file cannot be read, or says else."""
+        """Return the last checkpoint, or None. Raise `UserError` if the file is unreadable or malformed."""
         try:
             with self.path.open("rb") as file:
                 file.seek(max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES))
@@ -34,10 +34,10 @@ class FileAnchor:
         except OSError as error:
             raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
         except ValueError:
-            return max(self.all(), key=lambda one: one.checkpoint.number, default=None)  # which says where
+            return max(self.all(), key=lambda one: one.checkpoint.number, default=None)  # names the bad line
 
     def all(self) -> Iterator[SignedCheckpoint]:
-        """What a crash cut off in the middle of a line was never written. Raise `Refused` for any other strange line."""
+        """Yield all checkpoints, ignoring an incomplete last line. Raise `UserError` for any other bad line."""
         try:
             lines = self.path.read_bytes().split(b"\n")
         except FileNotFoundError:
@@ -52,7 +52,7 @@ class FileAnchor:
                     raise UserError(INVALID_LINE.format(path=self.path, number=number)) from None
 
     def append(self, signed: Sequence[SignedCheckpoint]) -> None:
-        """On the disk when this returns. Raise `Refused` if they could not all be written; then none counts as written."""
+        """Append and sync all checkpoints, or append none and raise `UserError`."""
         text = "".join(f"{one.line}\n" for one in signed).encode()
         try:
             made = not self.path.exists()
@@ -73,7 +73,7 @@ class FileAnchor:
 
 
 def _end_of_lines(descriptor: int) -> int:
-    """Where the last whole line ends: what follows was cut off by a crash."""
+    """Return the offset after the last complete line. Anything beyond it was left by a crash."""
     size = os.fstat(descriptor).st_size
     tail = os.pread(descriptor, TAIL_BYTES, max(0, size - TAIL_BYTES))
     return size if not tail or tail.endswith(b"\n") else size - len(tail) + tail.rfind(b"\n") + 1

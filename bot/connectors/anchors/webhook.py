@@ -1,4 +1,4 @@
-"""Somebody else's server to which every checkpoint is posted, as JSON."""
+"""Checkpoints posted as JSON to an external server."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from bot.ledger.checkpoint import SignedCheckpoint, parse_checkpoint
 
 @dataclass(frozen=True)
 class WebhookAnchor:
-    """*url* may hold a token, so it is never shown."""
+    """An anchor webhook. Its URL may contain a token and is never shown."""
 
     url: Secret
 
     def post(self, signed: SignedCheckpoint) -> None:
-        """Raise `Refused` unless the server says that it has it."""
+        """Post a checkpoint. Raise `UserError` unless the server accepts it."""
         done = post(self.url, signed.line.encode(), {"Content-Type": "application/json"})
         if done.status is None:
             raise UserError(NO_RESPONSE.format(host=done.host, why=done.why))
@@ -29,7 +29,7 @@ class WebhookAnchor:
 
 
 def fetch_checkpoints(url: str) -> list[SignedCheckpoint]:
-    """The checkpoints that a server gives, one JSON object a line. Raise `Refused` if it does not."""
+    """Download checkpoints in JSON lines. Raise `UserError` on failure."""
     host = urlsplit(url).hostname or "?"
     try:
         answer = requests.get(url, timeout=TIMEOUT_S)

@@ -1,1 +1,1 @@
-"""Pictures: drawn of a plain value in a short-lived process of its own, so that their library costs `serve` nothing."""
+"""PNG charts. They are rendered in short-lived subprocesses, so that `serve` never loads matplotlib."""

@@ -1,4 +1,4 @@
-"""`python -m bot.connectors.charts`: draws one picture. What it shows comes in as JSON, the PNG goes out."""
+"""The chart subprocess: JSON on stdin, PNG on stdout."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ PICTURES = {"activity": activity.draw, "cluster": cluster.draw, "votes": votes.d
 
 
 def main() -> None:
-    os.nice(10)  # whoever waits for an answer goes first
+    os.nice(10)  # command replies take priority
     given = json.load(sys.stdin)
     sys.stdout.buffer.write(style.encode_png(PICTURES[given["picture"]](given)))
 

@@ -1,4 +1,4 @@
-"""Who did what, when: one colour for each person, in columns over time and in a bar for each thing that was done."""
+"""The audit activity chart: columns over time and a bar per action, coloured by user."""
 
 from __future__ import annotations
 
@@ -23,14 +23,14 @@ from bot.connectors.charts.style import (
 )
 
 TOP_IN, ROW_IN, COLUMNS_IN, BETWEEN_IN, BAR_IN, BOTTOM_IN = 1.0, 0.3, 1.8, 0.6, 0.34, 0.15
-SWATCH_WIDTH = 0.033  # and the room behind it
+SWATCH_WIDTH = 0.033  # including the gap after it
 LEFT, RIGHT = 0.07, 0.97
 MAX_TICKS = 6  # dates under the columns
-LABEL_WIDTH = 0.36  # how much of the longest bar their names take
+LABEL_WIDTH = 0.36  # as a fraction of the longest bar
 
 
 def draw(given: dict[str, Any]) -> Figure:
-    """*given*: as `bot/services/audit/chart_report.py` has it, in the words of one language."""
+    """Draw the chart from the localized data that `bot.services.audit` builds."""
     own = iter(COLOURS)
     colours = [OTHERS if one["is_rest"] else next(own) for one in given["people"]]
     legend = _layout_legend([drop_missing_glyphs(one["name"]) for one in given["people"]], colours)
@@ -48,7 +48,7 @@ def draw(given: dict[str, Any]) -> Figure:
 
 
 def _layout_legend(names: list[str], colours: list[str]) -> list[list[tuple[float, str, str]]]:
-    """Each with where it begins and its colour, in as many rows as it takes."""
+    """Wrap the legend into rows of (x position, name, colour)."""
     rows: list[list[tuple[float, str, str]]] = [[]]
     from_ = LEFT
     for name, colour in zip(names, colours, strict=True):
@@ -98,7 +98,7 @@ def _draw_bars(axes: Axes, what: list[dict[str, Any]], colours: list[str]) -> No
 
 
 def _draw_stacked(bar: Any, at: range, counts: list[list[int]], colours: list[str], on: str, thick: float) -> None:
-    """One upon the other, in the order of the people."""
+    """Draw bars with one stacked segment per user."""
     below = [0] * len(counts)
     for person, colour in enumerate(colours):
         own = [each[person] for each in counts]

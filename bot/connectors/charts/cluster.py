@@ -1,4 +1,4 @@
-"""A cluster: its nodes on their networks, and below them the votes against the line of the quorum."""
+"""The cluster diagram: nodes on their links, above a bar of votes."""
 
 from __future__ import annotations
 
@@ -22,17 +22,17 @@ from bot.connectors.charts.style import (
     wrap_text,
 )
 
-NODES_PER_ROW = 6  # nodes; more stand below, on the same networks drawn again
+NODES_PER_ROW = 6  # each further row repeats the links
 TITLE_IN, LINE_IN, RAIL_IN, BOX_IN, GAP_IN, VOTES_IN = 0.6, 0.24, 0.27, 0.86, 0.3, 0.95
-RAILS_FROM_IN = 0.62  # behind their names
+RAILS_FROM_IN = 0.62  # leaves room for the link names
 UP, DOWN = COLOURS[2], COLOURS[3]
-# Told apart without colours, too: by the line, and by the mark on the network.
+# Line styles and markers keep the states distinct without colour.
 LINK_STYLES = {"up": (UP, "-", "o"), "partly": (DOWN, "--", "X"), "down": (DOWN, ":", "X"), "unknown": (FAINT, ":", "")}
 NODE_STYLES = {"online": ("#eaf2fb", INK, "-"), "offline": (PAPER, FAINT, "--"), "unknown": (PAPER, FAINT, ":")}
 
 
 def draw(given: dict[str, Any]) -> Figure:
-    """*given*: as `bot/cluster/links/diagram.py` has it, in the words of one language."""
+    """Draw the diagram from the localized data that `bot.cluster.links.diagram` builds."""
     said = wrap_text(given["said"], 12, RIGHT_IN - LEFT_IN)
     rows = [given["nodes"][start : start + NODES_PER_ROW] for start in range(0, len(given["nodes"]), NODES_PER_ROW)]
     row_in = RAIL_IN * len(given["links"]) + BOX_IN + GAP_IN
@@ -49,7 +49,7 @@ def draw(given: dict[str, Any]) -> Figure:
 
 
 def _draw_row(axes: Axes, top: float, links: list[str], nodes: list[dict[str, Any]], many: int) -> None:
-    """*many*: how many would fill it, so that all rows have their nodes below each other."""
+    """Draw a row of nodes. All rows have the same number of columns, so that they align."""
     left = LEFT_IN + RAILS_FROM_IN
     for number, name in enumerate(links):
         at = top + RAIL_IN * (number + 0.5)

@@ -1,4 +1,4 @@
-"""Has pictures drawn, each in a process of its own that ends with it, and keeps the last ones."""
+"""Chart rendering in a subprocess, with a cache of recent results."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.i18n import Text, UserError
 log = structlog.get_logger()
 TIMEOUT_S = 60
 CACHE_SIZE = 8
-# Its own cache of fonts is all that the library needs of the environment, in which secrets may be.
+# The environment may hold secrets. matplotlib only needs to find its font cache.
 INHERITED_ENV = ("PATH", "HOME", "XDG_CACHE_HOME", "MPLCONFIGDIR", "TMPDIR", "LANG")
 
 
@@ -25,7 +25,7 @@ class ChartRenderer:
     _drawn: dict[str, bytes] = field(default_factory=dict, repr=False)
 
     def png(self, value: str) -> bytes:
-        """*value*: JSON, with the name of the `picture` and what it shows. Raise `Refused` if it cannot be drawn."""
+        """Render a JSON description whose `picture` key names the chart. Raise `UserError` on failure."""
         drawn = self._drawn.get(value) or _render(value)
         self._drawn[value] = drawn
         for oldest in [*self._drawn][:-CACHE_SIZE]:

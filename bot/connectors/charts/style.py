@@ -1,4 +1,4 @@
-"""How all our pictures look: one sheet of paper, dark words on it, so that it reads alike in Slack's light and dark mode."""
+"""The shared chart style: dark text on opaque white, readable in Slack's light and dark modes."""
 
 from __future__ import annotations
 
@@ -14,24 +14,24 @@ from matplotlib.ft2font import FT2Font
 
 FONT = "DejaVu Sans"  # comes with the library
 PAPER, INK, FAINT, LINE = "#ffffff", "#1d1c1d", "#6b6f76", "#e3e5e8"
-# Told apart by everybody who sees colours in any way, and in grey too.
+# Distinguishable with colour blindness and in greyscale.
 COLOURS = ("#2563a8", "#f0a30a", "#3aa794", "#c8553d", "#7b61b3")
 OTHERS = "#b9bec6"
 DPI = 250
-POINTS, SUBPIXELS = 72, 64  # of an inch; of what a font is measured in
+POINTS, SUBPIXELS = 72, 64  # points per inch; font units per pixel
 WIDTH_IN = 6.4
 LEFT_IN, RIGHT_IN = 0.4, WIDTH_IN - 0.25
 
 
 def new_figure(high_in: float) -> Figure:
-    """An empty one. Its words are large: Slack shows it at a quarter of its size."""
+    """Create an empty figure. Text is large because Slack shows images at a quarter of their size."""
     rcParams.update({"font.family": FONT, "font.size": 12, "text.color": INK, "axes.labelcolor": FAINT})
     rcParams.update({"xtick.color": FAINT, "ytick.color": FAINT, "text.parse_math": False})
     return Figure(figsize=(WIDTH_IN, high_in), dpi=DPI, facecolor=PAPER)
 
 
 def new_canvas(high_in: float) -> tuple[Figure, Axes]:
-    """An empty sheet to draw on anywhere: in inches from its upper left corner."""
+    """Create a figure whose coordinates are inches from the top left corner."""
     figure = new_figure(high_in)
     axes = figure.add_axes((0, 0, 1, 1))
     axes.set_axis_off()
@@ -41,7 +41,7 @@ def new_canvas(high_in: float) -> tuple[Figure, Axes]:
 
 
 def drop_missing_glyphs(words: str) -> str:
-    """Without what our font cannot draw, as emoji; the answer beside the picture has all of it."""
+    """Remove characters that the font lacks, such as emoji. The accompanying reply has the full text."""
     font = _font("normal")
     return "".join(letter for letter in words if font.get_char_index(ord(letter))).strip() or "…"
 
@@ -59,7 +59,7 @@ def text_width_in(words: str, size: int, weight: str = "normal") -> float:
 
 
 def fit_text(words: str, size: int, wide_in: float, weight: str = "normal") -> str:
-    """As much of them as has a place there."""
+    """Truncate text with an ellipsis to fit a width in inches."""
     words = drop_missing_glyphs(words)
     if text_width_in(words, size, weight) <= wide_in:
         return words
@@ -68,7 +68,7 @@ def fit_text(words: str, size: int, wide_in: float, weight: str = "normal") -> s
 
 
 def wrap_text(words: str, size: int, wide_in: float, weight: str = "normal") -> list[str]:
-    """In as many lines as it takes; only a word that is longer than a line is cut."""
+    """Wrap text to a width in inches, truncating only words longer than a line."""
     lines = [""]
     for word in drop_missing_glyphs(words).split(" "):
         longer = f"{lines[-1]} {word}".strip()
@@ -80,7 +80,7 @@ def wrap_text(words: str, size: int, wide_in: float, weight: str = "normal") -> 
 
 
 def remove_frame(axes: Axes) -> None:
-    """Without a frame: what is drawn stands by itself."""
+    """Hide the spines and tick marks."""
     axes.set_facecolor(PAPER)
     axes.set_axisbelow(True)
     axes.tick_params(length=0)

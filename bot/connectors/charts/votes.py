@@ -1,4 +1,4 @@
-"""Votes as a bar, each voter a part of it, and the line of the quorum: what is filled up to there is enough."""
+"""The vote bar: one segment per voter, and a line at the quorum threshold."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from matplotlib.patches import Rectangle
 
 from bot.connectors.charts.style import COLOURS, FAINT, INK, LEFT_IN, PAPER, RIGHT_IN, fit_text, new_canvas, wrap_text
 
-BAR_IN, OVERHANG_IN = 0.34, 0.09  # and how far the line stands out
+BAR_IN, OVERHANG_IN = 0.34, 0.09  # the bar's height, and how far the quorum line extends beyond it
 PANEL_IN, TOP_IN, LINE_IN, BOTTOM_IN = 1.22, 0.62, 0.28, 0.05
 CAST, NEEDED = COLOURS[0], COLOURS[3]
 
 
 def draw(given: dict[str, Any]) -> Figure:
-    """Before and after, one below the other. *given*: as `bot/cluster/links/diagram.py` has it, in one language."""
+    """Draw the before and after panels from the localized data that `bot.cluster.links.diagram` builds."""
     title = wrap_text(given["title"], 15, RIGHT_IN - LEFT_IN, "bold")
     above = TOP_IN + LINE_IN * (len(title) - 1)
     figure, axes = new_canvas(above + PANEL_IN * len(given["panels"]) + BOTTOM_IN)
@@ -32,7 +32,7 @@ def draw(given: dict[str, Any]) -> Figure:
 
 
 def draw_bar(axes: Axes, top: float, votes: dict[str, Any], most: int = 0) -> None:
-    """Its upper edge *top* inches below that of the sheet. *most*: as many votes go from the left to the right."""
+    """Draw a bar `top` inches from the top edge. `most` is the number of votes that fills the width."""
     unit, at = (RIGHT_IN - LEFT_IN) / (most or _scale(votes)), LEFT_IN
     for one in votes["voters"]:
         wide = one["votes"] * unit
@@ -56,7 +56,7 @@ def _scale(votes: dict[str, Any]) -> int:
 
 
 def _draw_voter(axes: Axes, at: float, top: float, wide: float, one: dict[str, Any]) -> None:
-    """A vote that is not cast is an empty frame: seen without any colour."""
+    """Draw one segment. A missing vote is an empty outline, recognizable without colour."""
     face, edge, how = (CAST, PAPER, "-") if one["is_cast"] else (PAPER, FAINT, ":")
     inset = min(0.02, wide / 8)
     box = Rectangle((at + inset, top), wide - 2 * inset, BAR_IN, facecolor=face, edgecolor=edge, linestyle=how)

@@ -1,4 +1,4 @@
-"""Brings the ledger's events to other systems, in order, none left out; what is not surely there is sent again."""
+"""Forwarding of ledger events to other systems, in order and at least once."""
 
 from bot.connectors.event_sinks.errors import SinkError
 from bot.connectors.event_sinks.forwarder import EventForwarder

@@ -1,4 +1,4 @@
-"""Events that a receiver did not take, or not surely."""
+"""The error raised by event sinks."""
 
 from __future__ import annotations
 
@@ -6,4 +6,4 @@ from bot.core.i18n import UserError
 
 
 class SinkError(UserError):
-    """Says why. Nothing of what was sent counts as kept."""
+    """Delivery failed or is uncertain. No event of the batch counts as stored."""

@@ -1,4 +1,4 @@
-"""Sends what is new to one receiver, and comes back to what it did not take."""
+"""Delivery of new events to one sink, with retries."""
 
 from __future__ import annotations
 
@@ -15,40 +15,42 @@ from bot.ledger.formats import Record
 from bot.ledger.formats.cursor import FeedCursor
 
 log = structlog.get_logger()
-MAX_BATCH_EVENTS = 200  # events at a time
-MAX_BATCH_BYTES = 256 * 1024  # of their bodies, but one at least
+MAX_BATCH_EVENTS = 200
+MAX_BATCH_BYTES = 256 * 1024  # of event bodies; a larger event is sent alone
 MAX_BACKOFF_S = 300.0
 
 
 class FeedSource(Protocol):
-    """Where events come from, and where it is kept how far they went."""
+    """The ledger's events and each feed's cursor."""
 
     def place(self, name: str) -> FeedCursor:
-        """How far the feed *name* is; a new one is before the first event that is there."""
+        """Return the feed's cursor. A new feed starts before the first stored event."""
 
     def after(self, place: FeedCursor, most: int) -> list[Record]:
-        """The next *most* events, in order. Raise `Refused` if the ledger does not go on from *place*."""
+        """Return the next `most` events. Raise `UserError` if they do not continue from the cursor."""
 
     def move(self, name: str, old: FeedCursor, new: FeedCursor) -> None:
-        """Unless it is no longer at *old*: another bot has moved it."""
+        """Move the cursor from `old` to `new`, unless another replica has moved it."""
 
     def behind(self, place: FeedCursor) -> int:
-        """How many events are not sent yet."""
+        """Return the number of unsent events."""
 
 
 class EventSink(Protocol):
-    """*says_what_it_keeps*: what it took it has, so it is never sent again."""
+    """A destination for events."""
 
     @property
-    def says_what_it_keeps(self) -> bool: ...
+    def says_what_it_keeps(self) -> bool:
+        """Whether the sink acknowledges events, so that accepted ones never need to be sent again."""
+        ...
 
     def send(self, records: Sequence[Record]) -> None:
-        """Raise `NotSent` unless it has taken them all."""
+        """Send the events. Raise `SinkError` unless all are accepted."""
 
 
 @dataclass
 class EventForwarder:
-    """One feed, by its name in the configuration. *why*: what keeps it from sending; "" for nothing."""
+    """One configured feed from the source `books` to `receiver`. `why` holds its current error, if any."""
 
     name: str
     books: FeedSource
@@ -59,10 +61,7 @@ class EventForwarder:
     _rests_until: float = field(default=float("-inf"), init=False)
 
     def round(self) -> bool:
-        """Send the next events, unless the receiver is left alone for a while because it took nothing before.
-
-        Whether there may be more.
-        """
+        """Send the next batch unless backing off. Return whether more events may be waiting."""
         try:
             if self.monotonic() < self._rests_until or not self._send_next_batch():
                 return False
@@ -73,11 +72,11 @@ class EventForwarder:
         return True
 
     def behind(self) -> int:
-        """How many events are not sent yet."""
+        """Return the number of unsent events."""
         return self.books.behind(self.books.place(self.name))
 
     def _send_next_batch(self) -> bool:
-        """Whether there was something, and it was sent."""
+        """Send a batch, and return whether there was one."""
         place = self.books.place(self.name)
         records = _limit_batch(self.books.after(place, MAX_BATCH_EVENTS))
         if not records:

@@ -1,8 +1,8 @@
-"""A syslog receiver behind TLS (RFC 5425), such as rsyslog or syslog-ng.
+"""Syslog over TLS (RFC 5425), for receivers such as rsyslog and syslog-ng.
 
-Syslog has no answer. But a receiver that was told of the end of the stream (close_notify) and closes in its turn has
-read all of it: had it left anything unread, its kernel would reset the connection. What it read and lost all the same,
-killed before it wrote, is sent again: see `Place.back`.
+Syslog has no acknowledgements. However, a receiver that closes cleanly after our close_notify has read everything;
+with unread data its kernel would reset the connection. It may still die before writing what it read, so the
+forwarder rewinds its cursor after a failure.
 """
 
 from __future__ import annotations
@@ -30,10 +30,16 @@ TCP_CLOSE = 7  # tcp_states.h
 
 @dataclass(frozen=True)
 class SyslogTlsSink:
-    """*ca*: who signed the receiver's certificate; None: who the system trusts. *certificate*, *key*: ours, if it wants one.
+    """A syslog receiver.
 
-    *form*: how an event is said. *own_name*: this machine's. *wait_s*: for a sign of the receiver. *whole_s*: for all of one
-    batch, however slowly it is taken.
+    Attributes:
+        form: Formats an event.
+        own_name: This machine's host name.
+        ca: The CA of the receiver's certificate, or None for the system's CAs.
+        certificate: The client certificate, if required.
+        key: The client certificate's private key.
+        wait_s: The timeout for each operation.
+        whole_s: The timeout for a whole batch.
     """
 
     host: str
@@ -48,7 +54,7 @@ class SyslogTlsSink:
     says_what_it_keeps: ClassVar = False
 
     def send(self, records: Sequence[Record]) -> None:
-        """Raise `NotSent` unless the receiver has read them all."""
+        """Send the events. Raise `SinkError` unless the receiver has read them all."""
         try:
             with self._connect() as stream:
                 until = time.monotonic() + self.whole_s
@@ -65,7 +71,7 @@ class SyslogTlsSink:
             ) from None
 
     def check_connection(self) -> None:
-        """Connect, prove each other, and part. Raise `NotSent` if that cannot be done."""
+        """Complete a TLS handshake and disconnect. Raise `SinkError` on failure."""
         self.send(())
 
     @contextmanager
@@ -81,7 +87,7 @@ class SyslogTlsSink:
             yield stream
 
     def _remaining_s(self, until: float) -> float:
-        """Raise `TimeoutError` if nothing is."""
+        """Return the timeout for the next operation. Raise `TimeoutError` after the deadline."""
         left = until - time.monotonic()
         if left <= 0:
             raise TimeoutError
@@ -96,20 +102,20 @@ class SyslogTlsSink:
 
 
 def _shut_down_tls(stream: ssl.SSLSocket) -> None:
-    """Say that this is all, and wait until the receiver has closed as well. Raise `OSError` if it breaks off."""
+    """Send close_notify and wait for the receiver to close. Raise `OSError` if it aborts."""
     try:
         stream.unwrap()
-    except ssl.SSLEOFError:  # closed without a word of TLS's own, as rsyslog does
+    except ssl.SSLEOFError:  # closed without close_notify, as rsyslog does
         pass
     except OSError as error:
-        if error.errno != 0:  # 0: the same, as some versions of OpenSSL have it
+        if error.errno != 0:  # some OpenSSL versions report the same case as errno 0
             raise
 
 
 def _is_in_flight(stream: socket.socket) -> bool:
-    """Whether there are bytes that the receiver's kernel has not taken yet. Raise `ConnectionResetError` if it never will.
+    """Return whether any bytes are unacknowledged. Raise `ConnectionResetError` if the connection is gone.
 
-    One that closed before they came refuses them only then: its end of the stream alone proves nothing.
+    EOF alone proves nothing: a receiver that closed early resets the connection only when the bytes arrive.
     """
     left = any(fcntl.ioctl(stream, termios.TIOCOUTQ, bytes(4)))  # SIOCOUTQ, tcp(7)
     if left and stream.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1)[0] == TCP_CLOSE:

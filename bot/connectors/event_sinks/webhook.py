@@ -1,4 +1,4 @@
-"""A server that is given the events by HTTP, a line for each, and says that it has them."""
+"""Event delivery by HTTP POST, one event per line."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from bot.core.i18n import Text
 from bot.core.names import Secret
 from bot.ledger.formats import Record
 
-SEQUENCE_HEADER = "X-Pve-Cluster-Bot-Sequence"  # FIRST-LAST: the same once more is the same events
+SEQUENCE_HEADER = "X-Pve-Cluster-Bot-Sequence"  # FIRST-LAST, so that receivers can detect duplicates
 
 
 @dataclass(frozen=True)
 class WebhookSink:
-    """*url* may hold a token, so it is never shown. *authorization*: the header's whole value, if there is one."""
+    """An HTTP receiver. `url` may contain a token and is never shown; `authorization` is the full header value."""
 
     url: Secret
     form: Callable[[Record], str]
@@ -25,7 +25,7 @@ class WebhookSink:
     says_what_it_keeps: ClassVar = True
 
     def send(self, records: Sequence[Record]) -> None:
-        """Raise `NotSent` unless the server says that it has them all."""
+        """Post the events. Raise `SinkError` unless the server accepts them."""
         body = "".join(f"{self.form(record)}\n" for record in records).encode()
         headers = {"Content-Type": "application/x-ndjson", SEQUENCE_HEADER: f"{records[0].seq}-{records[-1].seq}"}
         if self.authorization:

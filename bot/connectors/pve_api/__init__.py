@@ -1,1 +1,1 @@
-"""Asking the nodes' Proxmox VE API, a second way to see whether a node lives. The only place that knows proxmoxer."""
+"""The Proxmox VE API client, a second way to tell whether a node is up. All use of proxmoxer belongs here."""

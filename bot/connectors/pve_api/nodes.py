@@ -1,4 +1,4 @@
-"""The API of one cluster's nodes: each is asked by itself, with a token, and only if it shows the expected certificate."""
+"""API requests to individual nodes. The token is sent only after the certificate is verified."""
 
 from __future__ import annotations
 
@@ -25,7 +25,12 @@ MAX_WORKERS = 16
 
 @dataclass(frozen=True)
 class ApiLogin:
-    """*token_id*: `USER@REALM!NAME`. *fingerprint*: SHA-256 of the certificate; "" leaves it to the system's CAs."""
+    """The API settings of one node.
+
+    Attributes:
+        token_id: `USER@REALM!NAME`.
+        fingerprint: The SHA-256 of the certificate, or empty to trust the system's CAs.
+    """
 
     host: str
     token_id: str
@@ -37,7 +42,7 @@ class ApiLogin:
 
 
 class PinnedCertificateAdapter(HTTPAdapter):
-    """Takes one certificate and no other, whoever signed it."""
+    """An adapter that accepts exactly one certificate, whatever its issuer."""
 
     def __init__(self, fingerprint: str) -> None:
         self._fingerprint = fingerprint
@@ -52,7 +57,7 @@ class ApiNodes:
     logins: Mapping[NodeName, ApiLogin]
 
     def get_all(self, nodes: Sequence[NodeName], path: str) -> list[CommandResult | NodeUnreachableError]:
-        """Ask all *nodes* side by side for *path*; the JSON that came is the output. Never raise for a node."""
+        """Fetch `path` from all nodes concurrently, with the JSON as stdout. Node errors are returned, not raised."""
         with ThreadPoolExecutor(MAX_WORKERS, "api") as threads:
             return list(threads.map(lambda node: self._get(node, path), nodes))
 
@@ -85,7 +90,7 @@ def _resource(login: ApiLogin) -> Any:
         verify_ssl=not login.fingerprint,
     )
     session = backend.get_session()
-    session.trust_env = False  # a proxy, or credentials of ~/.netrc, have no business between the bot and a node
+    session.trust_env = False  # ignore proxy variables and ~/.netrc
     if login.fingerprint:
         session.mount("https://", PinnedCertificateAdapter(login.fingerprint))
     if login.connect:

@@ -21,7 +21,7 @@ MAX_REPLY_BYTES = 256 * 1024
 
 
 class AgentKey(paramiko.PKey):
-    """A key or certificate, *identity*, whose private key stays in the agent."""
+    """A key or certificate, `identity`, whose private key stays in the agent."""
 
     def __init__(self, login: Login, identity: bytes) -> None:
         self._login, self._identity, self._key = login, identity, plain_key(identity)
@@ -42,7 +42,7 @@ class AgentKey(paramiko.PKey):
 
 
 def list_keys(login: Login) -> list[AgentKey]:
-    """Raise `Unreachable` if the agent does not answer."""
+    """Return the agent's keys. Raise `NodeUnreachableError` if it does not answer."""
     reply = _request(login, REQUEST_IDENTITIES, IDENTITIES_ANSWER)
     count, keys = reply.get_int(), list[AgentKey]()
     while len(keys) < count and reply.get_remainder():

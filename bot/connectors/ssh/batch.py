@@ -49,7 +49,7 @@ def unanswered(reads: Sequence[PendingRead]) -> list[PendingRead]:
 
 
 class _FrameStream(OutputBuffer):
-    """Passes each complete frame to *deliver* instead of keeping the bytes."""
+    """An output buffer that passes each complete frame to `deliver` instead of keeping the bytes."""
 
     def __init__(self, deliver: Callable[[Frame], None]) -> None:
         super().__init__()
@@ -61,7 +61,7 @@ class _FrameStream(OutputBuffer):
 
 
 class BatchSession(Session):
-    """Runs *reads* under the supervisor. The read with the longest time limit sets the session's deadline."""
+    """A session that runs several reads under the supervisor. The longest timeout sets its deadline."""
 
     def __init__(self, login: Login, reads: Sequence[PendingRead], now_us: Callable[[], int]) -> None:
         longest = max((read.call for read in reads), key=lambda call: call.timeout_s)
@@ -70,7 +70,7 @@ class BatchSession(Session):
         self._key, self._sent_at_us, self._start = "", 0, 0.0
 
     def run_all(self, transport: paramiko.Transport, *, is_new: bool) -> None:
-        """Raise like `Session.run`. Reads stay unanswered if the server does not run the supervisor to its end."""
+        """Run the reads, raising like `Session.run`. Some stay unanswered if the supervisor does not finish."""
         channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         limit_s = len(self._reads) / SLOTS * SLOT_S + self.call.timeout_s + KILL_AFTER_S + NETWORK_MARGIN_S
         self._key, self._sent_at_us, self._start = _login_key(transport), self.now_us(), time.monotonic()

@@ -118,7 +118,7 @@ class FramingError(Exception):
 
 @dataclass(frozen=True)
 class Frame:
-    """The result of one read. *started_ms* counts from the start of the supervisor."""
+    """The result of one read. `started_ms` counts from the start of the supervisor."""
 
     index: int
     status: int
@@ -139,7 +139,7 @@ class FrameParser:
         self._is_greeted = False
 
     def feed(self, chunk: bytes) -> Iterator[Frame]:
-        """Yield the frames that *chunk* completes. Raise `FramingError`."""
+        """Yield the frames that `chunk` completes. Raise `FramingError`."""
         self._buffer += chunk
         if not self._is_greeted:
             before, greeting, after = self._buffer.partition(GREETING)
@@ -180,7 +180,7 @@ def parse_batch_line(line: str) -> list[tuple[str, ...]] | None:
 
 
 def split_batches(calls: Sequence[RemoteCommand], *, sudo: bool) -> Iterator[slice]:
-    """Split *calls* into runs that fit one exec each."""
+    """Split `calls` into runs that fit one exec each."""
     room = MAX_LINE_BYTES - len(_PREFIX) - len(NO_STDIN)
     start = used = 0
     for index, call in enumerate(calls):

@@ -19,7 +19,7 @@ LAST_DATE_S = 253_402_300_799  # the end of year 9999
 
 @dataclass(frozen=True)
 class SshCertificate:
-    """*blob*, *key* and *authority* are in SSH wire format."""
+    """An OpenSSH certificate. `blob`, `key` and `authority` are in SSH wire format."""
 
     blob: bytes
     key: bytes
@@ -45,7 +45,7 @@ class SshCertificate:
         return None
 
     def host_problem(self, host: str, now_s: float) -> Text | None:
-        """Return why this does not certify *host*. The caller decides whether to trust the authority."""
+        """Return why this does not certify `host`. The caller decides whether to trust the authority."""
         if not self._has_valid_signature():
             return BAD_SIGNATURE
         if self.fields.type is not serialization.SSHCertificateType.HOST:

@@ -1,4 +1,4 @@
-"""One verified, logged-in connection to one node. Until its host key is verified nothing of ours is sent."""
+"""The SSH handshake and login. No credentials or commands are sent until the host key is verified."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ OBSOLETE_ALGORITHMS = ("cbc", "md5", "sha1")  # never recommended in a message
 # A fingerprint does not reveal its key's type. sshd penalises each wrong guess, so keys are remembered once seen.
 _pinned_keys: dict[str, HostKey] = {}
 
-# What paramiko says of a garbled peer is a traceback; the reason is in our own words, so it needs no handler of last resort.
+# Keep paramiko's tracebacks about broken peers off stderr. We report the reason ourselves.
 logging.getLogger("paramiko").addHandler(logging.NullHandler())
 
 
@@ -37,13 +37,13 @@ class LoginAbortedError(NodeUnreachableError):
 
 
 def connect_tcp(host: str, port: int, timeout_s: float) -> socket.socket:
-    """The ordinary way to a node: by the machine's own network."""
+    """Open a direct TCP connection."""
     return socket.create_connection((host, port), timeout_s)
 
 
 @dataclass(frozen=True)
 class Handshake:
-    """A node that proved to own the host key it shows. *refusal*: why that is not a key we trust."""
+    """A completed key exchange. `refusal` is set if the offered host key is not trusted."""
 
     login: Login
     transport: paramiko.Transport
@@ -52,7 +52,7 @@ class Handshake:
     deadline: float
 
     def log_in(self) -> None:
-        """Raise `Unreachable` if the host key is not trusted or the node refuses the login."""
+        """Authenticate. Raise `NodeUnreachableError` if the host key is untrusted or the login is refused."""
         if self.refusal is not None:
             raise self.refusal
         identities = load_identities(self.login)
@@ -96,7 +96,7 @@ class Handshake:
 
 
 def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
-    """Raise `Unreachable` with the reason if any part of it fails; nothing stays open then."""
+    """Connect, verify and log in. On failure, close everything and raise `NodeUnreachableError`."""
     handshake = perform_handshake(login, connect)
     try:
         handshake.log_in()
@@ -109,7 +109,7 @@ def open_connection(login: Login, connect: Connect) -> paramiko.Transport:
 
 
 def perform_handshake(login: Login, connect: Connect) -> Handshake:
-    """Raise `Unreachable` unless there is an SSH server that proves to own some host key.
+    """Exchange keys with the server, or raise `NodeUnreachableError`.
 
     A server presents one key per connection. If that is not trusted and another type might be, connect again.
     """
@@ -156,11 +156,11 @@ def _attempt_handshake(login: Login, connect: Connect, known: TrustedHostKeys, a
 
 
 def close_transport(transport: paramiko.Transport) -> None:
-    """End its thread and its socket, also when the handshake was never done."""
+    """Close the socket and stop the transport's thread, even if the handshake never completed."""
     transport.close()
     transport.sock.close()
     if transport.is_alive():
-        transport.join(2)  # it looks at its closed socket every 0.1 s
+        transport.join(2)  # the thread polls its socket every 0.1 s
 
 
 def _open_socket(login: Login, connect: Connect) -> socket.socket:

@@ -1,4 +1,4 @@
-"""Which host key a node must show, and the words when it shows another. Nothing is ever accepted by itself."""
+"""Host key verification against known_hosts and pinned fingerprints. There is no trust on first use."""
 
 from __future__ import annotations
 
@@ -19,12 +19,12 @@ from bot.core.i18n import Text, verbatim
 from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 
-RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # how a key of the type ssh-rsa signs today (RFC 8332)
+RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # signature algorithms for ssh-rsa keys (RFC 8332)
 
 
 @dataclass(frozen=True)
 class HostKey:
-    """A public host key. *type* as in known_hosts: `ssh-ed25519`, `ssh-rsa` …"""
+    """A public host key. `type` as in known_hosts: `ssh-ed25519`, `ssh-rsa` …"""
 
     type: str
     blob: bytes
@@ -43,13 +43,13 @@ class HostKey:
 
     @property
     def fingerprint(self) -> str:
-        """As `ssh-keygen -l` prints it."""
+        """The fingerprint in the format of `ssh-keygen -l`."""
         return "SHA256:" + b64encode(sha256(self.blob).digest()).decode().rstrip("=")
 
 
 @dataclass(frozen=True)
 class TrustedHostKeys:
-    """Everything that is known of one node's host keys."""
+    """The trusted and revoked keys and authorities for one host."""
 
     keys: frozenset[HostKey] = frozenset()
     pinned: frozenset[str] = frozenset()
@@ -70,7 +70,7 @@ class TrustedHostKeys:
         return offered in self.revoked or offered.authority in self.revoked
 
     def certificate_problem(self, offered: HostKey) -> Text | None:
-        """Return None only if a trusted authority certifies *offered* for this host now."""
+        """Return None only if a trusted authority certifies `offered` for this host now."""
         certificate = SshCertificate.parse(offered.certificate)
         if certificate is None or certificate.key != offered.blob:
             return UNSUPPORTED
@@ -79,14 +79,14 @@ class TrustedHostKeys:
         return certificate.host_problem(self.host, system_time_us() / SECOND_US)
 
     def preferred(self, types: Sequence[str]) -> tuple[str, ...]:
-        """Order *types* so that the host presents a verifiable key: certificates if an authority is known, then known keys."""
+        """Order the algorithms to get a verifiable key: certificates if an authority is known, then known keys."""
         known = {name for key in self.keys for name in key.algorithms}
         certified = {name for name in types if self.authorities and name.endswith(CERTIFICATE_SUFFIX)}
         return tuple(sorted(types, key=lambda name: (name not in certified, name not in known)))
 
 
 def load_trusted_keys(login: Login) -> TrustedHostKeys:
-    """Raise `Unreachable` if the known_hosts file cannot be read. Where fingerprints are pinned it need not be there."""
+    """Read known_hosts, or raise `NodeUnreachableError`. The file may be absent if fingerprints are pinned."""
     if login.known_hosts is None:
         return TrustedHostKeys(pinned=login.fingerprints)
     try:
@@ -99,7 +99,7 @@ def load_trusted_keys(login: Login) -> TrustedHostKeys:
 
 
 def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = frozenset()) -> TrustedHostKeys:
-    """The keys for *host*; lines that are not keys are skipped, as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
+    """Return a host's keys, skipping malformed lines as ssh does (sshd(8), SSH_KNOWN_HOSTS FILE FORMAT)."""
     name = host.lower() if port == 22 else f"[{host.lower()}]:{port}"
     found: dict[str, set[HostKey]] = {"": set(), "@revoked": set(), "@cert-authority": set()}
     for line in text.splitlines():
@@ -115,7 +115,7 @@ def read_known_hosts(text: str, host: str, port: int, pinned: frozenset[str] = f
 
 
 def check_host_key(login: Login, known: TrustedHostKeys, offered: HostKey) -> NodeUnreachableError | None:
-    """The reason not to go on with a node that shows *offered*; None if it is the right one."""
+    """Return the error for an untrusted key, or None."""
     if known.accepts(offered):
         return None
     values = {"offered": offered.fingerprint, "type": offered.type, "accept": _trust_instruction(login, offered)}

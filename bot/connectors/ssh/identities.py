@@ -25,7 +25,7 @@ from bot.services.clock import system_time_us
 
 
 def load_identities(login: Login) -> list[paramiko.PKey]:
-    """Return at least one identity, in the order to try. Raise `Unreachable` if there is none."""
+    """Return at least one identity, in the order to try. Raise `NodeUnreachableError` if there is none."""
     keys = list(_agent_keys(login)) if login.agent else [_private_key(login)]
     certificate = SshCertificate.parse(_read_public(Path(f"{_key_path(login)}-cert.pub")))
     if certificate and (owner := next((key for key in keys if key.asbytes() == certificate.key), None)):
@@ -61,7 +61,7 @@ def _key_path(login: Login) -> str:
 
 
 def _read_public(path: Path) -> bytes:
-    """Return the public key or certificate in *path*, or nothing if it holds neither."""
+    """Return the public key or certificate in `path`, or nothing if it holds neither."""
     try:
         type_, encoded, *_ = read_text(path, errors="replace").split()
         blob = b64decode(encoded, validate=True)

@@ -20,14 +20,14 @@ from bot.core.names import truncate
 
 
 class Router:
-    """Owns the connections to jump hosts. *connect* opens the first hop."""
+    """Owns the connections to jump hosts. `connect` opens the first hop."""
 
     def __init__(self, connect: Connect, now_us: Callable[[], int]) -> None:
         self._connect, self._now_us = connect, now_us
         self._jump_hosts: dict[Login, PersistentConnection] = {}
 
     def route(self, login: Login) -> Connect:
-        """Return the function that opens sockets to the host of *login*. It never bypasses a failed jump host."""
+        """Return the function that opens sockets to the host of `login`. It never bypasses a failed jump host."""
         jump = login.jump
         if jump is None:
             return self._connect

@@ -1,4 +1,4 @@
-"""How one node is reached: address, key, what its host key must be, and how long each part may take."""
+"""The SSH settings of one host."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from pathlib import Path
 
 @dataclass(frozen=True)
 class Login:
-    """A host key is accepted if *known_hosts* has it or *fingerprints* (`SHA256:…`) pins it, and never otherwise."""
+    """An address, credentials and timeouts. Only `known_hosts` and `fingerprints` (`SHA256:…`) establish trust."""
 
     host: str
     port: int
@@ -20,9 +20,9 @@ class Login:
     connect_timeout_s: float = 5
     auth_timeout_s: float = 10  # from the first byte to the end of the login
     keepalive_s: int = 15
-    idle_s: float = 600  # a kept connection nobody used for so long is closed
-    channels: int = 8  # side by side; below sshd's MaxSessions (10, sshd_config(5)), what is above waits
+    idle_s: float = 600  # an unused connection is closed after this time
+    channels: int = 8  # concurrent sessions; below sshd's default MaxSessions of 10 (sshd_config(5))
     jump: Login | None = None  # the jump host; `Router.route` applies it
-    agent: bool = False  # sign with ssh-agent; *key* then only selects one of its keys
+    agent: bool = False  # sign with ssh-agent; `key` then only selects one of its keys
     agent_socket: Path | None = None  # default: SSH_AUTH_SOCK
     any_agent_key: bool = False  # no key is configured: try those of the agent in turn

@@ -1,4 +1,4 @@
-"""What people are told when a node does not answer: what happened first, then what to do."""
+"""Messages for SSH failures. Each states what happened, then the fix."""
 
 from __future__ import annotations
 
@@ -11,14 +11,14 @@ from bot.core.i18n import Text, verbatim
 
 
 def unreachable_error(text: Text, login: Login, **values: object) -> NodeUnreachableError:
-    """The sentence with the login's own values filled in."""
+    """Build an error from a message, filling in the login's details."""
     known_hosts = verbatim(str(login.known_hosts)) if login.known_hosts else KNOWN_HOSTS_FILE
     own = {"host": login.host, "port": login.port, "user": login.user, "key": login.key, "known_hosts": known_hosts}
     return NodeUnreachableError(text.format(**(own | values)))
 
 
 def connect_error(error: OSError, login: Login) -> NodeUnreachableError:
-    """Tell apart why a TCP connection did not come about."""
+    """Build the error that explains a failed TCP connection."""
     if isinstance(error, socket.gaierror):
         return unreachable_error(NO_SUCH_HOST, login)
     if isinstance(error, ConnectionRefusedError):

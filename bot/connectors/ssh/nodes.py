@@ -1,4 +1,4 @@
-"""One cluster's nodes behind SSH: every question side by side, each node within its own limits."""
+"""Concurrent SSH access to the nodes of one cluster."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ __all__ = ["Login", "SshNodes", "SshProbe"]
 
 
 class NodeClient:
-    """One node: its kept connection, and as many threads as it may have sessions, so that none waits for another's."""
+    """One node's connection and its own thread pool, so that a slow node delays no other."""
 
     def __init__(self, node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
         self.login = login
@@ -44,7 +44,7 @@ class NodeClient:
             return refused
 
     def start_reads(self, reads: Sequence[PendingRead]) -> None:
-        """Send *reads* in as few execs as possible. Each gets its answer as it ends."""
+        """Send `reads` in as few execs as possible. Each gets its answer as it ends."""
         for part in split_batches([read.call for read in reads], sudo=self.login.sudo):
             batch = reads[part]
             if len(batch) == 1:
@@ -86,7 +86,14 @@ class NodeClient:
 
 
 class SshNodes:
-    """The nodes of *logins*, and hosts *beside* them, which are no nodes. *connect* opens a socket to (host, port) within a number of seconds."""
+    """The SSH clients of a cluster.
+
+    Args:
+        logins: The cluster's nodes.
+        now_us: The local clock.
+        beside: External hosts, such as a QDevice server.
+        connect: Opens a socket, given a host, a port and a timeout in seconds.
+    """
 
     def __init__(
         self,
@@ -112,11 +119,11 @@ class SshNodes:
         return self._names
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
-        """Run all *calls* side by side and return their answers in the same order; never raise for a node."""
+        """Run the commands concurrently and return their results in order. Node errors are returned, not raised."""
         return [answer.result() for answer in self.submit(calls)]
 
     def submit(self, calls: Sequence[RemoteCommand]) -> list[Future[CommandResult | NodeUnreachableError]]:
-        """Start *calls*, with one exec per node, and return their future answers in the same order."""
+        """Start `calls`, with one exec per node, and return their future answers in the same order."""
         self._start_sweeper()
         reads = [PendingRead(call) for call in calls]
         by_node: dict[NodeName, list[PendingRead]] = {}
@@ -145,12 +152,12 @@ class SshNodes:
         return self._client(ticket.node).once.burn(ticket)
 
     def tunnel(self, node: NodeName) -> Connect | None:
-        """Return the way to other ports of *node* if it is behind a jump host."""
+        """Return a function that connects to the node's other ports, if it is behind a jump host."""
         lane = self._client(node)
         return lane.connect if lane.login.jump else None
 
     def probes(self) -> list[SshProbe]:
-        """What can be said of reaching each node, all looked at side by side, each on a connection of its own."""
+        """Probe all hosts concurrently, each on a new connection."""
         asked = [
             lane.threads.submit(probe_node, node, lane.login, lane.connect, self._now_us)
             for node, lane in self._lanes.items()
@@ -158,7 +165,7 @@ class SshNodes:
         return [future.result() for future in asked]
 
     def close(self) -> None:
-        """End every connection and every thread; what is being asked is answered with the reason."""
+        """Close all connections and threads. Pending commands return a shutdown error."""
         self._closing.set()
         for lane in self._lanes.values():
             lane.threads.shutdown(wait=False, cancel_futures=True)
@@ -189,5 +196,5 @@ class SshNodes:
 
 
 def _not_configured(node: NodeName) -> NodeUnreachableError:
-    """What runs may be older than the configuration."""
+    """Build the error for a node that a running request names but the configuration no longer has."""
     return NodeUnreachableError(messages.NOT_CONFIGURED.format(node=node))

@@ -1,4 +1,4 @@
-"""One node's kept connection: opened once when first needed, replaced once when found dead, closed when idle."""
+"""A reusable connection to one host: opened on demand, replaced when dead and closed when idle."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ LOGIN_PAUSES_S = (6, 12, 15)
 
 @dataclass(frozen=True)
 class ConnectionLease:
-    """A connection in use. *is_kept*: it was open before, so it may have died unnoticed."""
+    """A connection in use. If `is_kept`, it was already open and may have died unnoticed."""
 
     transport: paramiko.Transport
     is_kept: bool
@@ -40,14 +40,14 @@ class ConnectionLease:
 
 @dataclass(frozen=True)
 class CachedFailure:
-    """Why no connection came about. If that took long to learn, it is believed for as long again."""
+    """A connection error that is returned without a new attempt until the monotonic time `until`."""
 
     reason: BaseException
     until: float
 
 
 class PersistentConnection:
-    """Safe to use from many threads. The lock is never held while something is sent or awaited."""
+    """A thread-safe connection. Its lock is never held during I/O."""
 
     def __init__(self, login: Login, connect: Connect, now_us: Callable[[], int]) -> None:
         self._login, self._connect, self._now_us = login, connect, now_us
@@ -61,7 +61,7 @@ class PersistentConnection:
         self._without_batches: paramiko.Transport | None = None
 
     def read(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
-        """Run a command that changes nothing: a kept connection found dead is replaced, once."""
+        """Run a read-only command, reconnecting once if a reused connection turns out to be dead."""
         try:
             borrowed = self._acquire()
             try:
@@ -78,7 +78,7 @@ class PersistentConnection:
             return reason
 
     def read_batch(self, reads: Sequence[PendingRead]) -> None:
-        """Answer *reads* from one exec, reconnecting like `read`. Those left unanswered must be sent one by one."""
+        """Answer `reads` from one exec, reconnecting like `read`. Those left unanswered must be sent one by one."""
         try:
             borrowed = self._acquire()
             try:
@@ -100,9 +100,9 @@ class PersistentConnection:
             read.answer.set_result(failure)
 
     def send(self, call: RemoteCommand, stdin: bytes, fingerprint: str) -> CommandResult | NodeUnreachableError:
-        """Run a command that changes something, at most once, if the host is the one with *fingerprint*.
+        """Run a changing command at most once, and only if the host key matches `fingerprint`.
 
-        A connection found dead is not replaced here: nobody knows how far the command got.
+        There is no retry after a lost connection, because the command may have started.
         """
         try:
             borrowed = self._acquire()
@@ -121,7 +121,7 @@ class PersistentConnection:
             return reason
 
     def fingerprint(self) -> str:
-        """Of the host key on a connection that stands. Raise `Unreachable` if there is none to be had."""
+        """Return the host key's fingerprint, connecting if needed. Raise `NodeUnreachableError` on failure."""
         borrowed = self._acquire()
         try:
             return _fingerprint(borrowed.transport)
@@ -129,7 +129,7 @@ class PersistentConnection:
             self._release(borrowed.transport, is_sound=True)
 
     def forward(self, host: str, port: int, timeout_s: float) -> socket.socket:
-        """Connect to *host* through this jump host. Raise `Unreachable` if the login fails, else as `open_tunnel`."""
+        """Connect through this jump host. Raise `NodeUnreachableError` if the login fails, else as `open_tunnel`."""
         borrowed = self._acquire()
         # Otherwise a dead connection to the jump host would look like a target that does not answer.
         if borrowed.is_kept and not cast("Transport", borrowed.transport).responds(self._login.connect_timeout_s):
@@ -139,7 +139,7 @@ class PersistentConnection:
         return open_tunnel(cast("Transport", borrowed.transport), host, port, timeout_s, release)
 
     def close_if_idle(self) -> None:
-        """Close what nobody uses and nobody used for long."""
+        """Close the connection if it has been unused for the login's `idle_s`."""
         with self._lock:
             is_idle = not self._users and time.monotonic() - self._used_at >= self._login.idle_s
             kept = self._detach() if is_idle else None
@@ -147,7 +147,7 @@ class PersistentConnection:
             close_transport(kept)
 
     def close(self) -> None:
-        """Close everything, also what is in use; what is asked later is not answered."""
+        """Close all connections, including those in use, and refuse further commands."""
         with self._lock:
             self._is_closed = True
             kept = self._detach()
@@ -262,6 +262,6 @@ def _fingerprint(transport: paramiko.Transport) -> str:
 
 
 def _failure_expiry(begun: float, now: float) -> float:
-    """Everyone who asks a hung node in the meantime would wait as long; a quick refusal is as quickly asked again."""
+    """Cache a slow failure for as long as it took, to spare other callers the wait. Do not cache a fast one."""
     took_s = now - begun
     return now + took_s if took_s >= FAST_FAILURE_S else now

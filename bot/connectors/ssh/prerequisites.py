@@ -1,4 +1,4 @@
-"""Whether changes can be run on a node: systemd-run, a directory that can be written, a clock that is nearly right."""
+"""What a node needs to run changes: systemd-run, a writable state directory and an accurate clock."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.core.action import CommandResult
 from bot.core.i18n import Text
 from bot.core.step_ticket import NODE_STATE_DIR
 
-MAX_CLOCK_SKEW_S = 30  # half of the time after which a node starts nothing that was sent (docs/adr/0004)
+MAX_CLOCK_SKEW_S = 30  # half of a ticket's start deadline (docs/adr/0004)
 _SCRIPT = f"""command -v systemd-run >/dev/null || echo systemd-run
 kept={NODE_STATE_DIR}
 [ -e "$kept" ] || kept=${{kept%/*}}
@@ -20,7 +20,7 @@ PREREQUISITES_COMMAND = ("sh", "-c", _SCRIPT)
 
 
 def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
-    """What *output*, the answer to `ABLE`, says against it; nothing if changes can run."""
+    """Yield a message for each unmet prerequisite in the output of `PREREQUISITES_COMMAND`."""
     *missing, clock = output.stdout.splitlines() or [""]
     if output.exit != 0 or not clock.isdecimal():
         yield CHECK_FAILED.format(host=login.host, said=(output.stderr or output.stdout).strip()[:200])

@@ -1,4 +1,4 @@
-"""What can be said of reaching one node: answers, host key, login, and what its login shell costs."""
+"""SSH diagnostics for one node: reachability, host key, login, privileges and shell latency."""
 
 from __future__ import annotations
 
@@ -22,10 +22,14 @@ TIMEOUT_S = 10
 
 @dataclass(frozen=True)
 class SshProbe:
-    """As far as it went. *fingerprint*: of the host key shown. *uid*: whom the login runs commands as, before sudo.
+    """The results of a probe, as far as it got.
 
-    *shell_us*: the median of a command that does nothing; what is above some milliseconds is the login shell's.
-    *problem*: why it went no further; None if everything needed is there. *obstacles*: why no change can run there.
+    Attributes:
+        fingerprint: The offered host key.
+        uid: The login's user id, before sudo.
+        shell_us: The median time of a no-op command. Anything above a few milliseconds is shell start-up.
+        problem: Why the probe stopped, or None.
+        obstacles: The unmet prerequisites for running changes.
     """
 
     node: NodeName
@@ -37,7 +41,7 @@ class SshProbe:
 
 
 def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[[], int]) -> SshProbe:
-    """Look at one node on a connection of its own, which is closed at the end; never raise for a node."""
+    """Probe a node on a temporary connection. Node errors are returned, not raised."""
     try:
         handshake = perform_handshake(login, connect)
     except NodeUnreachableError as reason:
@@ -88,7 +92,7 @@ def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[
 
 
 def _run_without_sudo(call: RemoteCommand, handshake: Handshake, now_us: Callable[[], int]) -> tuple[str, int]:
-    # Without sudo: a list of permitted commands holds those that the actions need, not these.
+    # A restricted sudoers file lists the actions' commands, but not these.
     output = Session(replace(handshake.login, sudo=False), call, now_us).run(handshake.transport)
     return output.stdout, output.took_us
 

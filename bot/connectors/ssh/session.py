@@ -1,4 +1,4 @@
-"""One command in one session of an open connection: sent, read to its end, or given up in time."""
+"""Execution of one command in one SSH session, with limits on time and output."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from bot.core.names import truncate
 from bot.core.redact import redact
 
 MAX_OUTPUT_BYTES = 1 << 20
-NETWORK_MARGIN_S = 1.0  # for the way there and back, on top of what the node itself enforces
+NETWORK_MARGIN_S = 1.0  # added to the timeout that the node enforces
 STDERR_POLL_S = 0.2
 SESSION_RETRY_S = 0.02
 QUEUE_RETRY_S = 1.0  # sshd logs every refused session
@@ -31,11 +31,11 @@ TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
 
 
 class ConnectionLostError(Exception):
-    """The connection ended before the answer did."""
+    """The connection closed before the result was complete."""
 
 
 class SessionTimeoutError(Exception):
-    """The node kept the connection and said nothing in time."""
+    """The connection stayed open, but the node did not answer in time."""
 
     def __init__(self, reason: NodeUnreachableError) -> None:
         super().__init__(str(reason))
@@ -44,7 +44,7 @@ class SessionTimeoutError(Exception):
 
 @dataclass
 class OutputBuffer:
-    """What came on one stream, as far as it is kept."""
+    """The first `MAX_OUTPUT_BYTES` of one stream."""
 
     kept: bytearray = field(default_factory=bytearray)
     truncated: bool = False
@@ -56,13 +56,13 @@ class OutputBuffer:
 
     @property
     def text(self) -> str:
-        """Any bytes; `encode(errors="surrogateescape")` gives them back."""
+        """The decoded output. `encode(errors="surrogateescape")` restores the exact bytes."""
         return self.kept.decode(errors="surrogateescape")
 
 
 @dataclass
 class Session:
-    """Runs *call*; *now_us* is the clock of this machine."""
+    """One execution of `call`. `now_us` is the local clock."""
 
     login: Login
     call: RemoteCommand
@@ -72,8 +72,14 @@ class Session:
     stderr: OutputBuffer = field(default_factory=OutputBuffer)
 
     def run(self, transport: paramiko.Transport, *, is_new: bool = True) -> CommandResult:
-        """Raise `Lost` or `Hung` as the connection does, `Unreachable` if it is sound but the command gave no answer."""
-        # A node that let somebody in a moment ago is there, however busy; one that did so long ago may be gone.
+        """Run the command and return its result.
+
+        Raises:
+            ConnectionLostError: The connection closed.
+            SessionTimeoutError: The node stopped responding.
+            NodeUnreachableError: The command gave no result, but the connection is still usable.
+        """
+        # After a fresh login, a slow node is merely busy. On an older connection it may be gone, so wait less.
         channel = self._open_channel(transport, max(self.login.connect_timeout_s, self.call.timeout_s if is_new else 0))
         try:
             sent_at_us, start = self.now_us(), time.monotonic()
@@ -83,7 +89,7 @@ class Session:
             exit_ = self._wait_for_exit(channel, transport, deadline)
             output = self._build_result(exit_, sent_at_us, time.monotonic() - start)
             return replace(output, key=_login_key(transport))
-        except (paramiko.SSHException, EOFError, OSError) as error:  # to read may also send: that there is room again
+        except (paramiko.SSHException, EOFError, OSError) as error:  # reading also sends window adjustments
             raise ConnectionLostError from error
         finally:
             _close(channel)
@@ -98,7 +104,7 @@ class Session:
             except (EOFError, OSError) as error:
                 raise ConnectionLostError from error
             except paramiko.SSHException as error:
-                # paramiko keeps the reason in one place for all threads, so which class arrives says nothing.
+                # paramiko shares one error slot among all threads, so the exception's class is unreliable.
                 is_refused = transport.is_active() and time.monotonic() - begun < limit_s
                 if not is_refused:
                     raise ConnectionLostError from error
@@ -133,8 +139,10 @@ class Session:
             giving_up.join()
 
     def _write(self, channel: paramiko.Channel) -> None:
-        """A command knows how much comes. To say that it was all, paramiko may choose the moment after a quick command has
-        closed the channel, and for that sshd ends the whole connection: "ieof packet referred to nonexistent channel".
+        """Send stdin without an EOF; the command knows how many bytes to expect.
+
+        paramiko could send the EOF after a quick command has closed the channel. sshd then drops the whole
+        connection: "ieof packet referred to nonexistent channel".
         """
         try:
             channel.sendall(self.stdin)
@@ -154,7 +162,7 @@ class Session:
             try:
                 chunk = receive(CHUNK)
             except TimeoutError:
-                # A full window of the other stream would stop this one for ever: empty it now and then.
+                # Drain the other stream, or it could fill the shared window and block this one.
                 for other, is_ready, into in ends[1:]:
                     while is_ready():
                         into.add(other(CHUNK))
@@ -172,7 +180,7 @@ class Session:
     def _wait_for_exit(self, channel: paramiko.Channel, transport: paramiko.Transport, deadline: float) -> int:
         if not channel.status_event.wait(max(0.0, deadline - time.monotonic())):
             raise SessionTimeoutError(self._timeout_error())
-        if not channel.eof_received:  # how it ended may be said before all that it printed has come
+        if not channel.eof_received:  # the exit status can arrive before the end of the output
             raise ConnectionLostError
         if channel.exit_status >= 0:
             return channel.exit_status
@@ -184,7 +192,7 @@ class Session:
         if exit_ in {TIMED_OUT, KILLED} and took_s >= self.call.timeout_s:
             raise self._timeout_error()
         said = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
-        stderr = redact(said)  # words, which are quoted to people; stdout is data, and stays as it is
+        stderr = redact(said)  # stderr is shown to users; stdout is parsed and must stay unchanged
         if self.login.sudo and is_sudo_refusal(exit_, self.stdout.text, stderr):
             raise unreachable_error(messages.SUDO_REFUSED, self.login, error=truncate(stderr.strip(), 200))
         truncated = self.stdout.truncated or self.stderr.truncated
@@ -206,7 +214,7 @@ def _wait_for_any(running: list[paramiko.Channel]) -> None:
 
 
 def _login_key(transport: paramiko.Transport) -> str:
-    """The public key that this connection logged in with, as a line of authorized_keys begins."""
+    """Return the public key that this connection logged in with, in authorized_keys format."""
     key = transport.auth_handler.private_key if transport.auth_handler else None
     return f"{key.get_name()} {key.get_base64()}" if key else ""
 
@@ -217,6 +225,6 @@ def _give_up(channel: paramiko.Channel, is_given_up: threading.Event) -> None:
 
 
 def _close(channel: paramiko.Channel) -> None:
-    """What a connection that has just died has to say to this is known already."""
+    """Close the channel, ignoring errors from a dead connection."""
     with suppress(EOFError, OSError, paramiko.SSHException):
         channel.close()

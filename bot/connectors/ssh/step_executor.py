@@ -1,4 +1,4 @@
-"""Changes on one node: a ticket is sent once, over a connection to the very host that was approved, and never again."""
+"""Step execution on one node. A ticket is sent once, and only to the host key that was approved."""
 
 from __future__ import annotations
 
@@ -21,27 +21,27 @@ BOOT_ID = ("cat", "/proc/sys/kernel/random/boot_id")
 
 @dataclass(frozen=True)
 class NodeStepExecutor:
+    """The step operations of one node. Each raises `NodeUnreachableError` if its result is unknown."""
+
     node: NodeName
     login: Login
     connection: PersistentConnection
 
     def host(self) -> Host:
-        """Raise `Unreachable` if there is no connection to be had."""
+        """Return the address and host key fingerprint to record in a plan."""
         at = f"[{self.login.host}]" if ":" in self.login.host else self.login.host
         sudo = " sudo" if self.login.sudo else ""
         return Host(f"{self.login.user}@{at}:{self.login.port}{sudo}", self.connection.fingerprint())
 
     def boot_id(self) -> str:
-        """Raise `Unreachable`."""
+        """Return the kernel's boot id."""
         output = self._read(BOOT_ID)
         if output.exit != 0 or not output.stdout.strip():
             raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=output.stderr.strip()[:200])
         return output.stdout.strip()
 
     def start(self, ticket: StepTicket) -> str:
-        """What the node objected to starting it, "" for nothing. Raise `Unreachable` if it cannot be known whether
-        it was started: it is not sent a second time.
-        """
+        """Start the step, without retrying. Return the node's error output, or an empty string on success."""
         argv, stdin = step_unit.start_command(ticket)
         output = self.connection.send(RemoteCommand(ticket.node, argv, START_TIMEOUT_S), stdin, ticket.fingerprint)
         if isinstance(output, NodeUnreachableError):
@@ -49,7 +49,7 @@ class NodeStepExecutor:
         return output.stderr.strip() if output.exit else ""
 
     def trace(self, ticket: StepTicket) -> StepStatus:
-        """Raise `Unreachable`, also for an answer that proves nothing."""
+        """Return the step's status."""
         output = self._read(step_unit.status_command(ticket))
         try:
             return step_unit.parse_status(output)
@@ -57,7 +57,7 @@ class NodeStepExecutor:
             raise unreachable_error(INCONCLUSIVE_OUTPUT, self.login, error=error) from error
 
     def burn(self, ticket: StepTicket) -> bool:
-        """Raise `Unreachable` if it cannot be known whether this burnt it."""
+        """Revoke the ticket so that the step can never start. Return False if it was already spent."""
         output = self.connection.send(
             RemoteCommand(ticket.node, step_unit.revoke_command(ticket), QUERY_TIMEOUT_S), b"", ticket.fingerprint
         )

@@ -1,7 +1,7 @@
-"""One step as a transient systemd unit that burns its own ticket before it acts: the words that are sent to a node.
+"""Commands that run a step at most once, as a transient systemd unit that first spends its ticket.
 
-What each unit keeps in the node's directory: `ID.guard` the facts to check, `ID.run` the command, `ID.spent` the burnt
-ticket, `ID.out` and `ID.err` what was printed, `ID.result` how it ended. Nothing there is ever removed by the bot (docs/run-once.md).
+The node's state directory holds `ID.guard` (precondition script), `ID.run` (command), `ID.spent` (ticket marker),
+`ID.out` and `ID.err` (output) and `ID.result` (exit status). The bot never removes them (docs/run-once.md).
 """
 
 from __future__ import annotations
@@ -12,13 +12,13 @@ from bot.core.action import CommandResult, ParseError
 from bot.core.step_ticket import NODE_STATE_DIR, StepStatus, StepTicket, unit_name
 
 SECRETS_DIR = "/run/pve-cluster-bot"
-LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # of each stream: while it runs, and when it has ended
+LIVE_OUTPUT_BYTES, FINAL_OUTPUT_BYTES = 32_768, 262_144  # per stream
 TOO_LATE = "it is too late by the clock of this node"
 _ACTIVE = frozenset({"active", "activating", "deactivating", "reloading"})
 _ENOENT, _EEXIST = "No such file or directory", "File exists"
 
-# $1: the ticket; $2, $3, $4: how many bytes of the guard, of the command and of the secret come in. A connection that is
-# cut leaves one incomplete, and then nothing is started. What has its place is never replaced: a unit may be about to read it.
+# $1: the ticket id; $2, $3, $4: the byte counts of the guard, the command and the secret on stdin. If one arrives
+# incomplete, nothing is started. Existing files are never replaced, as a unit may be about to read them.
 # The result is linked into place, so that it appears complete and the first one stays.
 _START_SCRIPT = f"""set -eu
 umask 077
@@ -45,7 +45,7 @@ mv -f "{NODE_STATE_DIR}/$1.$$" {NODE_STATE_DIR}/ended
 shift 4
 exec "$@"
 """
-# The unit first: if it has ended by then, its result was written before. A line of the output is never one of ours.
+# Query the unit first: if it has ended, its result is already written. Stdout is indented so it cannot forge a marker.
 # An empty result file, left by a power cut or being written by an older bot's unit, counts as no result.
 _STATUS_SCRIPT = f"""set -u
 cat /proc/sys/kernel/random/boot_id
@@ -70,7 +70,7 @@ exit $said
 
 
 def start_command(ticket: StepTicket) -> tuple[tuple[str, ...], bytes]:
-    """The command that starts *ticket*, and what it reads: the guard, the command, the secret."""
+    """Return the command that starts a step, and its stdin: the guard, the step's command and the secret."""
     guard, command = ticket.guard.encode(), f"exec {shlex.join(ticket.argv)}\n".encode()
     secret = ticket.secret.reveal().encode() if ticket.secret else b""
     sizes = (str(len(each)) for each in (guard, command, secret))
@@ -86,7 +86,7 @@ def revoke_command(ticket: StepTicket) -> tuple[str, ...]:
 
 
 def parse_status(output: CommandResult) -> StepStatus:
-    """Raise `Unreadable` for what does not prove anything: only ENOENT means that the ticket is whole."""
+    """Parse a status, or raise `ParseError` if it is inconclusive. Only ENOENT proves that a ticket is unspent."""
     head, _, rest = output.stdout.partition("\n--out\n")
     lines = head.split("\n")
     if output.exit != 0 or len(lines) != 4 or not rest:
@@ -102,13 +102,13 @@ def parse_status(output: CommandResult) -> StepStatus:
 
 
 def _drop_partial_line(said: str, most: int) -> str:
-    """Where the beginning was cut off, all of its line goes: half a secret looks like none."""
+    """Drop the first line of truncated output, because redaction would miss half a secret."""
     is_cut = len(said.encode(errors="surrogateescape")) >= most
     return said.partition("\n")[2] if is_cut and "\n" in said else said
 
 
 def parse_revocation(output: CommandResult) -> bool:
-    """Whether this burnt it. Raise `Unreadable` if that is not sure."""
+    """Return whether this command spent the ticket. Raise `ParseError` if that is uncertain."""
     if output.exit == 0:
         return True
     if _EEXIST in output.stderr:
@@ -119,8 +119,8 @@ def parse_revocation(output: CommandResult) -> bool:
 def _systemd_run_argv(ticket: StepTicket) -> tuple[str, ...]:
     wanted = (word for one in _properties(ticket) for word in ("-p", one))
     unit = ("systemd-run", "--quiet", "--no-block", f"--unit={unit_name(ticket.id)}", *wanted)
-    # A file, not the words themselves: systemd notes a unit in a file of its own, which a daemon-reload reads again, and
-    # there what it escaped ($ ; " and line ends) comes out otherwise (seen with 252). So nothing below needs escapes.
+    # Run a file instead of the argv. daemon-reload rereads the transient unit file, and systemd 252 does not restore
+    # escaped characters ($ ; " and newlines) correctly. For the same reason, the properties avoid escapes.
     return (*unit, "--", "/bin/sh", f"{NODE_STATE_DIR}/{ticket.id}.run")
 
 
@@ -138,10 +138,10 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
         f"TimeoutStartSec={ticket.timeout_s}",
         # Atomic: a second start can never run. As a condition, its failure is told apart from a guard's refusal.
         f"ExecCondition=/usr/bin/mkdir {base}.spent",
-        f"ExecStartPre=/usr/bin/sync {NODE_STATE_DIR}",  # the burnt ticket outlives a power cut
+        f"ExecStartPre=/usr/bin/sync {NODE_STATE_DIR}",  # the spent marker must survive a power cut
         f"ExecStartPre=/bin/sh -c '{in_time}'",
         f"ExecStartPre=/bin/sh {base}.guard",
-        f"ExecStopPost=-/bin/sh {NODE_STATE_DIR}/ended {ticket.id}",  # it reads systemd.exec(5), $SERVICE_RESULT
+        f"ExecStopPost=-/bin/sh {NODE_STATE_DIR}/ended {ticket.id}",  # reads $SERVICE_RESULT, see systemd.exec(5)
     )
 
 

@@ -20,7 +20,7 @@ HOST_KEY_ALGORITHMS = (*_PLAIN, *(name + CERTIFICATE_SUFFIX for name in _PLAIN))
 
 
 class Transport(paramiko.Transport):
-    """A client transport that proposes *host_key_algorithms* in the given order, certificates included."""
+    """A client transport that proposes `host_key_algorithms` in the given order, certificates included."""
 
     def __init__(self, sock: socket.socket, host_key_algorithms: Sequence[str]) -> None:
         super().__init__(sock)
@@ -46,7 +46,7 @@ class Transport(paramiko.Transport):
         return self.is_active() and time.monotonic() < deadline
 
     def open_forward(self, host: str, port: int) -> paramiko.Channel:
-        """Have the server connect to *host*. A refusal raises `ChannelException` with the server's own reason.
+        """Have the server connect to `host`. A refusal raises `ChannelException` with the server's own reason.
 
         paramiko drops that reason, and keeps one error for all threads.
         """

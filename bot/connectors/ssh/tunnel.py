@@ -18,7 +18,10 @@ CHUNK = 1 << 16
 def open_tunnel(
     transport: Transport, host: str, port: int, timeout_s: float, on_close: Callable[[], None]
 ) -> socket.socket:
-    """Raise `TimeoutError`, `ChannelException` or `EOFError`. *on_close* is called once, also after a failure."""
+    """Return a socket to the target, or raise `TimeoutError`, `ChannelException` or `EOFError`.
+
+    `on_close` is called exactly once, even after a failure.
+    """
     near, far = socket.socketpair()
     opened: Future[None] = Future()
 

@@ -1,0 +1,1 @@
+"""Maintenance that an operator starts from the shell: migrate, copy, recover and erase."""

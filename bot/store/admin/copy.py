@@ -1,4 +1,4 @@
-"""The whole database from SQLite to PostgreSQL: one transaction there, read again in full before it counts."""
+"""`db copy`: move a database from SQLite to PostgreSQL in one transaction, verified before the commit."""
 
 from __future__ import annotations
 
@@ -35,9 +35,14 @@ BATCH_SIZE = 1_000
 
 @dataclass(frozen=True)
 class CopyResult:
-    """*events*, *hash*: of the ledger as it was taken. *rows*: of each table. *to*: where it is, without its password.
+    """The result of a copy.
 
-    *was_there*: an earlier run had copied it; only the old database had still to be closed.
+    Attributes:
+        to: The target URL without its password.
+        events: The length of the copied ledger.
+        hash: The head hash of the copied ledger.
+        rows: The row count of each table.
+        was_there: An earlier run had copied the data, so this one only closed the source.
     """
 
     to: str
@@ -57,10 +62,10 @@ class _CopyContext:
 def copy_database(
     source_url: str, target_url: str, actor: str, now_us: Callable[[], int], trust: TrustSources
 ) -> CopyResult:
-    """All tables, and a job for each request that waits to be run; then the bot starts on the source no more.
+    """Copy all tables, queue the approved requests, and mark the source as moved.
 
-    Raise `Refused` if the source is in use or not as it was written, or the target holds anything; then the target is
-    as it was before.
+    Raises:
+        UserError: The source is in use or altered, or the target is not empty. The target is left unchanged.
     """
     if parse_url(source_url).drivername != "sqlite" or parse_url(target_url).drivername == "sqlite":
         raise UserError(WRONG_BACKENDS)
@@ -88,7 +93,7 @@ def _require_intact(source: Engine, trust: TrustSources) -> None:
 
 
 def _copy_and_close_source(source: Engine, target: Engine, taking: _CopyContext) -> CopyResult:
-    # The source's write lock is kept until the end: nothing is recorded there that is not taken along.
+    # Hold the source's write lock throughout, so that no event is left behind.
     with write_tx(source) as old:
         copied = _find_earlier_copy(old, target) or _copy_to_target(old, target, taking)
         detail: dict[str, Json] = {"to": copied.to, "events": copied.events, "hash": copied.hash}
@@ -97,7 +102,7 @@ def _copy_and_close_source(source: Engine, target: Engine, taking: _CopyContext)
 
 
 def _find_earlier_copy(old: Connection, target: Engine) -> CopyResult | None:
-    """What a run had brought there that died before it could close the source."""
+    """Detect a copy by a run that died before it could close the source."""
     if not isinstance(inspect_schema(target.url.render_as_string(hide_password=False)), CurrentSchema):
         return None
     head = _read_head(old)
@@ -127,7 +132,7 @@ def _copy_to_target(old: Connection, target: Engine, taking: _CopyContext) -> Co
 
 
 def _require_fresh(new: Connection, target: Engine) -> None:
-    """Nothing but what `db upgrade` puts there."""
+    """Raise `UserError` if the target holds more than `db upgrade` creates."""
     rows = {table.name: _count(new, table) for table in metadata.sorted_tables if _table_exists(new, table)}
     if {name for name, many in rows.items() if many} - {"audit_head", "audit_event"} or rows["audit_event"] > 1:
         raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
@@ -174,7 +179,7 @@ def _read_head(connection: Connection) -> CopyResult:
 
 @contextmanager
 def _triggers_disabled(new: Connection) -> Iterator[None]:
-    """Guards let one row after the other in, and judge by rows that come later. Nobody else sees the tables meanwhile."""
+    """Disable the triggers within this transaction. They expect rows one by one, in their original order."""
     own = [guard for guard in expected_triggers("postgresql") if guard.create[0].startswith("CREATE TRIGGER")]
     for table in sorted({_table_of(guard) for guard in own}):
         new.exec_driver_sql(f"ALTER TABLE {table} DISABLE TRIGGER USER")
@@ -201,7 +206,7 @@ def _copy_table(old: Connection, new: Connection, table: Table) -> int:
 
 
 def _advance_sequences(new: Connection) -> None:
-    """Numbers that the database gives go on after those that were given."""
+    """Move each sequence past the copied ids."""
     for table in metadata.sorted_tables:
         column = table.autoincrement_column
         if column is not None:
@@ -210,7 +215,7 @@ def _advance_sequences(new: Connection) -> None:
 
 
 def _enqueue_approved(new: Connection) -> None:
-    """As an approval does; runs that somebody had begun are picked up by whoever starts there."""
+    """Queue a job for each approved request. The next bot to start resumes the running ones."""
     jobs = JobQueue()
     for one in load_queue(new):
         if one.state is State.APPROVED and (request := load_request(new, one.id)):

@@ -1,4 +1,4 @@
-"""What steps printed is taken out for good; that it was, by whom and why, is an event, and the ledger stays whole."""
+"""`audit erase`: permanently remove step output. The erasure is recorded, and the ledger still verifies."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ from bot.store.repositories.cards import mark_cards_stale
 
 @dataclass(frozen=True)
 class _Target:
-    """A request, which of its steps, and which of what they printed."""
+    """A request, with the conditions that select the steps and outputs to erase."""
 
     request: str
     steps: ColumnElement[bool]
@@ -29,10 +29,13 @@ class _Target:
 
 
 def erase_output(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> bool:
-    """All that a request printed, or only the step whose end is the event of that number.
+    """Erase the output of a request, or of one step if `what` is the number of its `run.finished` event.
 
-    Whether nothing of it is left in SQLite's log either, as there is while somebody reads. Raise `Refused` if it is held,
-    may still print, or there is nothing.
+    Returns:
+        Whether SQLite's write-ahead log was cleared too, which an active reader prevents.
+
+    Raises:
+        UserError: The output is under legal hold or absent, or the request is still running.
     """
     with write_tx(engine) as connection:
         meant = _resolve_target(connection, what)
@@ -64,7 +67,7 @@ def _resolve_target(connection: Connection, what: str) -> _Target:
 
 
 def _require_erasable(connection: Connection, id_: str) -> str | None:
-    """Its cluster. Until this is written nobody begins it, and nothing is held."""
+    """Check that the request is neither running nor held, lock out both, and return its cluster."""
     query = select(request.c.cluster, request.c.state).where(request.c.id == id_).with_for_update()
     found = connection.execute(query).one_or_none()
     if found is not None and found.state == State.RUNNING:
@@ -80,16 +83,16 @@ def _require_erasable(connection: Connection, id_: str) -> str | None:
 
 
 def _overwrite(connection: Connection, meant: _Target) -> None:
-    at_us = select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN).scalar_subquery()  # when the event says
+    at_us = select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN).scalar_subquery()  # the erasure event
     there = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
     erased = {"salt": None, "content": None, "erased_us": at_us}
     connection.execute(update(audit_blob).where(meant.outputs, there).values(erased))
     connection.execute(update(request_step).where(meant.steps).values(said=""))
-    connection.execute(delete(outbox).where(outbox.c.done_us.is_not(None)))  # among them answers that quoted it
+    connection.execute(delete(outbox).where(outbox.c.done_us.is_not(None)))  # sent replies may quote it
 
 
 def _truncate_wal(engine: Engine) -> bool:
-    """SQLite's log has the pages as they were, until they are written to the file (sqlite.org/wal.html)."""
+    """Try to truncate SQLite's write-ahead log, which still holds the old pages (sqlite.org/wal.html)."""
     if engine.dialect.name != "sqlite":
         return True
     connection = engine.raw_connection()

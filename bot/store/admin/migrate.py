@@ -1,4 +1,4 @@
-"""Bring a database to the tables of this version, and say whether it is there."""
+"""Schema inspection and upgrades."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bot.store.ledger.chain import append_event
 
 @dataclass(frozen=True)
 class CurrentSchema:
-    """The tables are those of this version. *guards_missing*: what nevertheless does not protect the ledger."""
+    """The schema of this version. `guards_missing` names missing, altered or foreign triggers and indexes."""
 
     revision: str
     guards_missing: tuple[str, ...] = ()
@@ -31,19 +31,19 @@ class CurrentSchema:
 
 @dataclass(frozen=True)
 class OutdatedSchema:
-    """Tables of an older version."""
+    """The schema of an older version."""
 
     revision: str
 
 
 @dataclass(frozen=True)
 class EmptySchema:
-    """No table at all, or no file."""
+    """A database without tables, or a missing file."""
 
 
 @dataclass(frozen=True)
 class UnknownSchema:
-    """Tables of a newer version, or of something else."""
+    """The schema of a newer version or of another application."""
 
     revision: str
 
@@ -52,7 +52,7 @@ SchemaState: TypeAlias = CurrentSchema | OutdatedSchema | EmptySchema | UnknownS
 
 
 def upgrade(url: str, now_us: Callable[[], int]) -> None:
-    """Create the tables or bring them to this version, all or nothing; that is itself an event."""
+    """Create or upgrade the schema in one transaction, and record that in the ledger."""
     require_known_schema(inspect_schema(url), url)
     engine = open_engine(url)
     try:
@@ -67,7 +67,7 @@ def upgrade(url: str, now_us: Callable[[], int]) -> None:
 
 
 def inspect_schema(url: str) -> SchemaState:
-    """Look, and change nothing: a file that is not there is not made."""
+    """Return the state of the schema without changing or creating anything."""
     parsed = parse_url(url)
     if parsed.drivername == "sqlite" and not parsed.query.get("uri") and not Path(parsed.database or "").exists():
         return EmptySchema()
@@ -80,7 +80,7 @@ def inspect_schema(url: str) -> SchemaState:
 
 
 def require_current_schema(url: str) -> None:
-    """Raise `NotRecorded` unless tables and guards are those of this version."""
+    """Raise `StorageError` unless the tables and triggers match this version."""
     found = inspect_schema(url)
     require_known_schema(found, url)
     if not isinstance(found, CurrentSchema):
@@ -92,7 +92,7 @@ def require_current_schema(url: str) -> None:
 
 
 def open_checked_engine(url: str) -> Engine:
-    """An engine on a database that is at head and can be written. Raise `NotRecorded` if it is not; dispose of it."""
+    """Return an engine for the caller to dispose of. Raise `StorageError` unless it is current and writable."""
     require_current_schema(url)
     engine = open_engine(url)
     try:
@@ -106,7 +106,7 @@ def open_checked_engine(url: str) -> Engine:
 
 
 def require_known_schema(found: SchemaState, url: str) -> None:
-    """Raise `NotRecorded` for tables of a newer version, or of something else."""
+    """Raise `StorageError` for the schema of a newer version or of another application."""
     if isinstance(found, UnknownSchema):
         raise StorageError(UNKNOWN_SCHEMA.format(database=display_url(parse_url(url)), revision=found.revision))
 
@@ -123,13 +123,13 @@ def _read_schema_state(connection: Connection) -> SchemaState:
 
 
 def _revisions() -> ModuleType:
-    from bot.store.admin import revisions  # when it is needed, not at every start of every command
+    from bot.store.admin import revisions  # Alembic is slow to import
 
     return revisions
 
 
 def _require_triggers(connection: Connection) -> None:
-    """A revision that makes a table anew on SQLite (a batch) loses its guards without a word."""
+    """Check the triggers after migrating. On SQLite, a batch migration recreates a table and silently drops them."""
     if missing := find_trigger_mismatches(connection):
         url = connection.engine.url
         raise StorageError(TRIGGERS_INVALID.format(database=display_url(url), guards=", ".join(missing)))

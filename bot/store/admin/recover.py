@@ -1,4 +1,4 @@
-"""An older database taken into use, on somebody's responsibility: no old approval is alive, and what is lost is said."""
+"""`audit recover`: accept a restored database, void its open requests and record what was lost."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ CLOSING_TRIGGERS = {State.PENDING: Trigger.SUPERSEDE, State.APPROVED: Trigger.SU
 
 @dataclass(frozen=True)
 class Recovery:
-    """*anchors*: what was kept elsewhere; the last of them is ahead of this database."""
+    """The recovery of a database that is behind the newest of its external `anchors`."""
 
     engine: Engine
     now_us: Callable[[], int]
@@ -32,9 +32,12 @@ class Recovery:
     anchors: Sequence[SignedCheckpoint]
 
     def recover(self, actor: str, signer: Signer) -> SignedCheckpoint:
-        """Ends what is open, records who took it on, and signs: only what is written elsewhere then opens the gate.
+        """Close open requests, record the operator's acknowledgement and sign a checkpoint.
 
-        Raise `Refused`, with nothing changed, if the last of the anchors is not signed by a key of *signer*.
+        The restore gate opens only once that checkpoint is anchored.
+
+        Raises:
+            UserError: The signer does not trust the newest anchor. Nothing is changed.
         """
         last = max(self.anchors, key=lambda one: one.checkpoint.number)
         require_trusted_anchor(last, signer.keyring)
@@ -52,11 +55,11 @@ class Recovery:
             Event(EventType.AUDIT_RECOVERED, actor, outcome="recovered", detail=detail)
         )
         signed = SqlCheckpoints(self.engine, self.now_us).sign(signer, after=lost.number)
-        assert signed is not None  # noqa: S101 - of no age, so there is one
+        assert signed is not None  # noqa: S101 - no minimum interval was given
         return signed
 
     def _last_common_checkpoint(self) -> int:
-        """The last checkpoint that both have."""
+        """Return the number of the last checkpoint that both the database and the anchors have."""
         own = {one.checkpoint.number: one for one in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_ROWS)}
         both = [one.checkpoint.number for one in self.anchors if own.get(one.checkpoint.number) == one]
         return max(both, default=0)
@@ -64,7 +67,7 @@ class Recovery:
 
 def _close_request(request: Request, actor: str) -> RequestUpdate | None:
     move = CLOSING_TRIGGERS.get(request.state)
-    # Whatever its steps say here, it may have run since: a break-glass is to be reviewed.
+    # The request may have run after the backup, so a break-glass request needs a review.
     return RequestUpdate(actor, Transition(move, RESTORED_FROM_BACKUP, {"reviewed_by": ""})) if move else None
 
 

@@ -1,4 +1,4 @@
-"""A database whose ledger goes on in another one: no bot works on it, so that two do not both go on."""
+"""The marker that `db copy` leaves in its source, so that two bots cannot both continue one ledger."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ RELOCATION_EVENTS = (EventType.LEDGER_MOVED, EventType.LEDGER_REOPENED)
 
 
 def require_not_moved(engine: Engine) -> None:
-    """Raise `Refused` if its ledger was moved, and nobody took it up here again."""
+    """Raise `UserError` if the ledger was moved and has not been reopened."""
     with read_tx(engine) as connection:
         to = _moved_to(connection)
     if to is not None:
@@ -26,7 +26,7 @@ def require_not_moved(engine: Engine) -> None:
 
 
 def reopen(engine: Engine, actor: str, now_us: Callable[[], int]) -> str:
-    """From here on this is the ledger again; where it had been moved. Raise `Refused` if it was not."""
+    """Put a moved ledger back into use, and return where it had moved. Raise `UserError` if it had not."""
     with write_tx(engine) as connection:
         to = _moved_to(connection)
         if to is None:
@@ -38,7 +38,7 @@ def reopen(engine: Engine, actor: str, now_us: Callable[[], int]) -> str:
 
 
 def _moved_to(connection: Connection) -> str | None:
-    """Only what was SQLite ever moves: its copy, too, holds that event if it came back."""
+    """Return where the ledger moved, or None. Only SQLite databases move; a copy may hold old move events."""
     if connection.dialect.name != "sqlite":
         return None
     turns = select(audit_event.c.kind, audit_event.c.body).where(audit_event.c.kind.in_(RELOCATION_EVENTS))

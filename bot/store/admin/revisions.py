@@ -1,4 +1,4 @@
-"""The revisions of `migrations/`, by Alembic, which takes a while to load: only this file knows it."""
+"""The interface to Alembic and `migrations/`. It is a separate module because Alembic is slow to import."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from bot.store.db.tables import include_in_migrations, metadata
 
 
 def bring_to_head(connection: Connection) -> None:
-    """Within the caller's transaction."""
+    """Apply all pending migrations in the caller's transaction."""
     command.upgrade(_config(connection), "head")
 
 
 def current(connection: Connection) -> str | None:
-    """Where the database is; None where no revision ever was."""
+    """Return the database's revision, or None if it was never migrated."""
     return MigrationContext.configure(connection).get_current_revision()
 
 

@@ -1,0 +1,1 @@
+"""Database foundations: connections, tables, triggers, the clock, and the outbox that all layers write to."""

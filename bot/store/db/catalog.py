@@ -1,9 +1,4 @@
-"""MERGED
-
-What the database's own catalogue has: triggers and rules on the bot's tables, functions of triggers, indexes.
-
-Unique indexes that are locks, as the catalogue has them: without one, two do at once what only one may.
-"""
+"""Triggers, rules, functions and indexes as the system catalog lists them."""
 
 from __future__ import annotations
 
@@ -19,7 +14,12 @@ from bot.store.db.trigger_ddl import PINNED_MARKER
 
 @dataclass(frozen=True)
 class CatalogEntry:
-    """*made*: as the body of a guard. *table*: the one on which it acts by itself; "" for a function or an index."""
+    """One catalog object.
+
+    Attributes:
+        made: Its definition, comparable with `DbTrigger.body`.
+        table: The table it fires on; empty for a function or an index.
+    """
 
     name: str
     made: str
@@ -31,9 +31,9 @@ def read_catalog(connection: Connection) -> Sequence[CatalogEntry]:
 
 
 def _read_sqlite(connection: Connection) -> list[CatalogEntry]:
-    # LIKE, as SQLite itself takes the type in capitals too.
+    # LIKE, because SQLite also accepts the type in upper case.
     table = "CASE WHEN type LIKE 'trigger' THEN tbl_name ELSE '' END"
-    rows = connection.execute(text(f"SELECT name, sql, {table} FROM sqlite_master"))  # noqa: S608 - our own words
+    rows = connection.execute(text(f"SELECT name, sql, {table} FROM sqlite_master"))  # noqa: S608 - constant SQL
     return [CatalogEntry(*map(str, row)) for row in rows]
 
 
@@ -51,8 +51,8 @@ _FUNCTIONS = text(
     " ELSE '-- elsewhere' END FROM pg_proc"
     " WHERE pronamespace = current_schema()::regnamespace AND pronargs = 0"
 )
-# tgtype: which statements it watches; tgenabled A: also under session_replication_role = replica;
-# tgqual, tgattr: rows, and columns, without which it does not look at a statement; internal ones are those of foreign keys.
+# tgtype: the statements that fire it. tgenabled A: fires even with session_replication_role = replica.
+# tgqual and tgattr would restrict it to some rows or columns. Internal triggers enforce foreign keys.
 _TRIGGERS = text(
     "SELECT t.tgname, c.relname || ' ' || p.proname || ' ' || t.tgtype::text || ' ' || t.tgenabled::text"
     " || CASE WHEN t.tgqual IS NULL AND t.tgattr::text = '' AND p.pronamespace = c.relnamespace THEN ''"
@@ -68,12 +68,12 @@ _INDEXES = text(
     "SELECT c.relname, pg_get_indexdef(c.oid, 0, true) FROM pg_index i JOIN pg_class c ON c.oid = i.indexrelid"
     " WHERE c.relnamespace = current_schema()::regnamespace AND i.indisvalid"
 )
-# PostgreSQL spells an index otherwise once it was put back from a backup: with its casts and brackets elsewhere.
+# After a dump and restore, PostgreSQL prints an index with different casts and parentheses.
 _CASTS_AND_PARENTHESES = re.compile(r"('[^']*')|::(?:text|character varying)(?:\[\])?|[()]")
 
 
 def lock_indexes(dialect: str) -> Mapping[str, str]:
-    """By name. They are made with their table."""
+    """Return the expected definitions, by name, of the unique indexes that serve as locks."""
     return _SQLITE_LOCKS if dialect == "sqlite" else _POSTGRES_LOCKS
 
 
@@ -82,7 +82,7 @@ _SQLITE_LOCKS = {
     _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request (cluster) WHERE state IN ('indeterminate', 'running')",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request (by_glass) WHERE by_glass AND reviewed_by = ''",
 }
-# Without brackets and casts: see bot.store.catalogue.
+# As normalized by _CASTS_AND_PARENTHESES.
 _POSTGRES_LOCKS = {
     _BUSY_INDEX: f"CREATE UNIQUE INDEX {_BUSY_INDEX} ON request USING btree cluster WHERE state = ANY ARRAY['indeterminate', 'running']",
     _GLASS_INDEX: f"CREATE UNIQUE INDEX {_GLASS_INDEX} ON request USING btree by_glass WHERE by_glass AND reviewed_by = ''",

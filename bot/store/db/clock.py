@@ -1,4 +1,4 @@
-"""The one clock by which requests live: the database's, which never goes back, not even where the machine's does."""
+"""The database clock, which times all requests and never goes backwards."""
 
 from __future__ import annotations
 
@@ -14,32 +14,32 @@ from bot.store.db.tables import CHAIN, audit_head
 
 @dataclass
 class DatabaseClock:
-    """*now_us*: this machine's; PostgreSQL has its own, which all replicas share.
+    """A monotonic wall clock, based on `now_us` for SQLite and on the server's time for PostgreSQL.
 
-    Where that is behind the ledger, time goes on from the ledger's last event: standing still there, no limit would ever be reached.
+    If that source is behind the ledger, time advances from the last event. Standing still would suspend every deadline.
     """
 
     now_us: Callable[[], int]
     steady: SteadyClock = field(default_factory=SteadyClock)
 
     def read(self, connection: Connection, known_us: int = 0) -> int:
-        """Unix microseconds, read now, under whatever lock is held; never earlier than the ledger, *known_us*, or before."""
+        """Return Unix microseconds, never earlier than the ledger, `known_us` or a previous reading."""
         return self.steady.after(_wall_clock_us(connection, self.now_us), max(_head_time_us(connection), known_us))
 
 
 def clock_us(connection: Connection, now_us: Callable[[], int]) -> int:
-    """The database's clock, read now by who reads it once; it never goes back behind the ledger."""
+    """Read the database clock once. The result is never earlier than the last event."""
     return max(_wall_clock_us(connection, now_us), _head_time_us(connection))
 
 
 def last_event_us(engine: Engine) -> int:
-    """When the ledger's last event happened."""
+    """Return the time of the ledger's last event."""
     with read_tx(engine) as connection:
         return _head_time_us(connection)
 
 
 def clock_lag_us(engine: Engine, now_us: Callable[[], int]) -> int:
-    """How far the clock is behind the ledger's last event; 0 if it is not."""
+    """Return how far the clock is behind the ledger's last event, or 0."""
     with read_tx(engine) as connection:
         return max(0, _head_time_us(connection) - _wall_clock_us(connection, now_us))
 
@@ -47,7 +47,7 @@ def clock_lag_us(engine: Engine, now_us: Callable[[], int]) -> int:
 def _wall_clock_us(connection: Connection, now_us: Callable[[], int]) -> int:
     if connection.dialect.name != "postgresql":
         return now_us()
-    # Not now(): that is when the transaction began, perhaps long before the lock was had.
+    # now() would give the start of the transaction, which may be long before it got its lock.
     seconds = "EXTRACT(EPOCH FROM clock_timestamp()) * 1000000"
     return int(connection.execute(text(f"SELECT CAST({seconds} AS bigint)")).scalar_one())
 

@@ -1,4 +1,4 @@
-"""Connections to SQLite or PostgreSQL, set up so that what is committed stays, and writers wait their turn."""
+"""Engines and transactions for SQLite and PostgreSQL, with durable commits and queued writers."""
 
 from __future__ import annotations
 
@@ -21,8 +21,8 @@ from bot.store.db.errors import BUSY, CANNOT_OPEN, StorageError, display_url, tr
 
 ACK_BUSY_MS = 1_000
 BUSY_MS = 10_000
-MAX_CONNECTIONS = 10  # half of them are kept
-# Otherwise each statement there sees a moment of its own.
+MAX_CONNECTIONS = 10  # half of them stay open
+# Without REPEATABLE READ, each statement would see a different snapshot.
 _READ_OPTIONS: dict[str, dict[str, int | str]] = {
     "sqlite": {"reads": True},
     "postgresql": {"isolation_level": "REPEATABLE READ", "postgresql_readonly": True},
@@ -38,9 +38,10 @@ _PRAGMAS = (
 
 
 def open_engine(url: str) -> Engine:
-    """Open nothing yet, but create SQLite's file, for its owner only.
+    """Create an engine without connecting. A missing SQLite file is created with mode 0600.
 
-    Raise `Refused` if *url* is no database, or its driver is not installed.
+    Raises:
+        UserError: The URL is unsupported or its driver is not installed.
     """
     parsed = parse_url(url)
     if parsed.get_backend_name() == "sqlite":
@@ -62,7 +63,7 @@ def open_engine(url: str) -> Engine:
 
 
 def parse_url(url: str) -> URL:
-    """Raise `Refused` if it is neither a SQLite file nor a PostgreSQL database; *url* is not repeated, it has a password."""
+    """Parse a SQLite or PostgreSQL URL. The `UserError` for any other omits the URL, which may hold a password."""
     try:
         parsed = make_url(url)
     except (ArgumentError, ValueError):
@@ -75,7 +76,7 @@ def parse_url(url: str) -> URL:
 
 
 def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
-    """With what the driver connects, by place and by name, for one that has connections of its own."""
+    """Return the driver's positional and keyword arguments, for code that opens its own connections."""
     places, names = engine.dialect.create_connect_args(engine.url)
     names.pop("context", None)  # SQLAlchemy's own types
     return places, {**names, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
@@ -83,7 +84,7 @@ def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
 
 @contextmanager
 def write_tx(engine: Engine, busy_ms: int = BUSY_MS) -> Iterator[Connection]:
-    """One transaction that may write. Raise `NotRecorded` if it cannot; then nothing of it is kept.
+    """Open a write transaction. On a database error, roll back and raise `StorageError`.
 
     Do no network I/O inside: PostgreSQL ends the transaction once it has been idle for `postgres.WRITE_IDLE_S`.
     """
@@ -100,7 +101,7 @@ def write_tx(engine: Engine, busy_ms: int = BUSY_MS) -> Iterator[Connection]:
 
 @contextmanager
 def read_tx(engine: Engine) -> Iterator[Connection]:
-    """One consistent look, which never makes a writer wait."""
+    """Open a read transaction with a consistent snapshot. It never blocks a writer."""
     with (
         translate_errors(engine.url),
         engine.connect() as connection,
@@ -115,8 +116,8 @@ def _begin_with(connection: Connection, **options: int | str) -> RootTransaction
 
 @contextmanager
 def _writer_lock(engine: Engine, busy_ms: int) -> Iterator[None]:
-    # SQLite has one writer; its busy handler sleeps longer and longer, a lock hands over at once.
-    # Whoever must be quick waits for one other at most: the patient ones queue at a door before it.
+    # SQLite has one writer. Its busy handler polls ever more slowly, whereas a lock hands over at once.
+    # Ordinary writers queue at an outer lock, so an urgent one waits for at most one of them.
     locks: tuple[Lock, ...] = engine.get_execution_options().get("turns", ())
     with ExitStack() as held:
         for lock in locks if busy_ms > ACK_BUSY_MS else locks[-1:]:
@@ -152,7 +153,7 @@ def _create_private_file(url: URL) -> None:
 
 
 def _configure_sqlite(connection: SqliteConnection, _entry: ConnectionPoolEntry) -> None:
-    connection.isolation_level = None  # the driver begins nothing by itself: `_begin` does
+    connection.isolation_level = None  # transactions are started by _begin_sqlite, not by the driver
     connection.execute(f"PRAGMA busy_timeout={BUSY_MS}")
     for pragma in _PRAGMAS:
         connection.execute(f"PRAGMA {pragma}")

@@ -1,4 +1,4 @@
-"""What a person is told when the database cannot record: no SQL, no password, and what to do about it."""
+"""Translation of database errors into messages that name a fix and reveal no SQL or password."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from bot.core.i18n import Text, UserError
 
 
 class StorageError(UserError):
-    """It could not be written down, so it is not done."""
+    """A database operation failed. An action that cannot be recorded is not carried out."""
 
 
 @contextmanager
 def translate_errors(url: URL) -> Iterator[None]:
-    """Raise `NotRecorded` for whatever the database says no to. The original may hold a statement's values: dropped."""
+    """Convert database errors to `StorageError`. The cause is dropped, as it may contain statement values."""
     try:
         yield
     except SQLAlchemyError as error:
@@ -28,13 +28,13 @@ def translate_errors(url: URL) -> Iterator[None]:
 
 
 def describe_decode_error(error: DBAPIError) -> str | None:
-    """What SQLite's driver says of a cell that holds no text where some should be, without what it holds; or None."""
+    """Return SQLite's message about invalid UTF-8, without the cell's content, or None for other errors."""
     problem, is_so, _ = str(error.orig).partition(" with text ")
     return problem if is_so and problem.startswith("Could not decode to UTF-8") else None
 
 
 def display_url(url: URL) -> str:
-    """The address, without its password."""
+    """Return the URL without its password and query."""
     return url.set(query={}).render_as_string(hide_password=True)
 
 
@@ -118,7 +118,7 @@ OTHER = Text(
 _SQLITE_ERRORS = {
     "readonly database": READ_ONLY,
     "disk is full": FULL,
-    "disk I/O error": DISK,  # also what a full disk gives where the shared memory of WAL finds no room
+    "disk I/O error": DISK,  # also reported when a full disk has no room for the WAL's shared memory file
     "database is locked": BUSY,
     "unable to open": CANNOT_OPEN,
 }

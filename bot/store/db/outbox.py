@@ -1,4 +1,4 @@
-"""Messages on their way to people: kept until Slack has them, also over a restart."""
+"""Outgoing messages, kept across restarts until Slack accepts them."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from bot.approvals.messages import OutboundMessage
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
 
-LEASE_US = 25 * 1_000_000  # three ways tried in turn, eight seconds each
+LEASE_US = 25 * 1_000_000  # up to three delivery methods, 8 s each
 FAILING_ATTEMPTS = 3
 RETENTION_US = 24 * 3600 * 1_000_000
 
 
 @dataclass(frozen=True)
 class SqlOutbox:
-    """The `Outbox` of the desk, in the database."""
+    """The SQL implementation of `Outbox`."""
 
     engine: Engine
 
@@ -31,10 +31,7 @@ class SqlOutbox:
                 connection.execute(insert(outbox), encode_message(letter))
 
     def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
-        """The oldest of each reader, so that none overtakes another.
-
-        They are lent: nobody else gets the same, until their borrower is taken for dead.
-        """
+        """Lease the oldest due message of each recipient, so that messages arrive in order."""
         free = or_(outbox.c.lent_us.is_(None), outbox.c.lent_us < now_us - LEASE_US)
         waiting = outbox.c.done_us.is_(None) & (outbox.c.due_us <= now_us) & free & ~_has_older_pending()
         query = select(outbox).where(waiting).order_by(outbox.c.id).limit(limit)
@@ -60,7 +57,7 @@ class SqlOutbox:
         self._update(letter, done_us=now_us, attempts=letter.attempts + 1, why=why)
 
     def delivery_error(self, channel: str) -> str | None:
-        """Why the newest message to *channel*, or into a thread there, was given up or keeps failing; else None."""
+        """Return why the newest message to a channel or its threads was abandoned or keeps failing, or None."""
         there = (outbox.c.to == channel) | outbox.c.to.startswith(f"{channel}#", autoescape=True)
         tried = outbox.c.done_us.is_not(None) | (outbox.c.attempts >= FAILING_ATTEMPTS)
         ended = select(outbox.c.why).where(there, tried).order_by(outbox.c.id.desc())

@@ -51,13 +51,13 @@ TERMINATE_STALLED_SQL: Final = "SELECT pid, pg_terminate_backend(pid)" + _STALLE
 
 
 def connect_arguments(url: URL) -> Mapping[str, int | str]:
-    """Return the libpq parameters to add to those in *url*."""
+    """Return the libpq parameters to add to those in `url`."""
     defaults = {name: value for name, value in _CLIENT_DEFAULTS.items() if name not in url.query}
     return {**defaults, "application_name": APPLICATION, "client_encoding": "utf8"}
 
 
 def configure(connection: psycopg.Connection[Any], url: URL) -> None:
-    """Set up a new connection. Raise `NotRecorded` if the database is not encoded in UTF-8."""
+    """Set up a new connection. Raise `StorageError` if the database is not encoded in UTF-8."""
     encoding = connection.info.parameter_status("server_encoding")
     if encoding != "UTF8":
         connection.close()

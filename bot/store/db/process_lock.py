@@ -1,4 +1,4 @@
-"""One process at a time works on a SQLite database; the kernel lets go of it however that process ends."""
+"""The lock that allows one bot per SQLite database. The kernel releases it however the process ends."""
 
 from __future__ import annotations
 
@@ -16,13 +16,17 @@ from bot.store.db.errors import CANNOT_OPEN, StorageError, display_url
 
 
 class DatabaseInUseError(UserError):
-    """Another process works on this database."""
+    """Another process holds the database."""
 
 
 @dataclass(frozen=True)
 class ProcessLock:
-    """Two locks: on a file beside the database, which says who holds it and stays when the database is put back from
-    a backup; and on the database's own inode, which is the same under every name. *file*: the database itself.
+    """A pair of file locks.
+
+    Attributes:
+        path: A lock file that names its holder and survives a restore of the database.
+        file: The database itself, whose inode is the same under every name.
+        database: The URL to show in messages.
     """
 
     path: Path
@@ -31,7 +35,7 @@ class ProcessLock:
 
     @classmethod
     def of(cls, engine: Engine) -> ProcessLock | None:
-        """None on PostgreSQL, where several may work side by side."""
+        """Return the engine's lock, or None for PostgreSQL, which allows several replicas."""
         if engine.dialect.name != "sqlite":
             return None
         name = (engine.url.database or "").removeprefix("file:")
@@ -40,7 +44,7 @@ class ProcessLock:
 
     @contextmanager
     def held(self) -> Iterator[None]:
-        """Raise `Taken` if another process holds it. The file stays: to remove it would let two hold it."""
+        """Hold the lock, or raise `DatabaseInUseError`. The file stays: deleting it would allow two holders."""
         with self._lock_pid_file(), self._lock_inode():
             yield
 
@@ -59,8 +63,8 @@ class ProcessLock:
 
     @contextmanager
     def _lock_inode(self) -> Iterator[None]:
-        # Never closed: with any descriptor of its file SQLite's own locks end in this process (fcntl(2), POSIX).
-        # flock(2) itself is nothing to them.
+        # Never closed: closing any descriptor of the file drops SQLite's POSIX locks in this process (fcntl(2)).
+        # flock(2) does not affect those locks.
         descriptor = _open(self.file)
         if not _try_lock(descriptor):
             raise DatabaseInUseError(IN_USE_BY_ALIAS.format(database=self.database, file=self.file))

@@ -1,4 +1,4 @@
-"""The tables as they are now; `migrations/` brings a database here, and a test compares the two."""
+"""The current schema. A test checks that `migrations/` produces the same."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from sqlalchemy import (
 
 from bot.approvals.request import BUSY, State
 
-BigInt = BigInteger().with_variant(Integer, "sqlite")  # SQLite counts by itself only an INTEGER key
+BigInt = BigInteger().with_variant(Integer, "sqlite")  # SQLite autoincrements only INTEGER keys
 CHAIN = 1
 
 metadata = MetaData(
@@ -40,12 +40,12 @@ metadata = MetaData(
 def include_in_migrations(
     _object: object, name: str | None, kind: str, _is_reflected: bool, _compared_to: object
 ) -> bool:
-    """For Alembic: the tables of procrastinate come by revisions, but are not described here."""
+    """Tell Alembic to ignore procrastinate's tables, which migrations create but this module does not describe."""
     return not (kind == "table" and (name or "").startswith("procrastinate_"))
 
 
 def _partial_index(name: str, where: str, *columns: Column[Any], unique: bool = False) -> None:
-    """An index of those rows only for which *where* is so."""
+    """Define an index on the rows that satisfy `where`."""
     Index(name, *columns, unique=unique, sqlite_where=text(where), postgresql_where=text(where))
 
 
@@ -145,7 +145,7 @@ audit_anchor = Table(
     metadata,
     Column("target", String(16), primary_key=True),
     Column("number", BigInt, nullable=False),
-    # Read no more: each bot remembers by itself how long it waits, so that nobody else can have it wait.
+    # Unused: retry delays are kept in memory, where other database users cannot extend them.
     Column("attempts", Integer, nullable=False),
     Column("due_us", BigInt, nullable=False),
     Column("why", Text),
@@ -203,10 +203,10 @@ request = Table(
     Index(None, "state", "created_us"),
     Index(None, "person", "created_us"),
 )
-# The lock of a cluster: it is a constraint, so it cannot leak; it holds while an outcome is not known.
+# The cluster lock. As a constraint it cannot leak, and it also holds while an outcome is unknown.
 _partial_index("uq_request_busy_cluster", _state_in(BUSY), request.c.cluster, unique=True)
 _partial_index("ix_request_timer", "timer_us IS NOT NULL", request.c.timer_us)
-# One break-glass waits for its review at a time, however many bots decide at the same moment.
+# At most one break-glass request can await review, even if replicas decide concurrently.
 _partial_index("uq_request_unreviewed_glass", "by_glass AND reviewed_by = ''", request.c.by_glass, unique=True)
 
 request_vote = Table(

@@ -1,4 +1,4 @@
-"""One guard of the database: how it is made, and by what it is recognised in the catalogue afterwards."""
+"""Builders for trigger DDL and for the text that the system catalog must show afterwards."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class DbTrigger:
-    """One trigger or trigger function. *body*: the text by which it is recognised in the catalogue."""
+    """A trigger or trigger function. `body` is its expected text in the catalog."""
 
     name: str
     body: str
@@ -26,22 +26,24 @@ def row_exists_sql(table: str, *key: str) -> str:
 
 
 def postgres_function(name: str, body: str) -> DbTrigger:
-    # The body is compared byte for byte with pg_proc.prosrc; on its way there the driver makes one % of two.
+    # The body must equal pg_proc.prosrc byte for byte, and the driver turns %% into %.
     quoted = body.replace("%", "%%")
     return DbTrigger(
         name, body, (f"CREATE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql AS $guard${quoted}$guard$",)
     )
 
 
-# What a function adds to its text in the catalogue when it looks for tables in the schema that it was made in, and for
-# temporary ones, which anybody may make, last (CREATE FUNCTION, "Writing SECURITY DEFINER Functions Safely").
+# The catalog query appends this marker if a function's search path is its own schema, followed by pg_temp, in
+# which anyone can create tables (CREATE FUNCTION, "Writing SECURITY DEFINER Functions Safely").
 PINNED_MARKER = "-- at home"
 _PIN_SEARCH_PATH = "SELECT set_config('search_path', quote_ident(current_schema()) || ', pg_temp', true)"
 
 
 def pinned_function(name: str, body: str) -> DbTrigger:
-    """A function that takes the place of one of its name. It names tables without their schema, so that its queries are
-    planned once in a session: `EXECUTE` plans them each time, which took a fifth of an append.
+    """Define a replacement function with a fixed search path.
+
+    It can use unqualified table names, so its queries are planned once per session. `EXECUTE` plans them on every
+    call, which took a fifth of the time of an append.
     """
     made = f"CREATE OR REPLACE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT"
     return DbTrigger(name, body + PINNED_MARKER, (_PIN_SEARCH_PATH, f"{made} AS $guard${body}$guard$"))

@@ -1,7 +1,7 @@
-"""Triggers by which the database itself refuses to change the ledger; made by a migration, asserted at every start.
+"""Triggers that make the ledger append-only. Migrations create them, and every start checks them.
 
 Startup compares the database with this SQL byte for byte, messages included. Migrations hold their own frozen copies,
-so any change here or in the other guard modules needs a new migration that recreates the trigger or function.
+so any change here or in the other trigger modules needs a new migration that recreates the trigger or function.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from bot.store.db.triggers_checkpoint import checkpoint_triggers
 
 
 def expected_triggers(dialect: str) -> tuple[DbTrigger, ...]:
-    """As they must be now; a later one takes the place of an earlier one of its name."""
+    """Return the current definitions. A later definition replaces an earlier one of the same name."""
     made = (
         ledger_triggers(dialect) + request_triggers(dialect) + checkpoint_triggers(dialect) + archive_triggers(dialect)
     )
@@ -25,18 +25,19 @@ def expected_triggers(dialect: str) -> tuple[DbTrigger, ...]:
 
 
 def ledger_triggers(dialect: str) -> tuple[DbTrigger, ...]:
-    """As the first revision makes them."""
+    """Return the ledger triggers as the first migration creates them."""
     return _SQLITE if dialect == "sqlite" else _FUNCTIONS + _TRIGGERS
 
 
 def request_triggers(dialect: str) -> tuple[DbTrigger, ...]:
-    """What was approved stays as it was shown, and a vote as it was cast."""
+    """Return the triggers that make submitted requests and cast votes immutable."""
     return _SQLITE_REQUESTS if dialect == "sqlite" else (*_REQUEST_FUNCTIONS, *_REQUEST_TRIGGERS)
 
 
 def find_trigger_mismatches(connection: Connection) -> list[str]:
-    """The guards and locks that are not there, not switched on, or not as they were made; then, as TABLE.NAME, what
-    else acts on the bot's tables by itself: it could have the database forget what it is told.
+    """Name the triggers and lock indexes that are missing, disabled or altered.
+
+    Foreign triggers and rules on the bot's tables follow as TABLE.NAME, because they could silently discard writes.
     """
     dialect, found = connection.dialect.name, read_catalog(connection)
     ours = {guard.name: guard.body for guard in expected_triggers(dialect)} | {**lock_indexes(dialect)}
@@ -51,7 +52,7 @@ _NOT_FOLLOWING = "audit_head: must follow audit_event"
 _SQLITE = (
     sqlite_trigger("audit_event_update", "UPDATE ON audit_event", "audit_event is append-only"),
     sqlite_trigger("audit_event_delete", "DELETE ON audit_event", "audit_event is append-only"),
-    # Also what stops INSERT OR REPLACE, which fires no DELETE trigger where recursive_triggers is off.
+    # Also stops INSERT OR REPLACE, which fires no DELETE trigger if recursive_triggers is off.
     sqlite_trigger(
         "audit_event_insert",
         "INSERT ON audit_event",

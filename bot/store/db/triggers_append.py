@@ -1,4 +1,4 @@
-"""The guards that every append passes, on PostgreSQL with queries that are planned once. They check what they always did."""
+"""Faster PostgreSQL versions of the functions that check every append. Their queries are planned once."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from bot.store.db.trigger_ddl import DbTrigger, pinned_function
 
 
 def append_triggers(dialect: str) -> tuple[DbTrigger, ...]:
-    """They take the place of those of the same name; SQLite plans its own once anyway."""
+    """Return the replacements for the functions of the same name. SQLite needs none."""
     return () if dialect == "sqlite" else _FUNCTIONS
 
 

@@ -1,4 +1,4 @@
-"""Guards of retention: an event is deleted only if a sealed archive has it, and archives follow on each other."""
+"""Retention triggers: only archived events may be deleted, and archives must be contiguous."""
 
 from __future__ import annotations
 
@@ -6,13 +6,13 @@ from bot.store.db.trigger_ddl import DbTrigger, postgres_function, postgres_trig
 
 
 def archive_triggers(dialect: str) -> tuple[DbTrigger, ...]:
-    """Two of them take the place of the guards of the same name that let no event go at all."""
+    """Return the retention triggers. They replace the earlier ones of the same name, which forbade any deletion."""
     return _SQLITE if dialect == "sqlite" else (*_FUNCTIONS, *_TRIGGERS)
 
 
 _APPEND_ONLY = "audit_event is append-only"
 _NOT_NEXT = "audit_archive: not the next one"
-# What is archived begins where the last one ended, ends at a checkpoint that is of these rows, and is never all there is.
+# An archive must start where the previous one ended, end at a matching checkpoint, and leave later events.
 _INVALID_ARCHIVE = (
     "{new}.from_seq <> 1 + COALESCE((SELECT MAX(a.to_seq) FROM {audit_archive} a), 0) OR {new}.to_seq < {new}.from_seq"
     " OR {new}.first_prev <> COALESCE((SELECT a.last_hash FROM {audit_archive} a ORDER BY a.to_seq DESC LIMIT 1), '"

@@ -1,4 +1,4 @@
-"""Guards of what seals the ledger: checkpoints are only appended and only grow, an output is only ever erased."""
+"""Triggers that keep checkpoints append-only and growing, and allow no change to step output but erasure."""
 
 from __future__ import annotations
 

@@ -1,0 +1,1 @@
+"""The stored audit ledger: appending, signing, querying, exporting, pruning and verifying it."""

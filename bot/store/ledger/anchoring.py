@@ -1,4 +1,4 @@
-"""How far each place outside of the database has what it must have: kept until it does."""
+"""Delivery cursors for the checkpoints and receipts that are published outside the database."""
 
 from __future__ import annotations
 
@@ -40,7 +40,7 @@ REQUEST_END_EVENTS = (
 
 @dataclass(frozen=True)
 class RunEnd:
-    """The row of the ledger with which a run ended."""
+    """The ledger event that ended a run."""
 
     seq: int
     request_id: str
@@ -48,9 +48,12 @@ class RunEnd:
 
 @dataclass(frozen=True)
 class SqlAnchoring:
-    """*altered*: the targets of which somebody else wrote how far they are, until the next start.
+    """The delivery cursor of each anchor target.
 
-    How long a target rests is kept here alone: in the database anybody who can write there could have it rest for ever.
+    Retry delays are kept in memory. If they were stored, anyone with write access could suspend a target for ever.
+
+    Attributes:
+        altered: A warning for each target whose cursor was tampered with, kept until the next start.
     """
 
     engine: Engine
@@ -60,9 +63,9 @@ class SqlAnchoring:
     _rests: dict[str, tuple[int, int]] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     def cursor_if_due(self, target: str, *, start: int = 0) -> int | None:
-        """Up to which number *target* has all; None: after a failure, it is not time yet. *start*: of a new one.
+        """Return the last number delivered to the target, or None while it is backing off.
 
-        Where there is no such number it is again what it was before, and that is told.
+        A new target begins at `start`. A cursor beyond the last existing number is reset and reported.
         """
         if self._rests.get(target, (0, 0))[1] > self.now_us():
             return None
@@ -76,7 +79,7 @@ class SqlAnchoring:
         return self._seen[target]
 
     def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
-        """*target* has all up to *number*; what brings it there by message goes into the outbox with that."""
+        """Advance the cursor to `number`, and queue the messages in `letters` in the same transaction."""
         self._rests.pop(target, None)
         own = (audit_anchor.c.target == target) & (audit_anchor.c.number < number)
         with write_tx(self.engine) as connection:
@@ -87,13 +90,13 @@ class SqlAnchoring:
             self._seen[target] = number
 
     def back_off(self, target: str) -> None:
-        """It was not taken: once more after a while, twice as long each time."""
+        """Postpone the target after a failure, doubling the delay each time."""
         failures, _ = self._rests.get(target, (0, 0))
         wait_s = min(FIRST_WAIT_S * 2 ** min(failures, 10), MAX_WAIT_S)
         self._rests[target] = (failures + 1, self.now_us() + wait_s * SECOND_US)
 
     def run_ends(self, after: int) -> tuple[list[RunEnd], int]:
-        """The ends of runs in the rows after *after*, and the last row there is."""
+        """Return the runs that ended after event `after`, and the number of the newest event."""
         column = audit_event.c
         query = select(column.seq, column.request_id).where(
             column.chain == CHAIN, column.seq > after, column.kind.in_(RUN_END_EVENTS)
@@ -104,7 +107,7 @@ class SqlAnchoring:
         return [RunEnd(row.seq, row.request_id) for row in found], int(head)
 
     def has_unsigned_outcome(self) -> bool:
-        """Whether any request ended after the last checkpoint."""
+        """Return whether any request ended after the last checkpoint."""
         sizes = select(audit_checkpoint.c.size).order_by(audit_checkpoint.c.number.desc()).limit(1)
         own = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
         query = (
@@ -123,7 +126,7 @@ class SqlAnchoring:
         return start
 
     def _reset_cursor(self, target: str, number: object, last: int) -> int:
-        """To where it was when it was last looked at here; else everything is sent once more."""
+        """Restore the last value that this process saw, or 0 so that everything is sent again."""
         was = min(self._seen.get(target, 0), last)
         with write_tx(self.engine) as connection:
             connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=was))
@@ -133,7 +136,7 @@ class SqlAnchoring:
 
 
 def _max_cursor(target: str) -> ScalarSelect[int]:
-    """The greatest number that *target* can have: receipts go by events, all others by checkpoints."""
+    """Select the highest valid cursor. Receipts count events; all other targets count checkpoints."""
     if target == RECEIPTS:
         return select(audit_head.c.seq).where(audit_head.c.chain == CHAIN).scalar_subquery()
     return select(func.coalesce(func.max(audit_checkpoint.c.number), 0)).scalar_subquery()

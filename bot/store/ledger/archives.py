@@ -1,9 +1,4 @@
-"""MERGED
-
-What of the ledger lies in files: where it ends, and so where the rows in the database begin.
-
-What `audit.pruned` says of an archive, signed: else whoever writes to the database could take events out of it. Pure.
-"""
+"""Archive files of pruned events, and the signed seals that authorize them."""
 
 from __future__ import annotations
 
@@ -29,7 +24,11 @@ CHUNK_BYTES = 1 << 20
 
 @dataclass(frozen=True)
 class Archive:
-    """The rows *from_seq* to *to_seq*, in a file at *location*. *carried*: what verifying what follows needs of them."""
+    """The events `from_seq` to `to_seq`, stored in the file at `location`.
+
+    Attributes:
+        carried: The state from these events that is needed to verify later ones.
+    """
 
     to_seq: int
     from_seq: int
@@ -47,25 +46,25 @@ class Archive:
 
     @property
     def carried_sha256(self) -> str:
-        """Of what is said of it here and in no other row: the event that it was sealed has this."""
+        """The digest of the fields that no other row confirms. The seal includes it."""
         return sha256(json.dumps([self.first_prev, self.carried], sort_keys=True).encode()).hexdigest()
 
     @property
     def is_readable(self) -> bool:
-        """Whether who asks can read its file. Who sealed it may have been another user."""
+        """Whether this process can read the file, which another user may have written."""
         path = Path(self.location)
         with suppress(OSError):
-            if path.is_file():  # to open a pipe would wait for who writes
+            if path.is_file():  # opening a FIFO would block
                 path.open("rb").close()
                 return True
         return False
 
     def is_intact(self) -> bool:
-        """Whether its file is, byte for byte, what was written."""
+        """Return whether the file matches its recorded digest."""
         return hash_file(Path(self.location)) == self.file_sha256
 
     def rows(self) -> Iterator[tuple[Any, ...]]:
-        """As the database had them. Raise `ValueError` or `KeyError` for what is no export."""
+        """Yield the events as database rows. Raise `ValueError` or `KeyError` if the file is not an export."""
         with Path(self.location).open("rb") as file:
             for line in file:
                 told = json.loads(line)
@@ -76,7 +75,7 @@ class Archive:
 
 @dataclass(frozen=True)
 class ChainStart:
-    """Right before the first row in the database: as many rows, their tree, the last one's hash and time."""
+    """The Merkle frontier, hash and time just before the first event that is still in the database."""
 
     frontier: Frontier = field(default_factory=Frontier)
     hash: str = GENESIS
@@ -84,7 +83,7 @@ class ChainStart:
 
 
 def load_archives(connection: Connection) -> list[Archive]:
-    """In order."""
+    """Return all archives, oldest first."""
     rows = connection.execute(select(audit_archive).order_by(audit_archive.c.to_seq))
     return [Archive(**{**row._mapping, "carried": json.loads(row.carried)}) for row in rows]
 
@@ -96,7 +95,7 @@ def load_chain_start(connection: Connection) -> ChainStart:
 
 
 def frontier_at(connection: Connection, size: int) -> Frontier:
-    """Of a size at which a checkpoint was signed."""
+    """Return the Merkle frontier of the checkpoint that covers `size` events."""
     query = select(audit_checkpoint.c.frontier).where(audit_checkpoint.c.size == size).limit(1)
     return Frontier.from_json(size, connection.execute(query).scalar_one())
 
@@ -114,7 +113,12 @@ SIGNATURE_PREFIX = b"pve-audit-archive/1\0"
 
 @dataclass(frozen=True)
 class ArchiveSeal:
-    """The *detail* of an `audit.pruned` that follows on an event with the hash *previous*. *held*: what had to stay then."""
+    """The signed detail of an `audit.pruned` event. Without it, anyone with write access could remove events.
+
+    Attributes:
+        previous: The hash of the preceding event.
+        held: The legal holds in force at that point.
+    """
 
     detail: Mapping[str, Any]
     previous: str
@@ -127,12 +131,12 @@ class ArchiveSeal:
 
     @property
     def signed(self) -> bytes:
-        """The bytes under the signature. By *previous* it counts in this one place, also where a backup was put back."""
+        """The signed bytes. They include `previous`, so the seal cannot be replayed, even after a restore."""
         told = {name: value for name, value in self.detail.items() if name != "signature"}
         return SIGNATURE_PREFIX + canonical({"v": 1, "prev_hash": self.previous, "detail": told}).encode()
 
     def problem(self, archive: Archive, keyring: Keyring, earlier: Collection[str]) -> str | None:
-        """Why it does not vouch for *archive*, or None. *earlier*: the requests that began before it."""
+        """Return why the seal does not cover the archive, or None. `earlier` lists requests created before it."""
         if not _describe_archive(archive).items() <= self.detail.items():
             return NO_SEAL_EVENT
         if not {"key_id", "signature"} <= self.detail.keys():
@@ -153,7 +157,7 @@ def _describe_archive(archive: Archive) -> dict[str, Json]:
 
 
 def _contains(archive: Archive, what: str, earlier: Collection[str]) -> bool:
-    """Of a request only if it began there: where its later events are cannot be told without the file."""
+    """Return whether the archive holds the event, or the request's first event. Later ones would need the file."""
     if what.isdecimal():
         return archive.from_seq <= int(what) <= archive.to_seq
     return what in archive.carried["requests"] and what not in earlier

@@ -1,4 +1,4 @@
-"""The audit ledger: one row per thing that happened, each bound to all before it."""
+"""The ledger's hash chain: appending an event, and checking a row against its predecessor."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from bot.store.ledger.outputs import load_output
 
 @dataclass(frozen=True)
 class LedgerRow:
-    """One event as it is stored; *body* is the exact text that was hashed."""
+    """A stored event. `body` is the exact text that was hashed."""
 
     seq: int
     event_id: str
@@ -42,7 +42,7 @@ class LedgerRow:
 
     @property
     def parsed_body(self) -> dict[str, Json] | None:
-        """What the body says, or None if somebody made it something else than the text of an event."""
+        """The decoded body, or None if it is not a JSON object."""
         try:
             body = json.loads(self.body)
         except (ValueError, RecursionError):
@@ -56,11 +56,14 @@ class LedgerRow:
 
 @dataclass(frozen=True)
 class VerificationResult:
-    """What a check of the whole chain found: *rows* good ones, then the first *problem*, if any.
+    """The result of verifying the whole ledger.
 
-    *unread*: how many of the rows lie in archives whose files are not here; what was signed of them is.
-    *excused*: the numbers of anchors of what was lost, for which somebody took responsibility.
-    *keys*: the ids of those that signed it and that nobody named but the ledger itself, to which anybody could add one.
+    Attributes:
+        rows: The number of good rows.
+        problem: The first problem, if any.
+        unread: Rows in archives whose files are unavailable. Only their signatures were checked.
+        excused: The numbers of anchors whose loss an operator acknowledged.
+        keys: The ids of signing keys known only from the ledger itself, where any writer could have added them.
     """
 
     rows: int
@@ -76,17 +79,17 @@ class VerificationResult:
 
 @dataclass(frozen=True)
 class SqlLedger:
-    """The ledger in a database that is at head."""
+    """The audit ledger in a fully migrated database."""
 
     engine: Engine
     now_us: Callable[[], int]
 
     def append(self, event: Event, connection: Connection) -> int:
-        """Add it within the caller's transaction: it stands or falls with what it tells. Return its number."""
+        """Append an event in the caller's transaction, and return its number."""
         return append_event(connection, event, self.now_us())
 
     def record(self, event: Event, letters: Sequence[OutboundMessage] = ()) -> int:
-        """Add it by itself, durably, with the messages that tell of it. Raise `NotRecorded` if that cannot be done."""
+        """Commit an event with the messages in `letters`, and return its number. Raise `StorageError` on failure."""
         with write_tx(self.engine) as connection:
             if letters:
                 connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
@@ -105,7 +108,7 @@ class SqlLedger:
         before: int | None = None,
         limit: int = 50,
     ) -> list[LedgerRow]:
-        """The newest *limit* that fit, oldest of them first. *until_us* and *before* (a number) are not included."""
+        """Return the newest `limit` matches, oldest first. `until_us` and the event number `before` are exclusive."""
         column = audit_event.c
         same = {"kind": kind, "actor": actor, "cluster": cluster, "action": action, "request_id": request}
         query = select_rows().where(*(column[name] == value for name, value in same.items() if value is not None))
@@ -125,7 +128,7 @@ class SqlLedger:
         return decode_row(found) if found else None
 
     def problem(self, row: LedgerRow) -> str | None:
-        """What is wrong with *row* by itself, as the one after the row before it, or with what its step printed; or None."""
+        """Check a row's content, its link to the previous row and its step output. Return the problem, or None."""
         if problem := self._check_link(row):
             return problem
         with read_tx(self.engine) as connection:
@@ -143,14 +146,14 @@ class SqlLedger:
         return check_row(row, row.seq, first.hash, first.at_us)
 
     def verify(self) -> VerificationResult:
-        """Read everything again: see `bot.store.ledger.verify`."""
+        """Verify the whole ledger, trusting the signing keys that it names."""
         from bot.store.ledger.verify import verify_database  # which reads rows by what stands here
 
         return verify_database(self.engine)
 
 
 def check_head(engine: Engine) -> Text | None:
-    """Why no event can follow the last one, or None."""
+    """Return a message if the head does not match the last event, which blocks all appends."""
     event, head = audit_event.c, audit_head.c
     last = select(event.seq, event.hash).where(event.chain == CHAIN).order_by(event.seq.desc()).limit(1)
     with read_tx(engine) as connection:
@@ -159,18 +162,18 @@ def check_head(engine: Engine) -> Text | None:
     return None if is_last else HEAD_MISMATCH
 
 
-# Made once: to make them anew, and to find what they were compiled to, took half the time of an append.
+# Built once: rebuilding these statements and looking up their compiled form took half the time of an append.
 _HEAD_FILTER = audit_head.c.chain == CHAIN
-# On PostgreSQL the head's lock puts writers in a row; on SQLite BEGIN IMMEDIATE has done it.
+# This lock serializes writers on PostgreSQL. On SQLite, BEGIN IMMEDIATE already has.
 _LOCK_HEAD = select(audit_head).where(_HEAD_FILTER).with_for_update()
 _INSERT_EVENT = insert(audit_event).execution_options(preserve_rowcount=True)
 _UPDATE_HEAD = update(audit_head).where(_HEAD_FILTER)
 
 
 def append_event(connection: Connection, event: Event, now_us: int) -> int:
-    """Return its number. Raise `NotRecorded` if the database took it without a word, but did not keep it."""
+    """Append an event and return its number. Raise `StorageError` if the database silently discards it."""
     head = connection.execute(_LOCK_HEAD).one()
-    # Never back in time, even when the clock is.
+    # Event times never decrease, even if the clock is set back.
     body: dict[str, Json] = {"seq": head.seq + 1, "event_id": str(uuid4()), "at_us": max(now_us, head.at_us)}
     body |= {"kind": str(event.kind), "actor": event.actor, "cluster": event.cluster, "action": event.action}
     body |= {"request_id": event.request_id, "outcome": event.outcome}
@@ -190,7 +193,7 @@ _IN_BODY = _COLUMNS[: _COLUMNS.index("body")]
 
 
 def select_rows() -> Select[Any]:
-    """All that a `Row` holds, of the one chain."""
+    """Select the columns of `LedgerRow` from the bot's chain."""
     return select(*(audit_event.c[name] for name in _COLUMNS)).where(audit_event.c.chain == CHAIN)
 
 
@@ -199,7 +202,7 @@ def decode_row(found: SqlRow[Any]) -> LedgerRow:
 
 
 def check_row(row: LedgerRow, expected: int, previous: str, at_us: int) -> str | None:
-    """What is wrong with *row* as number *expected* after a row with the hash *previous*, written at *at_us*."""
+    """Return why the row cannot be number `expected` after a row with hash `previous` and time `at_us`, or None."""
     if row.seq != expected:
         return f"gap: {expected} is missing"
     if row.prev_hash != previous:
@@ -215,7 +218,7 @@ def check_row(row: LedgerRow, expected: int, previous: str, at_us: int) -> str |
 
 
 def _is_canonical(body: dict[str, Json], text: str) -> bool:
-    """Whether the bot writes it so, to the letter: `verify_audit.py` takes no other text."""
+    """Return whether the text is canonical JSON, the only form that `verify_audit.py` accepts."""
     try:
         return body.get("v") == 1 and canonical(body) == text
     except (ValueError, TypeError, RecursionError):
@@ -225,7 +228,7 @@ def _is_canonical(body: dict[str, Json], text: str) -> bool:
 def _hash_matches(row: LedgerRow) -> bool:
     try:
         return chain_hash(row.prev_hash, row.body) == row.hash
-    except (ValueError, AttributeError):  # what is no hash, or no text: SQLite stores anything
+    except (ValueError, AttributeError):  # SQLite allows any type in any column
         return False
 
 

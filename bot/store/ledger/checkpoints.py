@@ -1,4 +1,4 @@
-"""Checkpoints of the ledger: what is signed was read again first, and a proof for one row takes only the rows around it."""
+"""Signed ledger checkpoints and inclusion receipts. Rows are verified before they are signed."""
 
 from __future__ import annotations
 
@@ -27,11 +27,11 @@ from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head
 from bot.store.ledger.chain import LedgerRow, append_event, check_row, decode_row, select_rows
 
 Announcer = Callable[[SignedCheckpoint], Sequence[OutboundMessage]]
-"""The messages by which people are told of a checkpoint."""
+"""A function that builds the messages announcing a checkpoint."""
 
 
 class LedgerIntegrityError(UserError):
-    """The ledger is not as it was written, so nothing is signed. *problem*: the first row, and what is wrong with it."""
+    """The ledger was altered, so nothing is signed. `problem` describes the first bad row."""
 
     def __init__(self, problem: str) -> None:
         super().__init__(BROKEN.format(problem=problem))
@@ -40,14 +40,14 @@ class LedgerIntegrityError(UserError):
 
 @dataclass(frozen=True)
 class _VerifiedPrefix:
-    """How far the ledger was read, and what was seen there."""
+    """The state of the ledger at the last verified row."""
 
     frontier: Frontier = field(default_factory=Frontier)
     hash: str = GENESIS
     at_us: int = 0
 
     def extend(self, rows: Iterable[LedgerRow]) -> _VerifiedPrefix:
-        """Raise `Broken` at the first row that is not the next one, as it was written."""
+        """Verify and add the rows. Raise `LedgerIntegrityError` at the first bad one."""
         leaves: list[bytes] = []
         hash_, at_us = self.hash, self.at_us
         for row in rows:
@@ -60,7 +60,10 @@ class _VerifiedPrefix:
 
 @dataclass(frozen=True)
 class SqlCheckpoints:
-    """*now_us*: this process's clock; PostgreSQL has its own. Time goes on from the last checkpoint where that is ahead."""
+    """The checkpoint repository.
+
+    `now_us` is the clock on SQLite; PostgreSQL uses its own. Time never falls behind the last checkpoint.
+    """
 
     engine: Engine
     now_us: Callable[[], int]
@@ -75,22 +78,25 @@ class SqlCheckpoints:
         return decode_checkpoint(found) if found else None
 
     def since(self, number: int, limit: int = 100) -> list[SignedCheckpoint]:
-        """Those after that *number*, in order."""
+        """Return the checkpoints after `number`, in order."""
         query = select(audit_checkpoint).where(audit_checkpoint.c.number > number)
         with read_tx(self.engine) as connection:
             found = connection.execute(query.order_by(audit_checkpoint.c.number).limit(limit)).all()
         return [decode_checkpoint(row) for row in found]
 
     def by_number(self, number: int) -> SignedCheckpoint:
-        """Raise `LookupError` if there is none."""
+        """Return the first checkpoint from `number` on. Raise `LookupError` if there is none."""
         return self.since(number - 1, 1)[0]
 
     def sign(
         self, signer: Signer, announce: Announcer = lambda _signed: (), every_us: int = 0, after: int = 0
     ) -> SignedCheckpoint | None:
-        """A checkpoint of all there is now, and its *announce*ment, in one transaction. None: the last one is younger
-        than *every_us*. *after*: its number is greater than that too. Raise `Broken` if the last one is not signed by a key
-        of *signer*, or what came since is not as it was written.
+        """Sign the whole ledger and queue the announcement in one transaction.
+
+        Return None if the last checkpoint is younger than `every_us`. The new number is also greater than `after`.
+
+        Raises:
+            LedgerIntegrityError: The signer does not trust the last checkpoint, or a later row was altered.
         """
         with read_tx(self.engine) as connection, _translate_decode_errors():
             last = _verify_latest(connection, signer.keyring)
@@ -109,7 +115,7 @@ class SqlCheckpoints:
             return signed
 
     def receipt(self, seq: int) -> Receipt | None:
-        """That row *seq* is in the first checkpoint that has it; None: in none yet, or it is in the database no more."""
+        """Prove that event `seq` is in the first checkpoint covering it. Return None if it is unsigned or pruned."""
         column = audit_checkpoint.c
         with read_tx(self.engine) as connection:
             query = select(audit_checkpoint).where(column.size >= seq).order_by(column.number).limit(1)
@@ -132,7 +138,7 @@ class SqlCheckpoints:
         return bool(last and every_us and self._clock.read(connection, last.at_us) < last.at_us + every_us)
 
     def _record_key_change(self, connection: Connection, last: SqlRow[Any] | None, signer: Signer) -> None:
-        """That checkpoints are signed by another key from here on is itself in the ledger, before the first of them."""
+        """Record a new signing key in the ledger before its first checkpoint."""
         if last is not None and last.key_id == signer.key_id:
             return
         detail: dict[str, Json] = {"key_id": signer.key_id, "public": signer.public.hex()}
@@ -161,12 +167,12 @@ class SqlCheckpoints:
 
 
 def merkle_leaf(hash_: str) -> bytes:
-    """The leaf of a row: its link, which binds its text and its place."""
+    """Return the leaf for a row's chain hash, which commits to both its content and its position."""
     return leaf(bytes.fromhex(hash_))
 
 
 def decode_frontier(row: SqlRow[Any]) -> Frontier:
-    """Raise `ValueError` or `TypeError` if it is none of a tree of that size."""
+    """Parse a checkpoint's frontier. Raise `ValueError` or `TypeError` if it does not fit the size."""
     return Frontier.from_json(row.size, row.frontier)
 
 
@@ -178,7 +184,7 @@ def decode_checkpoint(row: SqlRow[Any]) -> SignedCheckpoint:
 
 @contextmanager
 def _translate_decode_errors() -> Iterator[None]:
-    """Raise `Broken` where what should be text is none."""
+    """Raise `LedgerIntegrityError` if a text column holds invalid UTF-8."""
     try:
         yield
     except OperationalError as error:
@@ -188,7 +194,7 @@ def _translate_decode_errors() -> Iterator[None]:
 
 
 def _deployment_id(connection: Connection) -> str:
-    if last := _latest_row(connection):  # the first row may lie in an archive
+    if last := _latest_row(connection):  # the first event may be archived
         return str(last.deployment)
     first = select(audit_event.c.body).where(audit_event.c.chain == CHAIN, audit_event.c.seq == 1)
     deployment: str = json.loads(connection.execute(first).scalar_one())["detail"]["deployment"]
@@ -201,7 +207,7 @@ def _latest_row(connection: Connection) -> SqlRow[Any] | None:
 
 
 def _verify_latest(connection: Connection, keyring: Keyring) -> SqlRow[Any] | None:
-    """The last checkpoint. Raise `Broken` if its signature does not count: anybody who writes to the database can add one."""
+    """Return the last checkpoint after checking its signature, since anyone with write access can add one."""
     last = _latest_row(connection)
     if last and (problem := keyring.checkpoint_error(decode_checkpoint(last))):
         raise LedgerIntegrityError(f"checkpoint {last.number}: {problem}")
@@ -209,7 +215,7 @@ def _verify_latest(connection: Connection, keyring: Keyring) -> SqlRow[Any] | No
 
 
 def _signed_prefix(connection: Connection, last: SqlRow[Any] | None) -> _VerifiedPrefix:
-    """Where the *last* checkpoint ends. Raise `Broken` if that is not as it was written."""
+    """Return the state at the last checkpoint. Raise `LedgerIntegrityError` if the rows do not match it."""
     if last is None:
         return _VerifiedPrefix()
     row = connection.execute(select_rows().where(audit_event.c.seq == last.size)).one_or_none()
@@ -229,7 +235,7 @@ def _verify_new_rows(connection: Connection, tail: _VerifiedPrefix) -> _Verified
 
 
 def leaves_between(connection: Connection, after: int, until: int) -> Iterator[bytes]:
-    """Of the rows after number *after*, up to *until*; however many there are, few are kept at a time."""
+    """Stream the Merkle leaves of the events with `after < seq <= until`."""
     numbers = (audit_event.c.seq > after) & (audit_event.c.seq <= until) & (audit_event.c.chain == CHAIN)
     query = select(audit_event.c.hash).where(numbers).order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": 1000}) as rows:

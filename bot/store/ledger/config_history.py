@@ -1,4 +1,4 @@
-"""What the configuration was when a bot last started, and the events of what is another now."""
+"""Ledger events for the differences between the current configuration and the last recorded one."""
 
 from __future__ import annotations
 
@@ -16,12 +16,15 @@ from bot.store.db.engine import write_tx
 from bot.store.db.tables import audit_archive, audit_event, request
 from bot.store.ledger.chain import append_event
 
-CARRIED_CONFIG_KEY = "stated"  # by an archive, of the configuration
+CARRIED_CONFIG_KEY = "stated"  # in Archive.carried
 
 
 def record_config_changes(engine: Engine, now: FlatConfig, now_us: Callable[[], int]) -> None:
-    """In one transaction: all of them, or none. Raise `NotRecorded` if that cannot be done, `Refused` if a locked cluster
-    would be changed under another name.
+    """Record all differences in one transaction.
+
+    Raises:
+        StorageError: They cannot be written.
+        UserError: Nodes of a locked cluster now belong to another cluster name, which would bypass the lock.
     """
     with write_tx(engine) as connection:
         _require_busy_nodes_unmoved(connection, now)
@@ -38,7 +41,7 @@ def _require_busy_nodes_unmoved(connection: Connection, now: FlatConfig) -> None
 
 
 def _configs_since_claim(connection: Connection, request_id: str) -> list[FlatConfig]:
-    """All that the configuration was since that run was claimed: the last one need not have its cluster any more."""
+    """Return every configuration in force since the run was claimed. The latest may lack its cluster."""
     column, configured = audit_event.c, audit_event.c.kind == EventType.CONFIG_CHANGED
     own = select(func.min(column.seq)).where(column.request_id == request_id, column.kind == EventType.RUN_CLAIMED)
     first = connection.execute(
@@ -61,19 +64,19 @@ def _latest_config(connection: Connection) -> FlatConfig | None:
 
 
 def _archived_config(connection: Connection) -> FlatConfig | None:
-    """What it was at the end of what is archived."""
+    """Return the configuration at the end of the last archive."""
     last = select(audit_archive.c.carried).order_by(audit_archive.c.to_seq.desc()).limit(1)
     return parse_config_summary(connection.execute(last).scalar_one_or_none(), CARRIED_CONFIG_KEY)
 
 
 def parse_config_summary(text: str | None, *names: str) -> FlatConfig | None:
-    """Below those *names* in a JSON object; without any, in the body of a `config.changed`."""
+    """Extract the configuration at the JSON path `names`, by default that of a `config.changed` body."""
     try:
         told = json.loads(text or "")
         for name in names or ("detail", "now"):
             told = told[name]
         return {str(key): str(value) for key, value in told.items()}
-    except (ValueError, TypeError, LookupError, AttributeError):  # somebody made it something else: all is new then
+    except (ValueError, TypeError, LookupError, AttributeError):  # malformed: treat every setting as new
         return None
 
 

@@ -1,9 +1,4 @@
-"""MERGED
-
-Events as lines that anybody can verify: `verify_audit.py` is shipped beside them and knows nothing of the bot.
-
-Events as a file, all of them or none: signed lines with what verifies them beside it, or another form.
-"""
+"""Ledger exports: signed JSON lines with the standalone `verify_audit.py`, or plain formats for other tools."""
 
 from __future__ import annotations
 
@@ -35,9 +30,13 @@ from bot.store.ledger.outputs import export_output
 
 @dataclass(frozen=True)
 class SignedExport:
-    """*signed*: covers all that is exported. *public*: the key that signed it. *only*: which rows, None for all of them.
+    """An export that can be verified offline.
 
-    *has_outputs*: with what steps printed, which then cannot be erased there.
+    Attributes:
+        signed: A checkpoint that covers all exported events.
+        public: The key that signed it.
+        only: A row filter, or None for all rows.
+        has_outputs: Include step output, which a later erasure cannot remove from the file.
     """
 
     signed: SignedCheckpoint
@@ -46,7 +45,7 @@ class SignedExport:
     has_outputs: bool = False
 
     def lines(self, engine: Engine) -> Iterator[str]:
-        """Without their line ends. Of all rows at once none is kept; of some, each has its proof."""
+        """Stream the lines without terminators. In a filtered export, each event carries an inclusion proof."""
         with read_tx(engine) as connection:
             first = load_chain_start(connection)
         yield _json_line(self._header(first))
@@ -102,7 +101,7 @@ class SignedExport:
 
 
 def stream_records(engine: Engine, only: ColumnElement[bool]) -> Iterator[Record]:
-    """In order; however many there are, few are kept at a time."""
+    """Stream the matching events in order."""
     query = select_rows().where(only).order_by(audit_event.c.seq)
     with read_tx(engine) as connection, connection.execute(query, execution_options={"yield_per": 1000}) as rows:
         for row in map(decode_row, rows):
@@ -117,12 +116,12 @@ VERIFIER = "verify_audit.py"
 
 
 def write_signed(engine: Engine, path: Path, export: SignedExport) -> int:
-    """How many events. Raise `Refused` as `write`."""
+    """Write a signed export and its verifier, and return the event count. Raise like `write_atomically`."""
     return write_atomically(path, export.lines(engine), verifier=True) - 3
 
 
 def write_plain(engine: Engine, path: Path, form: str, only: ColumnElement[bool]) -> int:
-    """The same, not to be verified: what is read in another program needs no proof there, and bears the numbers and hashes."""
+    """Write an export with sequence numbers and hashes but no proofs, and return the event count."""
     found = stream_records(engine, only)
     if form == "csv":
         return write_atomically(path, (line.removesuffix("\r\n") for line in csv_lines(found)), end="\r\n") - 1
@@ -134,7 +133,7 @@ def _format_records(found: Iterable[Record], form: str) -> Iterator[str]:
 
 
 def write_atomically(path: Path, lines: Iterable[str], *, end: str = "\n", verifier: bool = False) -> int:
-    """All of them or nothing; how many. Raise `Refused` if that cannot be, or if *path* is there already."""
+    """Write all lines or none, and return their count. Raise `UserError` if the path exists or writing fails."""
     part, beside = (path.with_name(f"{name}.part") for name in (path.name, VERIFIER))
     try:
         if path.exists():
@@ -142,7 +141,7 @@ def write_atomically(path: Path, lines: Iterable[str], *, end: str = "\n", verif
         try:
             many = _write_lines(part, lines, end)
             if verifier:
-                # One that an earlier export left there stays whole, whatever happens now.
+                # Copy and rename, so that a failure cannot damage the verifier of an earlier export.
                 shutil.copyfile(verify_audit.__file__, beside)
                 beside.rename(path.parent / VERIFIER)
             part.rename(path)

@@ -1,4 +1,4 @@
-"""How far each feed of the ledger's events has come: what was sent, and of it what is surely kept."""
+"""The position of each event feed: the last event sent, and the last one known to be stored."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.store.ledger.archives import load_chain_start
 
 @dataclass(frozen=True)
 class SqlFeedCursors:
-    """Named feeds; a new one begins at the first event that is in the database."""
+    """Feed cursors by name. A new feed starts at the first event still in the database."""
 
     engine: Engine
 
@@ -29,7 +29,7 @@ class SqlFeedCursors:
         return FeedCursor(first.frontier.size, first.hash, first.frontier.size, first.hash)
 
     def after(self, place: FeedCursor, most: int) -> list[Record]:
-        """The next *most* events, in order. Raise `OtherLedger` if the ledger does not go on from *place*."""
+        """Return the next `most` events. Raise `LedgerDivergedError` if they do not continue from the cursor."""
         column = audit_event.c
         query = select(column.seq, column.body, column.prev_hash, column.hash).where(column.chain == CHAIN)
         with read_tx(self.engine) as connection:
@@ -41,13 +41,13 @@ class SqlFeedCursors:
         return [Record(row.seq, row.body, row.prev_hash, row.hash) for row in rows]
 
     def behind(self, place: FeedCursor) -> int:
-        """How many events are not sent yet."""
+        """Return the number of unsent events."""
         head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
         with read_tx(self.engine) as connection:
             return int(connection.execute(head).scalar_one()) - place.seq
 
     def move(self, name: str, old: FeedCursor, new: FeedCursor) -> None:
-        """Unless another bot has moved it meanwhile: then it may be further, and what was sent twice is the same."""
+        """Move the cursor unless another replica already has. Events that both sent are identical."""
         here = (feed.c.name == name) & (feed.c.seq == old.seq)
         with write_tx(self.engine) as connection:
             moved = connection.execute(update(feed).where(here).values(asdict(new))).rowcount
@@ -56,7 +56,7 @@ class SqlFeedCursors:
 
 
 class LedgerDivergedError(UserError):
-    """What was sent is not in this ledger: it was cut, changed, or put back from a backup."""
+    """The last event sent is not in this ledger, which was truncated, altered or restored from a backup."""
 
 
 LEDGER_DIVERGED = Text(

@@ -1,4 +1,4 @@
-"""Legal hold: requests and events that stay in the database, and all that came after them, until somebody releases them."""
+"""Legal holds, which protect a request or event, and everything after it, from pruning and erasure."""
 
 from __future__ import annotations
 
@@ -15,12 +15,12 @@ from bot.store.ledger.chain import append_event
 
 
 def active_holds(connection: Connection) -> dict[str, int]:
-    """What is held, a request's id or an event's number, with the first event of it that is here."""
+    """Map each held request id or event number to its first event still in the database."""
     return {what: _first_event(connection, what) or first for what, first in _replay_holds(connection).items()}
 
 
 def place_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> None:
-    """Raise `Refused` if the database has no such event or request, or it is held already."""
+    """Hold the request or event `what`. Raise `UserError` if it is unknown or already held."""
     with write_tx(engine) as connection:
         if what in _replay_holds(connection):
             raise UserError(HELD_ALREADY.format(what=what))
@@ -31,7 +31,7 @@ def place_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callable
 
 
 def release_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callable[[], int]) -> None:
-    """Raise `Refused` if it is not held."""
+    """Release the request or event `what`. Raise `UserError` if it is not held."""
     with write_tx(engine) as connection:
         if what not in _replay_holds(connection):
             raise UserError(NOT_HELD.format(what=what))
@@ -40,7 +40,7 @@ def release_hold(engine: Engine, what: str, why: str, actor: str, now_us: Callab
 
 
 def _replay_holds(connection: Connection) -> dict[str, int]:
-    """With the number of the event that says so."""
+    """Map each active hold to the number of the event that placed it."""
     kinds = (EventType.AUDIT_HELD, EventType.AUDIT_RELEASED)
     query = select(audit_event.c.kind, audit_event.c.seq, audit_event.c.body).where(audit_event.c.kind.in_(kinds))
     found: dict[str, int] = {}

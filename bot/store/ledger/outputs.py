@@ -1,4 +1,4 @@
-"""What steps printed, beside the ledger: its events have only a salted digest, so it can be erased and they stay whole."""
+"""Step output. Events hold only its salted digest, so it can be erased without breaking the chain."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from sqlalchemy import Connection, Row, insert, select
 from bot.core.action import Json
 from bot.store.db.tables import audit_blob
 
-TAIL_CHARS = 32_768  # characters; so much stays with the step itself, for its card
-SALT_BYTES = 16  # bytes
+TAIL_CHARS = 32_768  # also stored in the step's row, for its card
+SALT_BYTES = 16
 
 
 def store_output(connection: Connection, request_id: str, printed: str) -> dict[str, Json]:
-    """Within the caller's transaction; what the event of its step says of it."""
+    """Store output in the caller's transaction, and return the size and digest for the step's event."""
     salt, content = token_bytes(SALT_BYTES), printed.encode()
     digest, size = _digest(salt, content), len(content)
     values = {"digest": digest, "request_id": request_id, "size": size, "salt": salt, "content": content}
@@ -26,7 +26,7 @@ def store_output(connection: Connection, request_id: str, printed: str) -> dict[
 
 
 def load_output(connection: Connection, detail: object) -> str | None:
-    """By what an event says, "" also where it was erased; None: it is not as it was kept."""
+    """Return the output that an event refers to: empty if there is none or it was erased, None if it was altered."""
     if not (digest := _recorded_digest(detail)):
         return ""
     blob = _load_blob(connection, digest)
@@ -34,7 +34,7 @@ def load_output(connection: Connection, detail: object) -> str | None:
 
 
 def export_output(connection: Connection, detail: object) -> dict[str, Json]:
-    """The same as whoever has the event can verify it; empty where there is nothing."""
+    """Return the output and its salt for offline verification, or an empty dict."""
     blob = _load_blob(connection, _recorded_digest(detail))
     return (
         {"output": {"salt": blob.salt.hex(), "text": text}}
@@ -46,7 +46,7 @@ def export_output(connection: Connection, detail: object) -> dict[str, Json]:
 def check_outputs(
     connection: Connection, request_id: str, steps: Iterable[Row[Any]], told: Mapping[int, Mapping[str, Any]]
 ) -> Iterator[str]:
-    """What is there of the *steps* of a request, against what its events have *told*, by the number of each."""
+    """Yield the differences between stored output and `told`, the events' record of it by step number."""
     query = select(audit_blob).where(audit_blob.c.request_id == request_id)
     blobs = {blob.digest: blob for blob in connection.execute(query)}
     for step in steps:
@@ -58,7 +58,7 @@ def check_outputs(
 
 
 def _recorded_digest(detail: object) -> str:
-    """Its digest; "" for none."""
+    """Return the output digest in an event's detail, or an empty string."""
     output = detail.get("output") if isinstance(detail, dict) else None
     return str(output.get("digest", "")) if isinstance(output, dict) else ""
 
@@ -68,7 +68,7 @@ def _load_blob(connection: Connection, digest: str) -> Row[Any] | None:
 
 
 def _check_blob(blob: Row[Any] | None, told: Mapping[str, Any], said: str) -> str | None:
-    """*said*: the end of it, as the step itself has it."""
+    """Compare a blob with its event and with the output tail in the step's row."""
     if blob is None:
         return "is missing"
     if blob.erased_us != told.get("erased_us"):
@@ -79,11 +79,11 @@ def _check_blob(blob: Row[Any] | None, told: Mapping[str, Any], said: str) -> st
 
 
 def _verified_text(blob: Row[Any]) -> str | None:
-    """Empty where it was erased; None: it is not as it was kept."""
+    """Return the blob's text: empty if it was erased, None if it was altered."""
     if blob.erased_us:
         return "" if blob.salt is blob.content is None else None
     is_so = isinstance(blob.salt, bytes) and isinstance(blob.content, bytes)
-    is_so = is_so and len(blob.salt) == SALT_BYTES  # else the beginning of the text could be taken for salt
+    is_so = is_so and len(blob.salt) == SALT_BYTES  # or the start of the text could be moved into the salt
     return blob.content.decode() if is_so and _digest(blob.salt, blob.content) == blob.digest else None
 
 

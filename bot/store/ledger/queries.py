@@ -1,4 +1,4 @@
-"""Asking the ledger: by index, page by page, and never through more of it than can be looked at while somebody waits."""
+"""Paged ledger queries. They follow indexes and scan a bounded number of rows, so that replies stay fast."""
 
 from __future__ import annotations
 
@@ -20,18 +20,26 @@ from bot.store.ledger.chain import LedgerRow, SqlLedger
 from bot.store.ledger.outputs import load_output
 from bot.store.ledger.text_search import contains_text
 
-MAX_DISTINCT = 500  # names of one sort
-NAME_LOOKBACK = 5  # of somebody, to learn their name
+MAX_DISTINCT = 500  # values per column
+NAME_LOOKBACK = 5  # recent events searched for an actor's display name
 c = audit_event.c
 Condition = ColumnElement[bool]
-# What an index answers, the condition that leaves the fewest first.
+# Most selective first.
 INDEXED_FILTERS = ("request", "actor", "outcome", "what", "cluster", "reach")
 _COLUMNS = tuple(c[field.name] for field in fields(LedgerRow))
 
 
 @dataclass(frozen=True)
 class IndexScan:
-    """One walk along an index. *driver*: what the index finds; *rest*: what else must hold."""
+    """One bounded scan along an index.
+
+    Attributes:
+        driver: The condition that the index serves.
+        rest: The other filters.
+        window: The time range and page cursor.
+        looks_at: The maximum number of rows to scan.
+        is_up: Scan from oldest to newest.
+    """
 
     driver: Condition
     rest: tuple[Condition, ...]
@@ -40,7 +48,7 @@ class IndexScan:
     is_up: bool = False
 
     def fetch_rows(self, connection: Connection, limit: int) -> tuple[list[LedgerRow], int | None]:
-        """The first that fit, and the number of the last event that is looked at, None where all are."""
+        """Return the first matches, and the event number at the scan limit if that applies."""
         end = self._end_if_filtered(connection)
         query = select(*_COLUMNS).where(self.driver, *self.window, *self.rest, *self._until(end))
         rows = connection.execute(query.order_by(*self._order).limit(limit))
@@ -53,7 +61,7 @@ class IndexScan:
         yield from connection.execute(query.order_by(*self._order).limit(limit)).scalars()
 
     def fetch_activity(self, connection: Connection, end: tuple[int, int] | None) -> Iterator[Any]:
-        """All that fit as far as *end*, without their bodies."""
+        """Yield the matches as far as `end`, without their bodies."""
         light = select(c.seq, c.at_us, c.actor, c.action, c.kind)
         query = light.where(self.driver, *self.window, *self.rest, *self._until(end))
         yield from connection.execute(query, execution_options={"yield_per": 1000})
@@ -62,7 +70,7 @@ class IndexScan:
         return self.end(connection) if self.rest else None
 
     def end(self, connection: Connection) -> tuple[int, int] | None:
-        """Time and number of the last event that is looked at, None where all are; by index alone."""
+        """Return the time and number of the event at the scan limit, or None. This reads only the index."""
         query = select(c.at_us, c.seq).where(self.driver, *self.window).order_by(*self._order)
         end = connection.execute(query.offset(self.looks_at - 1).limit(1)).one_or_none()
         return (end.at_us, end.seq) if end else None
@@ -80,8 +88,11 @@ class IndexScan:
 
 @dataclass(frozen=True)
 class SqlRecords:
-    """The ledger in a database that is at head. *looks_at*: so many events, for conditions that no index answers;
-    *looks_through*: the same, where nobody waits for a page.
+    """Read-only queries on the ledger.
+
+    Attributes:
+        looks_at: The scan limit for filters without an index.
+        looks_through: The same limit for background work.
     """
 
     engine: Engine
@@ -124,7 +135,7 @@ class SqlRecords:
         return min(len(seen), most + 1)
 
     def activity(self, inquiry: AuditQuery, most: int) -> Activity:
-        """Where several indexes lead to the same event, it counts once."""
+        """Count events by time, actor and action. An event that several scans find counts once."""
         deeds: Counter[ActivityKey] = Counter()
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
@@ -134,7 +145,7 @@ class SqlRecords:
                 if len(ways) > 1 and row.seq in seen:
                     continue
                 seen.update((row.seq,) if len(ways) > 1 else ())
-                if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # what became of it counts
+                if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # count only the outcome
                     deeds[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
         return Activity(deeds, max(ends)[0] if ends else None)
 
@@ -171,7 +182,7 @@ def _no_clock() -> int:
 
 
 def _merge_scans(connection: Connection, ways: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:
-    """The first of all ways together; and where the one that got least far had to stop: beyond that nothing is told."""
+    """Merge the matches up to where the shortest scan stopped, and return them with that event number."""
     found: dict[int, LedgerRow] = {}
     ends: list[int] = []
     is_up = any(way.is_up for way in ways)
@@ -187,14 +198,14 @@ def _merge_scans(connection: Connection, ways: Sequence[IndexScan], limit: int) 
 
 
 def query_condition(inquiry: AuditQuery) -> Condition:
-    """All that is asked, as one condition: for whoever may take the time to look at every event."""
+    """Return the whole query as one condition, for callers that can afford a full scan."""
     return and_(true(), *(or_(*one) for one in _filters(inquiry).values()), *_window(inquiry))
 
 
 def _plan_scans(
     inquiry: AuditQuery, looks_at: int, start: tuple[Condition, ...] = (), *, is_up: bool = False
 ) -> list[IndexScan]:
-    """By the condition that leaves the fewest, each of its values by its own index."""
+    """Plan one index scan for each value of the most selective filter."""
     asked = _filters(inquiry)
     name = next((name for name in asked if name in INDEXED_FILTERS), None)
     rest = tuple(or_(*one) for other, one in asked.items() if other != name)
@@ -204,7 +215,7 @@ def _plan_scans(
 
 
 def _filters(inquiry: AuditQuery) -> dict[str, tuple[Condition, ...]]:
-    """What must hold, each as the alternatives of which one must; the most selective first."""
+    """Return the filters, most selective first. Each is a tuple of alternatives."""
     asked: dict[str, tuple[Condition, ...]] = {
         "request": _equals_any(c.request_id, {inquiry.request} - {""}),
         "actor": _equals_any(c.actor, inquiry.actors),
@@ -231,7 +242,7 @@ def _exclusion_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
 
 
 def _scope_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
-    """Nothing where all that is asked for is within it anyway."""
+    """Restrict the query to what the user may see, unless its own filters already do."""
     reach = inquiry.reach
     is_own = bool(inquiry.actors) and inquiry.actors <= reach.accounts
     if reach.is_all or is_own or inquiry.cluster in reach.clusters:
@@ -247,7 +258,7 @@ def _window(inquiry: AuditQuery) -> Iterator[Condition]:
 
 
 def _cursor_filter(connection: Connection, before: int | None, after: int | None) -> tuple[Condition, ...]:
-    """By time and number, as the indexes have them; the time never goes back."""
+    """Express a page cursor as (time, number) to match the indexes. Event times never decrease."""
     seq = before if before is not None else after
     if seq is None:
         return ()
@@ -263,7 +274,7 @@ def _at_us(connection: Connection, seq: int) -> int | None:
 
 
 def _distinct_values(connection: Connection, column: ColumnElement[str | None]) -> Iterator[str]:
-    """Each value once: from one to the next by index, however many events have it."""
+    """Yield a column's distinct values, with one index lookup each."""
     last = ""
     while True:
         found = connection.execute(select(func.min(column)).where(column > last)).scalar_one()
@@ -285,7 +296,7 @@ def _to_entry(row: LedgerRow) -> Entry:
 
 
 def _parse_detail(body: str) -> dict[str, Json]:
-    """Empty where somebody made the body something else than the text of an event."""
+    """Return an event's detail, or an empty dict if the body is malformed."""
     try:
         told = json.loads(body)
     except (ValueError, TypeError, RecursionError):

@@ -1,4 +1,4 @@
-"""Whether this database may change anything: one that is older than what was taken out of it was put back from a backup."""
+"""Read-only mode for a database that is older than its external anchors, as it is after a restore."""
 
 from __future__ import annotations
 
@@ -14,9 +14,13 @@ from bot.store.ledger.checkpoints import SqlCheckpoints
 
 @dataclass
 class RestoreGate:
-    """*last*: the newest checkpoint that is kept elsewhere; *missing*: why nobody can tell, if that place is away.
+    """A gate that allows changes only if the database contains the newest anchored checkpoint.
 
-    Once it was open it stays so while nobody can tell: the database is then in use. Only what it lacks shuts it again.
+    Once open, it stays open while the anchor is unavailable. Only a missing checkpoint closes it again.
+
+    Attributes:
+        last: Returns the newest anchored checkpoint.
+        missing: Returns a message if the anchor's location is unavailable.
     """
 
     engine: Engine
@@ -26,21 +30,21 @@ class RestoreGate:
     _open: bool = field(default=False, init=False)
 
     def is_open(self) -> bool:
-        """Looked at anew, for who signs: a database can be put back, or written anew, while it is in use."""
+        """Check again, for use before signing: a database can be restored or rewritten while in use."""
         return self._check() is None
 
     def require(self) -> None:
-        """Raise `Refused` while it is in doubt."""
+        """Raise `UserError` if the gate is closed."""
         if reason := self.reason():
             raise UserError(READ_ONLY.format(why=reason))
 
     def require_now(self) -> None:
-        """The same, looked at anew."""
+        """Check again, and raise `UserError` if the gate is closed."""
         self._check()
         self.require()
 
     def reason(self) -> Text | None:
-        """Why it is in doubt; None: it was not when somebody last looked."""
+        """Return why the gate is closed, or None. An open gate is not checked again."""
         return None if self._open else self._check()
 
     def _check(self) -> Text | None:
@@ -53,12 +57,12 @@ class RestoreGate:
         return reason
 
     def _trusted_anchor(self) -> SignedCheckpoint | None:
-        """What the database must have. Raise `Refused` if nobody can tell."""
+        """Return the checkpoint that the database must contain. Raise `UserError` if that is unknown."""
         anchor = self.last()
         if anchor:
             require_trusted_anchor(anchor, self.keyring)
         elif (missing := self.missing()) and SqlCheckpoints(self.engine, lambda: 0).last():
-            raise UserError(missing)  # where nothing was signed yet, nothing can be kept elsewhere
+            raise UserError(missing)  # before the first checkpoint, no anchor is expected
         return anchor
 
     def _compare_anchor(self, anchor: SignedCheckpoint) -> Text | None:
@@ -68,7 +72,7 @@ class RestoreGate:
 
 
 def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
-    """Raise `Refused` if its signature does not count: whoever can write where it is kept may have added it."""
+    """Raise `UserError` unless a trusted key signed the anchor. Others may be able to write to its location."""
     one = anchor.checkpoint
     if problem := keyring.checkpoint_error(anchor):
         raise UserError(ANCHOR_UNTRUSTED.format(number=one.number, problem=problem, key=one.key_id))

@@ -1,4 +1,4 @@
-"""The oldest events out of the database: into a sealed file that is read back first, and then nothing but those."""
+"""Pruning: delete the oldest events once they are in a verified, sealed archive file."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ RECEIPTS = "receipts"
 
 @dataclass(frozen=True)
 class Segment:
-    """The rows *from_seq* to the end of *signed*, all to be taken out at once."""
+    """The events to prune together, from `from_seq` to the end of the checkpoint `signed`."""
 
     from_seq: int
     signed: SignedCheckpoint
@@ -56,7 +56,7 @@ class Segment:
 
 @dataclass(frozen=True)
 class SqlPruning:
-    """*signer*: whose seal the archive has. *feeds*: those of the configuration, none of which loses an event."""
+    """The pruning operations. `signer` seals archives; events stay until all configured `feeds` have them."""
 
     engine: Engine
     now_us: Callable[[], int]
@@ -64,7 +64,7 @@ class SqlPruning:
     feeds: Collection[str] = ()
 
     def segment(self, before_us: int) -> Segment:
-        """As much as can go of what happened before that moment. Raise `Refused`, with what keeps it, if nothing can."""
+        """Return the longest prunable segment before a time. If there is none, raise `UserError` with the reason."""
         with read_tx(self.engine) as connection:
             first = load_chain_start(connection).frontier.size + 1
             kept, why = min(self._retention_limits(connection), key=lambda one: one[0])
@@ -75,9 +75,10 @@ class SqlPruning:
         raise UserError(NOTHING_PRUNED.format(why=why if limited else NOTHING_OLD_ENOUGH))
 
     def seal(self, segment: Segment, path: Path, file_sha256: str, actor: str) -> None:
-        """It is in the file at *path*: say so, take it out, and record that, in one transaction.
+        """Register the archive at `path`, delete its events and record that, in one transaction.
 
-        Raise `Refused` if it must stay after all, because of what was said meanwhile.
+        Raises:
+            UserError: The segment can no longer be pruned, for example because of a new hold.
         """
         with write_tx(self.engine) as connection:
             head = connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update()).one()
@@ -96,7 +97,7 @@ class SqlPruning:
             )
 
     def _retention_limits(self, connection: Connection) -> list[tuple[int, Text]]:
-        """Up to which number each thing lets events go."""
+        """Return the last event that each constraint allows to be pruned, with its explanation."""
         found = [(_last_signed_size(connection, self.signer) - 1, UNSIGNED)]
         found += [(first - 1, HELD.format(what=what)) for what, first in active_holds(connection).items()]
         found += [(_first_open_seq(connection) - 1, STILL_OPEN)]
@@ -111,19 +112,19 @@ def _within(segment: Segment) -> Any:
 
 
 def _last_seq_before(connection: Connection, before_us: int) -> int:
-    """The last event before that moment."""
+    """Return the number of the last event before a time, or 0."""
     own = select(func.max(audit_event.c.seq)).where(audit_event.c.chain == CHAIN, audit_event.c.at_us < before_us)
     return int(connection.execute(own).scalar_one() or 0)
 
 
 def _last_signed_size(connection: Connection, signer: Signer) -> int:
-    """Of its checkpoints: before the first one the ledger does not name its key."""
+    """Return the size of this signer's last checkpoint. Until its first, the ledger does not name its key."""
     own = select(func.max(audit_checkpoint.c.size)).where(audit_checkpoint.c.key_id == signer.key_id)
     return int(connection.execute(own).scalar_one() or 0)
 
 
 def _first_open_seq(connection: Connection) -> int:
-    """The first event of those requests that are not over; past the end if there is none."""
+    """Return the first event of any open or unreviewed request, or a number past the end."""
     live = or_(request.c.state.in_(sorted({*OPEN, *BUSY})), and_(request.c.by_glass, request.c.reviewed_by == ""))
     own = audit_event.c.request_id.in_(select(request.c.id).where(live))
     return int(connection.execute(select(func.min(audit_event.c.seq)).where(own)).scalar_one() or 2**62)
@@ -147,7 +148,7 @@ def _build_archive(connection: Connection, segment: Segment, path: Path, file_sh
 
 
 def _carried_state(connection: Connection, segment: Segment) -> Mapping[str, Any]:
-    """Keys, what owners took on, which requests began: all that verifying later rows needs of these and those before."""
+    """Collect what later verification needs from all archived events: keys, recoveries and request ids."""
     [*before] = load_archives(connection)
     carried: dict[str, Any] = {**before[-1].carried} if before else {"keys": [], "recovered": [], "requests": []}
     carried["deployment"] = segment.signed.checkpoint.deployment
@@ -162,7 +163,7 @@ def _carried_state(connection: Connection, segment: Segment) -> Mapping[str, Any
 
 
 def _carried_config(connection: Connection, segment: Segment) -> dict[str, Any]:
-    """What the configuration was at its end, if it says so: a start compares with that."""
+    """Return the segment's last recorded configuration, if any, for comparison at the next start."""
     query = select(audit_event.c.body).where(_within(segment), audit_event.c.kind == EventType.CONFIG_CHANGED)
     body = connection.execute(query.order_by(audit_event.c.seq.desc()).limit(1)).scalar_one_or_none()
     stated = parse_config_summary(body)

@@ -1,4 +1,4 @@
-"""Reads the whole ledger again: each row, the tree over them, what was signed, what lies elsewhere, and the tables."""
+"""Full ledger verification: rows, Merkle tree, checkpoints, anchors, archives and request tables."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ from bot.store.ledger.verify_scan import (
 
 log = structlog.get_logger()
 ProgressCallback = Callable[[int, int], object]
-"""Told now and then how many rows there are, and how many of them are read."""
+"""A function that is called periodically with the total number of rows and the number read."""
 BATCH_SIZE = 2_000
 
 
@@ -44,13 +44,13 @@ def verify_database(
     read: ProgressCallback | None = None,
     others: ParallelReader | None = None,
 ) -> VerificationResult:
-    """Stops at the first thing that is wrong, and names it. Raise `Refused` if what is kept elsewhere should be here and is not."""
+    """Verify the ledger up to its first problem. Raise `UserError` if the configured anchors are unavailable."""
     others = others or ParallelReader(engine)
     with read_tx(engine) as connection:
         verdict = verify_in_transaction(connection, trust or TrustSources(), others, read)
         if verdict.is_intact:
             return verdict
-        # Only this transaction sees one moment, so only what it reads itself can be wrong.
+        # The workers do not share this snapshot, so confirm a problem without them.
         alone = verify_in_transaction(connection, trust or TrustSources())
         if alone.is_intact:
             log.warning("only one process could verify the ledger", why=verdict.problem)
@@ -63,7 +63,7 @@ def verify_in_transaction(
     others: ParallelReader | None = None,
     read: ProgressCallback | None = None,
 ) -> VerificationResult:
-    """The same, as the caller's transaction sees it. *others*: who may read a long ledger with it."""
+    """Verify the ledger in the caller's transaction. If given, `others` reads a long ledger in parallel."""
     walk, unread = LedgerScan([]), 0
     try:
         with _translate_decode_errors():
@@ -75,7 +75,7 @@ def verify_in_transaction(
             unread = walk.tree.size
             if read:
                 last = connection.execute(select(func.max(audit_head.c.seq))).scalar()
-                walk.heard = partial(read, last if isinstance(last, int) else 0)  # anything may have been written there
+                walk.heard = partial(read, last if isinstance(last, int) else 0)  # the head may be corrupt
             for one in filter(lambda one: one.is_readable, sealed):
                 _scan_archive(walk, one, follows=not unread)
             _check_archive_boundary(walk, sealed)
@@ -95,7 +95,7 @@ def verify_in_transaction(
 
 @contextmanager
 def _translate_decode_errors() -> Iterator[None]:
-    """Whatever cannot even be read, because somebody wrote something else there, is found too."""
+    """Report malformed stored data as a `VerificationError`."""
     try:
         yield
     except DECODE_ERRORS as error:
@@ -107,7 +107,7 @@ def _translate_decode_errors() -> Iterator[None]:
 
 
 def _parse_checkpoint(row: Any) -> SignedCheckpoint:
-    """Raise `Found` if something else stands there than a checkpoint."""
+    """Decode a checkpoint row. Raise `VerificationError` if it is malformed."""
     try:
         return parse_checkpoint(decode_checkpoint(row).line)
     except DECODE_ERRORS:
@@ -115,7 +115,7 @@ def _parse_checkpoint(row: Any) -> SignedCheckpoint:
 
 
 def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[LedgerScan, list[Archive]]:
-    """At the first row; after the archives, with what they carry on of their rows, if the file of one is not there."""
+    """Start at the first event or, if any archive file is unavailable, from the state after the last archive."""
     try:
         sealed = load_archives(connection)
         if all(one.is_readable for one in sealed):
@@ -139,9 +139,9 @@ def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: l
 
 
 def _scan_archive(walk: LedgerScan, one: Archive, *, follows: bool) -> None:
-    """Where another file is not there, nothing *follows*: of its rows only those count that say what was sealed.
+    """Verify an archive file. If another is missing, `follows` is false and only the seals are read.
 
-    Raise `Refused` if the disk does not give all of it: that accuses nobody.
+    An I/O error raises `UserError`, because it is no evidence of tampering.
     """
     try:
         _require_intact(one)
@@ -164,7 +164,7 @@ def _require_intact(one: Archive) -> None:
 
 
 def _check_archive_boundary(walk: LedgerScan, sealed: Sequence[Archive]) -> None:
-    """What is archived ends where the database says that it does, at what was signed."""
+    """Check that the archives end at the recorded position and signed root."""
     if not sealed:
         return
     last = sealed[-1]
@@ -176,19 +176,19 @@ def _check_archive_boundary(walk: LedgerScan, sealed: Sequence[Archive]) -> None
 
 
 def _check_seals(walk: LedgerScan, sealed: Sequence[Archive], keyring: Keyring, *, reads_all: bool) -> None:
-    """That it was archived is itself in the ledger, after its rows: perhaps in a file that is not there, but for the last one."""
+    """Check that each archive has a valid seal. Any seal but the last may be in an unavailable file."""
     earlier: frozenset[str] = frozenset()
     for one in sealed:
         problems = [seal.problem(one, keyring, earlier) for seal in walk.seals if seal.detail["to"] == one.to_seq]
         if not problems and (reads_all or one is sealed[-1]):
             raise VerificationError(f"{one.name}: {NO_SEAL_EVENT}")
-        if problems and all(problems):  # anybody can append one more, before or after the one that was signed
+        if problems and all(problems):  # one valid seal is enough: any writer can append invalid ones
             raise VerificationError(f"{one.name}: {problems[0]}")
         earlier = frozenset(one.carried["requests"])
 
 
 def _batched(rows: Iterable[tuple[Any, ...]], most: int) -> Iterator[list[tuple[Any, ...]]]:
-    """*most* at a time (itertools has it from Python 3.12 on)."""
+    """Yield lists of up to `most` rows. `itertools.batched` needs Python 3.12."""
     left = iter(rows)
     while some := list(islice(left, most)):
         yield some
@@ -224,8 +224,9 @@ def _scan_rows(connection: Connection, walk: LedgerScan, others: ParallelReader 
 
 
 def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] | None:
-    """Of the rows after *size*, and how many are good. Many are read quickly, which does not ask how each is
-    written; who signs them does.
+    """Check the rows after `size` strictly. On failure, return the number of good rows and the problem.
+
+    The fast scan skips the canonical JSON check, which signed rows passed when they were signed.
     """
     query = select_rows().where(audit_event.c.seq > size).order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
@@ -236,7 +237,7 @@ def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] |
 
 
 def _scan_in_parallel(walk: LedgerScan, others: ParallelReader, many: int) -> None:
-    """If as many follow each other from the first one on, there are no others."""
+    """Scan with worker processes. If the chain is as long as the table, there are no stray rows."""
     first = walk.tree.size + 1
     try:
         with others.read(first, first + many - 1) as stretches:

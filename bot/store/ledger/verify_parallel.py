@@ -1,4 +1,4 @@
-"""The ledger's rows, read by several processes side by side: one alone takes many seconds for a million of them."""
+"""Verification of ledger rows in worker processes. One process needs many seconds for a million rows."""
 
 from __future__ import annotations
 
@@ -20,14 +20,17 @@ from bot.store.db.postgres import SESSION_SQL
 from bot.store.ledger.chain import select_rows
 from bot.store.ledger.verify_scan import INTERPRETED_EVENTS
 
-MAX_WORKERS = 4  # then the one who puts them together has no time left
+MAX_WORKERS = 4  # with more, the parent process is the bottleneck
 _SETUP_SQL = {"sqlite": "PRAGMA trusted_schema=OFF", "postgresql": f"SET TRANSACTION READ ONLY; {SESSION_SQL}"}
 
 
 @dataclass(frozen=True)
 class ParallelReader:
-    """*long*: a ledger of fewer rows is read before a second process has begun. *at_once*: rows;
-    of so many the hashes fit into a socket, so that nobody waits to write them.
+    """A reader that splits the ledger among worker processes.
+
+    Attributes:
+        long: The minimum number of rows. Fewer are read faster than a worker starts.
+        at_once: Rows per batch. Their hashes fit in a socket buffer, so workers do not block.
     """
 
     engine: Engine
@@ -37,7 +40,10 @@ class ParallelReader:
 
     @contextmanager
     def read(self, first: int, last: int) -> Iterator[Iterator[VerifiedBatch | None]]:
-        """The rows *first* to *last*, in order, as others see them who look now. None: some may not be as they were written."""
+        """Yield rows `first` to `last` as ordered batches, with None for a batch that could not be verified.
+
+        The workers do not share the caller's database snapshot.
+        """
         many = min(MAX_WORKERS, len(os.sched_getaffinity(0)))
         spans = [(start, min(start + self.at_once, last + 1)) for start in range(first, last + 1, self.at_once)]
         with ExitStack() as ended:
@@ -48,7 +54,7 @@ class ParallelReader:
             yield (_receive_batch(readers[number % many]) for number in range(len(spans)))
 
     def build_task(self, spans: list[tuple[int, int]]) -> Shard:
-        """All that one who reads them is told."""
+        """Build the instructions for the worker that reads `spans`."""
         query = str(select_rows().compile(self.engine, compile_kwargs={"literal_binds": True}))
         driver, connects = self.engine.dialect.import_dbapi().__name__, driver_arguments(self.engine)
         return Shard(
@@ -67,7 +73,7 @@ def _spawn_worker(python: str, share: Shard) -> Iterator[Connection]:
     argv = [python, "-P", "-m", "bot.ledger.batch_verify", str(theirs.fileno())]
     env = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     with ours, Popen(argv, stderr=DEVNULL, pass_fds=[theirs.fileno()], env=env) as process:
-        theirs.close()  # so that each is told when the other end is gone
+        theirs.close()  # so that each side sees EOF when the other exits
         try:
             with suppress(OSError):
                 ours.send(share)

@@ -1,4 +1,4 @@
-"""What the events say of each request, against what its rows say. Pure but for the rows."""
+"""Verification of the request tables against a replay of the ledger's events."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bot.store.db.tables import audit_blob, request, request_step, request_vote
 from bot.store.ledger import outputs
 
 STATE_BY_EVENT = {str(kind): str(state) for state, kind in STATE_EVENTS.items()}
-ENDED = "its end"  # of whatever is in a sealed file: it was over
-# What a request can become from what it is; "": before its first event.
+ENDED = "its end"  # the state of an archived request; only finished ones are archived
+# The empty state precedes a request's first event.
 NEXT_STATES: dict[str, frozenset[str]] = {"": frozenset({State.PENDING}), ENDED: frozenset()}
 NEXT_STATES |= {state: frozenset(moves.values()) for state, moves in TRANSITIONS.items()}
 STEP_EVENTS = frozenset({EventType.RUN_STARTED, EventType.RUN_FINISHED})
-# What changes a request and not its state.
+# Events that change a request but not its state.
 UPDATE_EVENTS = (
     EventType.REQUEST_EXPLAINED,
     EventType.REQUEST_REMINDED,
@@ -39,7 +39,6 @@ REPLAYED_EVENTS = frozenset(
         EventType.OUTPUT_ERASED,
     }
 )
-# What a request and a step are before anything happens to them.
 INITIAL_REQUEST = {
     "approved_us": None,
     "not_before_us": None,
@@ -50,25 +49,25 @@ INITIAL_REQUEST = {
 }
 INITIAL_REQUEST |= {"by_glass": False, "reviewed_by": "", "ended_by": "", "why": None, "did": None, "reminded": 0}
 INITIAL_STEP = {"progress": "todo", "fence": 0, "boot_id": "", "exit": None, "started_us": None, "finished_us": None}
-# What of a vote and of a step is in its event; the rest only says how it was shown.
+# The fields that events record. The other columns are only for display.
 VOTE_FIELDS = ("person", "name", "via", "typed", "statement", "number", "at_us", "groups", "plan_hash")
 STEP_FIELDS = ("fence", "boot_id", "exit", "started_us", "finished_us")
 
 
 @dataclass
 class ReplayedRequest:
-    """All that the events of one request say it is."""
+    """The state of a request according to its events."""
 
     state: str = ""
     created: Mapping[str, Any] = field(default_factory=dict)
     fields: dict[str, Any] = field(default_factory=dict)
     votes: list[dict[str, Any]] = field(default_factory=list)
     steps: dict[int, dict[str, Any]] = field(default_factory=dict)
-    outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # what its steps printed
+    outputs: dict[int, dict[str, Any]] = field(default_factory=dict)  # by step number
     planned: int = 0  # how many steps its plan has
 
     def apply_transition(self, kind: str) -> None:
-        """Raise `Illegal` if the bot never lets that happen to it."""
+        """Enter the event's state. Raise if the state machine has no such transition."""
         if STATE_BY_EVENT[kind] not in NEXT_STATES[self.state]:
             raise IllegalTransitionError(f"{kind} cannot follow on {self.state or 'nothing'}")
         self.state = STATE_BY_EVENT[kind]
@@ -76,14 +75,14 @@ class ReplayedRequest:
     def apply_step(self, progress: str | None, detail: Mapping[str, Any]) -> None:
         number, output = detail["step"], detail.get("output") or {}
         step = {"progress": progress, **_pick(detail, STEP_FIELDS)}
-        if "sha256" in output:  # earlier versions kept what it printed in its own row alone
+        if "sha256" in output:  # earlier versions stored output only in the step's row
             step["said"] = output["sha256"]
         elif output:
             self.outputs[number] = {"digest": str(output["digest"]), "bytes": output["bytes"]}
         self.steps[number] = {**self.steps.get(number, {}), **step}
 
     def apply_erasure(self, steps: Iterable[int], at_us: int) -> None:
-        """Of what they printed; nothing of it may be left in their rows either."""
+        """Expect the steps' output to be erased, including the tail in their rows."""
         for number in steps:
             self.steps.get(number, {})["said"] = _digest("")
             self.outputs.get(number, {})["erased_us"] = at_us
@@ -91,7 +90,7 @@ class ReplayedRequest:
 
 @dataclass
 class RequestReplay:
-    """Grows with the requests, not with the events. *earlier*: requests whose first events are not here."""
+    """A replay whose memory grows with requests, not events. `earlier` lists requests from unread archives."""
 
     requests: dict[str, ReplayedRequest] = field(default_factory=dict)
     earlier: frozenset[str] = frozenset()
@@ -99,10 +98,10 @@ class RequestReplay:
     def apply(
         self, id_: str | None, kind: str, actor: str, cluster: str | None, outcome: str | None, body: str
     ) -> None:
-        """One event, in its turn. Raise `Illegal` if its request cannot have come there."""
+        """Apply the next event. Raise if it is an illegal transition."""
         event = json.loads(body)
         detail = event["detail"]
-        if id_ is None:  # of a change that a check forbade: there is no request
+        if id_ is None:  # a check blocked the change, so no request was created
             return
         told = self.requests.setdefault(id_, ReplayedRequest(ENDED if id_ in self.earlier else ""))
         told.fields.update(detail.get("set") or {})
@@ -119,7 +118,7 @@ class RequestReplay:
             told.apply_erasure(detail["steps"], event["at_us"])
 
     def problems(self, connection: Connection) -> Iterator[str]:
-        """Every row that says otherwise than its events."""
+        """Yield each difference between the tables and the replayed events."""
         seen = set()
         for row in connection.execute(select(request).order_by(request.c.created_us, request.c.id)):
             seen.add(row.id)
@@ -146,7 +145,7 @@ def _is_row_missing(id_: str, told: ReplayedRequest, seen: set[str]) -> bool:
 
 def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
     names = ("plan_hash", "demand", "person", "name", "channel", "reason", "ticket", "created_us", "approve_by_us")
-    # Earlier versions told less, and not what is set later on.
+    # Earlier versions did not record later field updates, so initial values cannot be assumed for them.
     new = INITIAL_REQUEST if "created_us" in detail else {}
     return {**new, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
 
@@ -184,7 +183,7 @@ def _compare_votes(cast: list[dict[str, Any]], heard: list[dict[str, Any]]) -> I
 
 
 def _compare_fields(whose: str, own: Mapping[str, Any], told: Mapping[str, Any]) -> Iterator[str]:
-    """Only what events told when they were written: earlier versions told less."""
+    """Compare only the fields that the events recorded. Earlier versions recorded fewer."""
     names = (name for name, value in told.items() if own.get(name) != value)
     yield from (f"{whose} {name} is not what its events say" for name in names)
 
@@ -194,7 +193,7 @@ def _normalize_vote(vote: Row[Any]) -> dict[str, Any]:
 
 
 def _vote_key(vote: Mapping[str, Any]) -> tuple[str, str]:
-    return str(vote.get("person")), str(vote.get("number", 0))  # SQLite keeps a word where a number should be
+    return str(vote.get("person")), str(vote.get("number", 0))  # SQLite allows text in a numeric column
 
 
 def _parse_account(text: str) -> str | None:

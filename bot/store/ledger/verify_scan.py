@@ -1,4 +1,4 @@
-"""One walk over all the ledger's rows: what was said of it at each size, and what its own events say of the rest. Pure."""
+"""A single pass over ledger rows that checks them against checkpoints and anchors. It does no I/O."""
 
 from __future__ import annotations
 
@@ -18,22 +18,25 @@ from bot.store.ledger.archives import ArchiveSeal
 from bot.store.ledger.chain import LedgerRow, check_row
 from bot.store.ledger.verify_requests import REPLAYED_EVENTS, RequestReplay
 
-# Of these kinds one must read more than the hash.
+# Events whose content matters to verification, not just their hash.
 INTERPRETED_EVENTS = REPLAYED_EVENTS | {
     EventType.AUDIT_KEY_CHANGED,
     EventType.AUDIT_RECOVERED,
     EventType.LEDGER_STARTED,
 }
 INTERPRETED_EVENTS |= {EventType.AUDIT_PRUNED, EventType.AUDIT_HELD, EventType.AUDIT_RELEASED}
-# What comes of reading something that is not of its kind: whoever can write to a database can put anything there.
+# Raised by malformed data. Anyone with write access can store arbitrary values.
 DECODE_ERRORS = (ValueError, LookupError, TypeError, AttributeError, ArithmeticError, RecursionError)
 
 
 @dataclass(frozen=True)
 class TrustSources:
-    """*keyring*: whose signatures count; None: of the keys that the ledger itself names. *anchors*: kept elsewhere.
+    """The external evidence for a verification.
 
-    *missing*: why they are not here, if they should be.
+    Attributes:
+        keyring: The trusted keys, or None to trust those that the ledger names.
+        anchors: Checkpoints stored outside the database.
+        missing: A message if anchors are configured but unavailable.
     """
 
     keyring: Keyring | None = None
@@ -43,7 +46,7 @@ class TrustSources:
 
 @dataclass(frozen=True)
 class ExpectedRoot:
-    """What the ledger is said to have been at *size* rows."""
+    """The root and head hash that a checkpoint or anchor claims for the first `size` rows."""
 
     size: int
     root: str
@@ -57,7 +60,7 @@ class ExpectedRoot:
 
 
 class VerificationError(Exception):
-    """The first thing that is not as it was written."""
+    """The first inconsistency found in the ledger."""
 
 
 def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]) -> list[ExpectedRoot]:
@@ -71,6 +74,16 @@ def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[Si
 
 @dataclass
 class LedgerScan:
+    """The state of a scan.
+
+    Attributes:
+        marks: The expected roots, ordered by size.
+        met: Those that matched.
+        unmet: Those that did not.
+        excused: The numbers of anchors whose loss was acknowledged.
+        heard: Called with the number of rows read so far.
+    """
+
     marks: list[ExpectedRoot]
     tree: Frontier = field(default_factory=Frontier)
     hash: str = GENESIS
@@ -88,21 +101,21 @@ class LedgerScan:
     _next: int = 0
 
     def add_rows(self, rows: Sequence[tuple[Any, ...]]) -> None:
-        """Raise `Found` at the first that is not the next one, as it was written."""
+        """Verify and add rows. Raise `VerificationError` at the first bad one."""
         some = verify_batch(rows, self.tree.size + 1, INTERPRETED_EVENTS)
         if not (some and self.add_batch(some)):
             for row in rows:
                 self._add_row(row)
 
     def _add_row(self, row: tuple[Any, ...]) -> None:
-        """Slowly, but it is said what is wrong."""
+        """Add one row by the slow path, which can name the problem."""
         if problem := check_row(LedgerRow(*row), self.tree.size + 1, self.hash, self.at_us):
             raise VerificationError(f"{problem} at {row[0]}")
         kept = [row] if row[3] in INTERPRETED_EVENTS else []
         self.add_batch(VerifiedBatch(self.hash, row[2], row[2], [bytes.fromhex(row[11])], kept))
 
     def add_batch(self, some: VerifiedBatch) -> bool:
-        """Whether *some* go on where this ended; then it ends after them."""
+        """Add a verified batch if it continues the chain, and return whether it does."""
         if some.previous != self.hash or some.first_us < self.at_us:
             return False
         for row in some.kept:
@@ -120,7 +133,7 @@ class LedgerScan:
         return True
 
     def interpret(self, row: tuple[Any, ...]) -> None:
-        """What it says of others. Raise `Found` if that is not what its kind says, or cannot have happened."""
+        """Apply an event's content. Raise `VerificationError` if it is malformed or an illegal transition."""
         try:
             self._apply_event(row)
         except DECODE_ERRORS:
@@ -144,11 +157,11 @@ class LedgerScan:
             self.held |= {str(json.loads(body)["detail"]["what"])}
         elif kind == EventType.AUDIT_RELEASED:
             self.held -= {str(json.loads(body)["detail"]["what"])}
-        elif kind == EventType.LEDGER_STARTED and row[0] == 1:  # a later one is not of the bot
+        elif kind == EventType.LEDGER_STARTED and row[0] == 1:  # the bot never writes a second one
             self.deployment = json.loads(body)["detail"]["deployment"]
 
     def compare_roots(self) -> None:
-        """What was said of the ledger at as many rows as were read."""
+        """Compare the tree with the roots expected at its current size."""
         while self._next < len(self.marks) and self.marks[self._next].size <= self.tree.size:
             mark = self.marks[self._next]
             is_its = (mark.size, mark.root, mark.head_hash) == (self.tree.size, self.tree.root.hex(), self.hash)
@@ -156,11 +169,11 @@ class LedgerScan:
             self._next += 1
 
     def keyring(self, trust: TrustSources) -> Keyring:
-        """Whose signatures count, once all rows are read."""
+        """Return the trusted keys. Call this after all rows are read."""
         return trust.keyring or Keyring.of(self.keys)
 
     def check_checkpoints(self, checkpoints: Sequence[SignedCheckpoint], trust: TrustSources) -> None:
-        """Raise `Found` for a checkpoint or an anchor that is wrong."""
+        """Raise `VerificationError` for an invalid checkpoint or anchor."""
         keyring = self.keyring(trust)
         for mark in self.unmet:
             if not mark.is_anchor:
@@ -172,7 +185,7 @@ class LedgerScan:
         roots = {one.checkpoint.number: one.checkpoint.root for one in gone if not keyring.checkpoint_error(one)}
         for anchor in sorted(trust.anchors, key=lambda one: one.checkpoint.number):
             number, root = anchor.checkpoint.number, anchor.checkpoint.root
-            # Two of one number were signed after a loss that nobody knew of: no loss explains that.
+            # A number that was signed twice shows an unnoticed loss, which no recovery excuses.
             is_twice = number in numbers or roots.get(number, root) != root
             if not is_twice and any(lost["kept_number"] < number <= lost["lost_number"] for lost in losses):
                 self.excused.append(number)
@@ -213,8 +226,10 @@ class LedgerScan:
             raise VerificationError(f"checkpoint {one.number} is not the one that was anchored")
 
     def _acknowledged_losses(self, checkpoints: Sequence[SignedCheckpoint]) -> list[dict[str, Any]]:
-        """The losses that owners took responsibility for: who does signs at once, with the number after the lost ones.
-        Others anybody could append, and the bot signs them in its next checkpoint, whatever number that has.
+        """Return the recoveries whose first covering checkpoint directly follows the lost numbers.
+
+        `audit recover` signs such a checkpoint at once. A forged recovery event would be signed too, but with the
+        next regular number.
         """
         sizes = [one.checkpoint.size for one in checkpoints]
         signed = [lost for lost in self.recovered if sizes and lost["seq"] <= sizes[-1]]
@@ -223,7 +238,7 @@ class LedgerScan:
 
 
 def _require_ints(detail: dict[str, Any], *names: str) -> dict[str, int]:
-    """Raise `LookupError` or `TypeError` unless *detail* has a number by each of those *names*."""
+    """Return the named integers. Raise `LookupError` or `TypeError` if one is missing or of another type."""
     found = {name: detail[name] for name in names}
     if any(type(value) is not int for value in found.values()):
         raise TypeError(f"no numbers: {found}")

@@ -1,4 +1,4 @@
-"""Where the cards of requests hang, and which of them must be drawn anew. What they show is never read back."""
+"""The Slack locations of request cards, and when each needs an update. Card content is never read back."""
 
 from __future__ import annotations
 
@@ -13,18 +13,18 @@ from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.outbox import encode_message
 from bot.store.db.tables import card, outbox, request
 
-MIN_UPDATE_INTERVAL_US = 2_000_000  # at most, for one card
+MIN_UPDATE_INTERVAL_US = 2_000_000  # per card
 LEASE_US = 20 * 1_000_000
 
 
 @dataclass(frozen=True)
 class SqlCards:
-    """The `Cards` of the Slack edge."""
+    """The SQL card repository."""
 
     engine: Engine
 
     def due(self, limit: int, *, now_us: int) -> list[Card]:
-        """Lend them for 20 s: until then nobody else draws the same. Channels come first, then new cards."""
+        """Lease the due cards for 20 s. Channels come before direct messages, and new cards before updates."""
         order = (func.substr(card.c.place, 1, 1).in_(("U", "W")), card.c.ts != "", card.c.due_us)
         query = select(card).where(card.c.due_us <= now_us).order_by(*order).limit(limit)
         with read_tx(self.engine) as connection:
@@ -37,14 +37,14 @@ class SqlCards:
             return [Card(row.request_id, row.place, row.channel, row.ts, row.drawn, row.attempts) for row in rows]
 
     def drawn(self, drawn: Card, *, now_us: int, again_us: int | None) -> None:
-        """It hangs at its channel and ts now. *again_us*: when to draw it anew even if nothing changes.
+        """Record that the card was posted or updated.
 
-        What changed, or was put up anew, while it was being drawn is due soon.
+        It is next due at `again_us`, or soon if the request changed or a repost was requested in the meantime.
         """
         here = (card.c.request_id == drawn.request_id) & (card.c.place == drawn.place)
         of_request = select(request.c.version).where(request.c.id == drawn.request_id)
         with write_tx(self.engine) as connection:
-            # First the lock, then the look: a change of the request marks its cards last.
+            # Lock before reading the version: a request update marks its cards last.
             was = connection.execute(select(card).where(here).with_for_update()).one()
             is_past = connection.execute(of_request).scalar_one() > drawn.drawn
             hangs = {"channel": drawn.channel, "ts": drawn.ts, "drawn": drawn.drawn, "drawn_us": now_us, "attempts": 0}
@@ -54,12 +54,12 @@ class SqlCards:
             _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, **hangs)
 
     def later(self, drawn: Card, *, due_us: int | None) -> None:
-        """It could not be drawn; None: it never can be."""
+        """Record a failed attempt. Retry at `due_us`, or never if that is None."""
         with write_tx(self.engine) as connection:
             _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, attempts=drawn.attempts + 1)
 
     def postpone(self, waiting: Card, *, due_us: int) -> None:
-        """Return a lent card without counting an attempt."""
+        """Release a leased card without counting an attempt."""
         with write_tx(self.engine) as connection:
             _update_card(connection, waiting.request_id, waiting.place, due_us=due_us)
 
@@ -72,25 +72,25 @@ class SqlCards:
                 connection.execute(insert(outbox), row)
 
     def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
-        """Hang it there anew: as a new message, also where one hung before."""
+        """Schedule the card as a new message in `place`, even if it was posted there before."""
         with write_tx(self.engine) as connection:
             if _update_card(connection, request_id, place, drawn=-1, due_us=now_us, attempts=0) == 0:
                 insert_cards(connection, request_id, (place,), now_us)
 
     def places(self, request_id: str) -> list[str]:
-        """The channels, and the people directly, who have its card."""
+        """Return the channels and users that have the request's card."""
         with read_tx(self.engine) as connection:
             return card_destinations(connection, request_id)
 
     def hung(self, request_id: str, channel: str) -> str:
-        """The ts of its message in *channel*, or ""."""
+        """Return the Slack timestamp of the card in `channel`, or an empty string."""
         where = (card.c.request_id == request_id) & ((card.c.channel == channel) | (card.c.place == channel))
         with read_tx(self.engine) as connection:
             return connection.execute(select(card.c.ts).where(where).limit(1)).scalar_one_or_none() or ""
 
 
 def card_destinations(connection: Connection, request_id: str) -> list[str]:
-    """Where its cards hang, or are to hang."""
+    """Return the channels and users that have or will get the request's card."""
     query = select(card.c.place).where(card.c.request_id == request_id).order_by(card.c.place)
     return list(connection.execute(query).scalars())
 
@@ -106,21 +106,21 @@ def insert_cards(connection: Connection, request_id: str, places: Collection[str
 
 
 def add_missing_cards(connection: Connection, request_id: str, wanted: Collection[str], at_us: int) -> None:
-    """Where it does not hang yet."""
+    """Schedule a card for each wanted destination that has none."""
     insert_cards(
         connection, request_id, set(wanted) - set(card_destinations(connection, request_id)) if wanted else (), at_us
     )
 
 
 def mark_cards_stale(connection: Connection, request_id: str, at_us: int) -> None:
-    """Its cards show the past: draw them, each at most every two seconds."""
+    """Schedule an update of the request's cards, at most one every two seconds for each."""
     soonest = card.c.drawn_us + MIN_UPDATE_INTERVAL_US
     due_us = func.max(soonest, at_us) if connection.dialect.name == "sqlite" else func.greatest(soonest, at_us)
     connection.execute(update(card).where(card.c.request_id == request_id).values(due_us=due_us))
 
 
 def release_card_leases(connection: Connection) -> None:
-    """Draw all that wait for anything now: who was drawing is dead. Each still at most every two seconds."""
+    """Make all waiting cards due after their worker died. The minimum update interval still applies."""
     soonest = card.c.drawn_us + MIN_UPDATE_INTERVAL_US
     connection.execute(update(card).where(card.c.due_us > soonest).values(due_us=soonest))
 

@@ -1,4 +1,4 @@
-"""What people have chosen in a form of several steps: it outlives the window, and the bot."""
+"""Drafts of multi-step forms, which survive a closed modal and a restart."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ from bot.store.db.tables import draft
 
 @dataclass(frozen=True)
 class SqlDrafts:
-    """One for each person and thing that it is about; the last choice counts."""
+    """One draft per account and subject. The last write wins."""
 
     engine: Engine
     now_us: Callable[[], int]
 
     def get(self, account: Account, about: str) -> str:
-        """Nothing ("") where there is none."""
+        """Return the draft, or an empty string."""
         with read_tx(self.engine) as connection:
             here = (draft.c.account == str(account)) & (draft.c.about == about)
             return connection.execute(select(draft.c.text).where(here)).scalar_one_or_none() or ""

@@ -1,4 +1,4 @@
-"""Commands that arrived: recorded before they are acknowledged, done once, and with their answer in one transaction."""
+"""Incoming commands. Each is stored before it is acknowledged, and completed once, atomically with its reply."""
 
 from __future__ import annotations
 
@@ -31,16 +31,16 @@ from bot.store.repositories.requests import insert_request
 
 DEAD_AFTER_US = 20 * 1_000_000  # a frozen replica's commands must be answered within 30 s
 CLOCK_SKEW_US = 60 * 1_000_000
-PROBE_BYTES = 16_000  # bytes, as the longest command has
+PROBE_BYTES = 16_000  # the size of the longest command
 RETENTION_US = 24 * 3600 * 1_000_000  # Slack redelivers for an hour; a key must outlive that
 
 
 @dataclass(frozen=True)
 class SqlInbox:
-    """The `Inbox` of the desk, in the database.
+    """The SQL implementation of `Inbox`.
 
-    What one takes is its own as long as it says so (`beat`); processes on several hosts need clocks that agree to
-    within some seconds. What has not the *stamp* of this bot is refused.
+    A worker keeps its claims by calling `beat`, so the clocks of all replicas must agree within seconds. Rows whose
+    MAC does not match `stamp` are rejected.
     """
 
     engine: Engine
@@ -50,7 +50,7 @@ class SqlInbox:
     _under_way: set[int] = field(default_factory=set)
 
     def put(self, *asked: InboundCommand) -> int:
-        """Raise `NotRecorded` within about a second if they cannot be written: Slack waits for three."""
+        """Store commands and return how many are new. Raise `StorageError` within about 1 s, as Slack waits only 3."""
         into = postgresql.insert if self.engine.dialect.name == "postgresql" else sqlite.insert
         new = (
             into(inbox)
@@ -62,7 +62,7 @@ class SqlInbox:
             return len(connection.execute(new).all())
 
     def probe_write(self) -> None:
-        """Raise `NotRecorded` unless a command could be put here now. What is put to see that is done already."""
+        """Insert and delete a dummy row that no worker takes. Raise `StorageError` if that fails."""
         key = f"try/{uuid4()}"
         with write_tx(self.engine, ACK_BUSY_MS) as connection:
             connection.execute(insert(inbox).values(dedupe_key=key, asked=" " * PROBE_BYTES, at_us=0, done_us=0))
@@ -89,7 +89,7 @@ class SqlInbox:
         return taken
 
     def beat(self, *, now_us: int) -> None:
-        """Say that what was taken here is still being done: nobody else takes it then."""
+        """Renew this worker's claims."""
         if not self._under_way:
             return
         own = inbox.c.id.in_(tuple(self._under_way)) & (inbox.c.claimed_by == self.owner) & inbox.c.done_us.is_(None)
@@ -97,13 +97,13 @@ class SqlInbox:
             connection.execute(update(inbox).where(own).values(claimed_us=now_us))
 
     def leave(self, asked: InboundCommand) -> None:
-        """It is not being done any more, and not finished: after `DEAD_AFTER_US` whoever comes takes it again."""
+        """Stop renewing a claim. If the command is unfinished, any worker may take it after `DEAD_AFTER_US`."""
         self._under_way.discard(asked.id)
 
     def finish(
         self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
-        """Raise `NotRecorded` if it is another's by now, who took this one for dead: it is answered once."""
+        """Complete a command and queue its reply. Raise `StorageError` if another worker has taken it over."""
         with write_tx(self.engine) as connection:
             self._mark_done(connection, asked)
             append_event(connection, event, self.now_us())
@@ -120,21 +120,21 @@ class SqlInbox:
         return {"dedupe_key": key, "asked": f"{text}\n{stamp}" if stamp else text, "at_us": asked.at_us}
 
     def _filter_authentic(self, connection: Connection, found: Sequence[Row[Any]], now_us: int) -> list[Row[Any]]:
-        """Those that a bot with this key wrote; the others are refused."""
+        """Return the rows written by a bot with this key, and reject the others."""
         forged = [row for row in found if not self._is_authentic(connection, row)]
         for row in forged:
             _reject_forged(connection, row, now_us)
         return [row for row in found if row not in forged]
 
     def _is_authentic(self, connection: Connection, row: Row[Any]) -> bool:
-        """Whether it is as it was written, and was not put back since it was answered."""
+        """Return whether the row has a valid MAC and does not replay an answered command."""
         text, _, stamp = str(row.asked).partition("\n")
         is_own = self.stamp.verify(stamp, f"{row.dedupe_key}{text}")
         return is_own and not (self.stamp.key and _is_answered(connection, _decode_command(row)))
 
     def _claimable(self, now_us: int) -> ColumnElement[bool]:
         unclaimed = or_(inbox.c.claimed_by.is_(None), inbox.c.claimed_us < now_us - DEAD_AFTER_US)
-        # What is being done here is not taken a second time, even when no beat could be written.
+        # Never take our own commands again, even if a heartbeat could not be written.
         return inbox.c.done_us.is_(None) & unclaimed & inbox.c.id.not_in(tuple(self._under_way))
 
     def _mark_done(self, connection: Connection, asked: InboundCommand) -> None:
@@ -144,7 +144,7 @@ class SqlInbox:
 
 
 def release_claims(engine: Engine) -> None:
-    """Let what a dead process had claimed or lent be taken at once. Only for whoever is known to be alone (`Sole`)."""
+    """Release the claims and leases of a dead process. The caller must hold the `ProcessLock`."""
     with write_tx(engine) as connection:
         # claimed_us stays: the command was recorded as received.
         connection.execute(update(inbox).where(inbox.c.done_us.is_(None)).values(claimed_by=None))
@@ -154,7 +154,7 @@ def release_claims(engine: Engine) -> None:
 
 
 def _drop_interim(connection: Connection, asked: InboundCommand) -> None:
-    """Unsent interim messages are out of date, and one that waits for a retry would delay the answer."""
+    """Delete unsent interim messages. They are out of date, and one awaiting a retry would delay the reply."""
     unsent = outbox.c.done_us.is_(None) & outbox.c.lent_us.is_(None)
     connection.execute(delete(outbox).where(unsent, outbox.c.payload.contains(f'"block_id": "{asked.interim_id}"')))
 
@@ -176,19 +176,19 @@ def _serialize(asked: InboundCommand) -> str:
 
 
 def _replace_surrogates(words: str) -> str:
-    """Halves of a surrogate pair, which no ledger can hold, become the sign for an unreadable character."""
+    """Replace lone surrogates, which the ledger cannot store, with U+FFFD."""
     return words.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")
 
 
 def _decode_command(row: Row[Any]) -> InboundCommand:
-    values = json.loads(row.asked.partition("\n")[0])  # after it comes the stamp
+    values = json.loads(row.asked.partition("\n")[0])  # the MAC is on the second line
     act = (
         Interaction(**{**values["act"], "deed": InteractionType(values["act"]["deed"])}) if values.get("act") else None
     )
     return InboundCommand(**{**values, "account": Account(**values["account"]), "id": row.id, "act": act})
 
 
-# Made once, as those of the ledger.
+# Built once, because building a statement costs about as much as running it.
 _PRUNED_US = select(func.max(audit_archive.c.last_us))
 _SINCE = select(audit_event.c.body).where(
     audit_event.c.actor == bindparam("actor"),
@@ -198,7 +198,7 @@ _SINCE = select(audit_event.c.body).where(
 
 
 def _is_answered(connection: Connection, asked: InboundCommand) -> bool:
-    """Whether the ledger has its end, or had: of what is in its archives nobody can tell here."""
+    """Return whether the ledger records the command's outcome. Assume so if that period is archived."""
     if asked.at_us < (connection.execute(_PRUNED_US).scalar() or 0):
         return True
     since_us = asked.at_us - CLOCK_SKEW_US  # clocks of several hosts differ by seconds
@@ -207,7 +207,7 @@ def _is_answered(connection: Connection, asked: InboundCommand) -> bool:
 
 
 def _reject_forged(connection: Connection, row: Row[Any], now_us: int) -> None:
-    """Nobody is told: who asked is not known."""
+    """Record the rejection without replying, since the real sender is unknown."""
     connection.execute(update(inbox).where(inbox.c.id == row.id).values(done_us=now_us))
     detail: dict[str, Json] = {"key": truncate(str(row.dedupe_key)), "why": NOT_AUTHENTIC.render("en")}
     append_event(connection, Event(EventType.COMMAND_REFUSED, BOT, outcome="refused", detail=detail), now_us)

@@ -1,4 +1,4 @@
-"""The jobs of procrastinate: that an approved request is to be run. Only on PostgreSQL."""
+"""The procrastinate jobs that run approved requests on PostgreSQL."""
 
 from __future__ import annotations
 
@@ -21,18 +21,18 @@ _ACTIVE_JOBS = text(
 
 @dataclass(frozen=True)
 class JobQueue:
-    """Puts jobs in with the caller's connection, so that they stand or fall with its transaction."""
+    """A queue that inserts jobs in the caller's transaction."""
 
     # Never opened: it has no connection of its own.
     _app: App = field(default_factory=lambda: App(connector=SyncPsycopgConnector()))
 
     def on_approved(self, connection: Connection, request: Request) -> None:
-        """One that must wait gets no job yet: it would keep others of its cluster waiting behind it."""
+        """Queue the request, unless it is scheduled for later: its job would block others on the same cluster."""
         if (request.not_before_us or 0) <= clock_us(connection, lambda: 0):
             self.put(connection, request.id, request.cluster)
 
     def put(self, connection: Connection, id_: str, cluster: str) -> None:
-        """Nothing if one waits already."""
+        """Queue a job unless one is already waiting for this request."""
         locks = {"lock": f"cluster:{cluster}", "queueing_lock": f"request:{id_}"}
         try:
             with connection.begin_nested():
@@ -45,5 +45,5 @@ class JobQueue:
         return self._app.configure_task(TASK, queue=QUEUE, connection=driver, **locks)
 
     def active_request_ids(self, connection: Connection) -> set[str]:
-        """The requests that have a job which waits or is being done."""
+        """Return the ids of requests with a waiting or running job."""
         return set(connection.execute(_ACTIVE_JOBS, {"queue": QUEUE}).scalars())

@@ -1,4 +1,4 @@
-"""What monitoring asks the database, at each look: only what an index answers."""
+"""Database figures for monitoring. They run on every scrape, so all queries use an index."""
 
 from __future__ import annotations
 
@@ -13,35 +13,32 @@ from bot.core.events import EventType, canonical
 from bot.store.db.engine import MAX_CONNECTIONS, read_tx
 from bot.store.db.tables import CHAIN, audit_checkpoint, audit_event, audit_head, outbox, request
 
-# As `audit verify` writes it; what is asked for in chat is recorded before it is answered.
+# Written by the shell command only. A verification from Slack is recorded before its result is known.
 VERIFIED_MARKER = canonical({"detail": {"problem": None, "what": "verify"}})[1:-1]
 
 
 @dataclass
 class StoreMetrics:
-    """Each raises `NotRecorded` where the database does not say."""
+    """Metric queries. Each raises `StorageError` if the database is unavailable."""
 
     engine: Engine
     _verified_us: int = field(default=0, init=False)
     _read_until: int = field(default=0, init=False)
 
     def requests(self, state: State) -> int:
-        """How many are in that state."""
+        """Return the number of requests in a state."""
         return self._scalar(select(func.count()).where(request.c.state == state))
 
     def outbox_backlog(self) -> int:
-        """How many messages Slack has not taken yet."""
+        """Return the number of undelivered messages."""
         return self._scalar(select(func.count()).where(outbox.c.done_us.is_(None)))
 
     def checkpoint_us(self) -> int:
-        """When the ledger was last signed; 0 for never."""
+        """Return the time of the last checkpoint, or 0."""
         return self._scalar(select(func.max(audit_checkpoint.c.at_us)))
 
     def verified_us(self) -> int:
-        """When the whole ledger was last read again at the shell, and was as it was written; 0 for never.
-
-        What was looked through once is not looked through again.
-        """
+        """Return the time of the last successful `audit verify` in a shell, or 0. Only new events are searched."""
         column = audit_event.c
         until = self._scalar(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN))
         new = (column.chain == CHAIN) & (column.seq > self._read_until) & (column.seq <= until)
@@ -51,7 +48,7 @@ class StoreMetrics:
         return self._verified_us
 
     def connections(self) -> tuple[int, int]:
-        """To the database: how many are in use, and how many more there may be."""
+        """Return the numbers of used and available database connections."""
         pool = self.engine.pool
         used = pool.checkedout() if isinstance(pool, QueuePool) else 0
         return used, MAX_CONNECTIONS - used

@@ -1,9 +1,4 @@
-"""MERGED
-
-Requests as rows and back.
-
-The requests in the database: each change under the row's lock, with its events and messages, or not at all.
-"""
+"""Request storage. Each update commits with its events and messages, under the row's lock."""
 
 from __future__ import annotations
 
@@ -50,14 +45,14 @@ _CHILD_FIELDS = frozenset({"votes", "steps"})  # in tables of their own
 
 
 def encode_request(request: Request) -> dict[str, Any]:
-    """All columns of *request*; its votes and steps have tables of their own."""
+    """Return the columns of a request. Votes and steps have their own tables."""
     return encode_fields(
         {field.name: getattr(request, field.name) for field in fields(request) if field.name not in _CHILD_FIELDS}
     )
 
 
 def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
-    """Fields of a request as columns."""
+    """Convert request fields to column values."""
     return {name: _encode_value(value) for name, value in values.items()}
 
 
@@ -67,12 +62,12 @@ def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
 
 
 def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
-    """All of what it printed is in `audit_blob`."""
+    """Return the columns of a step, with the tail of its output. The full output is in `audit_blob`."""
     return {**vars(step), "said": step.said[-TAIL_CHARS:], "request_id": request_id}
 
 
 def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
-    """Raise whatever comes of it if it cannot be read: nobody finds out only later, in the middle of something."""
+    """Build a request from its rows. The plan is parsed too, so that corruption shows now and not during a run."""
     plan.parse_plan(row.plan_text)
     values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
     made = {
@@ -116,16 +111,21 @@ log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
 
 ApprovalHook = Callable[[Connection, Request], None]
-"""Hands an approved request to a dispatcher, in the same transaction."""
+"""A function that hands an approved request to a dispatcher, in the same transaction."""
 
 NoticeBuilder = Callable[[Request, Sequence[str]], Sequence[OutboundMessage]]
-"""The messages that say where a request has moved to, given the places where its cards hang."""
+"""A function that builds the messages about a state change, given the request and its card destinations."""
 
 
 @dataclass(frozen=True)
 class SqlRequestRepository:
-    """The `Docket`. *now_us*: this process's clock; PostgreSQL has its own, which all replicas share. *require* raises `Refused` while
-    nothing may be changed. *moved* is told of each request that is in another state, once that is written.
+    """The SQL implementation of `RequestRepository`.
+
+    Attributes:
+        now_us: The local clock. On PostgreSQL, deadlines use the server's clock, which all replicas share.
+        require: Raises `UserError` while changes are blocked.
+        moved: Called after a state change is committed.
+        stamp: Authenticates the events that this repository writes.
     """
 
     engine: Engine
@@ -136,13 +136,13 @@ class SqlRequestRepository:
     moved: Callable[[Request], object] = lambda _request: None
     stamp: RowMac = NO_MAC
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
-    _named: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of those that cannot be read
+    _named: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # corrupt ids already logged
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
 
     def clock_us(self) -> int:
-        """The database's clock, never behind the ledger: by it a request is made, voted on, expired and run."""
+        """Return the database time, which governs creation, votes, expiry and execution."""
         with read_tx(self.engine) as connection:
             return self._clock.read(connection)
 
@@ -162,28 +162,28 @@ class SqlRequestRepository:
         but: Collection[str] = (),
         limit: int = 50,
     ) -> list[Request]:
-        """The newest first."""
+        """Return matching requests, newest first. `but` lists clusters to exclude."""
         own = true() if person is None else table.c.person == person
         there = true() if cluster is None else table.c.cluster == cluster
         wanted = table.c.cluster.not_in(sorted(but)) & own & there
-        # An index has somebody's in order, and those of one state; of several states they would all be sorted.
+        # The indexes are ordered per person and per state. One query over several states would sort all rows.
         groups = [[state] for state in sorted({*states})] or [[]] if person is None else [sorted(states)]
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, lambda most: _select_newest(groups, wanted, most), limit)
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
-        """Those whose timer has come."""
+        """Return the requests whose timer has elapsed."""
         query = select(table.c.id).where(table.c.timer_us <= now_us).order_by(table.c.timer_us, table.c.id)
         with read_tx(self.engine) as connection:
             return self._load_readable(connection, lambda _most: query, limit)
 
     def line(self) -> list[QueueEntry]:
-        """All that are approved, running, or of unknown outcome."""
+        """Return the queue: all approved, running and indeterminate requests."""
         with read_tx(self.engine) as connection:
             return load_queue(connection)
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
-        """Raise what the port says, `NotRecorded` if it cannot be written; whatever *edit* raises."""
+        """Apply `edit` atomically. Raise as `RequestRepository.change` does, or `StorageError`."""
         self.require()
         with write_tx(self.engine) as connection:
             request = self._load(connection, id_, locked=True)
@@ -201,14 +201,14 @@ class SqlRequestRepository:
         return changed
 
     def file(self, filing: Submission, event: Event) -> None:
-        """A new request, together with what the ledger says of the command that asked for it."""
+        """Store a new request together with the event of the command that created it."""
         self.require()
         with write_tx(self.engine) as connection:
             append_event(connection, event, self.now_us())
             insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
 
     def story(self, id_: str) -> list[RequestEvent]:
-        """All that the ledger says of it, in order."""
+        """Return the request's ledger events in order."""
         of_it = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
         query = select(audit_event.c.body).where(of_it).order_by(audit_event.c.seq)
         with read_tx(self.engine) as connection:
@@ -227,7 +227,7 @@ class SqlRequestRepository:
             return connection.execute(query).scalar_one_or_none() or ""
 
     def _load_readable(self, connection: Connection, ids: Callable[[int], Select[Any]], limit: int) -> list[Request]:
-        """The first *limit* that can be read: the others must not take their places. *ids*: in order, at least so many."""
+        """Load up to `limit` requests, not counting corrupt ones. `ids(n)` selects at least the first n ids."""
         found: list[Request] = []
         for start in count(0, limit):
             some = connection.execute(ids(start + limit).limit(limit).offset(start)).scalars().all()
@@ -248,7 +248,7 @@ class SqlRequestRepository:
         except CorruptRequestError as illegible:
             if id_ not in self._named:
                 self._named.add(id_)
-                log.error("a request cannot be read", request=id_, why=illegible.why)  # noqa: TRY400 - no mistake of this code
+                log.error("a request cannot be read", request=id_, why=illegible.why)  # noqa: TRY400 - bad data, not a bug
             raise
 
     def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:
@@ -270,7 +270,7 @@ class SqlRequestRepository:
         for event in events_for_update(request, wanted, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
         _enqueue_messages(connection, wanted.letters)
-        # Cards are drawn by this machine's clock, however far it is behind.
+        # Card updates are scheduled by the local clock, even if it is behind.
         add_missing_cards(connection, request.id, wanted.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())
         changed = load_request(connection, request.id)
@@ -286,7 +286,7 @@ def _enqueue_messages(connection: Connection, letters: Sequence[OutboundMessage]
 def insert_request(
     connection: Connection, request: Request, places: Collection[str], at_us: int, stamp: RowMac = NO_MAC
 ) -> None:
-    """A new request, its first event, and where its card is to be put up, within the caller's transaction."""
+    """Insert a request, its first event and its cards in the caller's transaction."""
     connection.execute(insert(table).values(**encode_request(request), timer_us=timers.next_timer_us(request)))
     if request.steps:
         connection.execute(insert(request_step), [encode_step(request.id, step) for step in request.steps])
@@ -295,7 +295,7 @@ def insert_request(
 
 
 def load_request(connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
-    """Raise `Illegible` if it is there and cannot be read."""
+    """Return the request, or None. Raise `CorruptRequestError` if it cannot be decoded."""
     try:
         return _read_request(connection, id_, locked=locked)
     except (ValueError, TypeError, LookupError, AttributeError, RecursionError) as error:
@@ -317,7 +317,7 @@ def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request 
 
 
 def _select_newest(groups: Sequence[Sequence[State]], wanted: ColumnElement[bool], most: int) -> Select[Any]:
-    """Ids: the first *most* of all groups, which are among the first of each, and some more."""
+    """Select the newest `most` ids of each group of states, merged newest first."""
     newest = table.c.created_us.desc(), table.c.id
     of_one = select(table.c.id, table.c.created_us).where(wanted).order_by(*newest).limit(most)
     found = union_all(*(select(of_one.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
@@ -325,7 +325,7 @@ def _select_newest(groups: Sequence[Sequence[State]], wanted: ColumnElement[bool
 
 
 def load_queue(connection: Connection) -> list[QueueEntry]:
-    """The same, within the caller's transaction."""
+    """Return the approved, running and indeterminate requests, in the caller's transaction."""
     names = ("id", "cluster", "state", "approved_us", "not_before_us")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
     found = [QueueEntry(row.id, row.cluster, State(row.state), *row[3:]) for row in connection.execute(query)]
@@ -333,7 +333,7 @@ def load_queue(connection: Connection) -> list[QueueEntry]:
 
 
 def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
-    """All that cannot be read, each with what stands there as its state; the newest first."""
+    """Return the error and stored state of each request that cannot be decoded, newest first."""
     query = select(table.c.id, table.c.state).order_by(table.c.created_us.desc())
     with read_tx(engine) as connection:
         found = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
@@ -358,7 +358,7 @@ def _updated_fields(request: Request, wanted: RequestUpdate, at_us: int) -> dict
 
 
 def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:
-    """Compare and set. Raise `Busy` if another request has the cluster, `Unreviewed` as the port says."""
+    """Update the row if its version is unchanged. Raise if the cluster is busy or a break-glass review is open."""
     same = (table.c.id == request.id) & (table.c.version == request.version)
     try:
         done = connection.execute(update(table).where(same).values(encode_fields(fields)))

@@ -1,4 +1,4 @@
-"""How each cluster was last seen, and whose turn it is to look: one bot at a time, however many run."""
+"""The last health snapshot of each cluster, and the lease that lets one replica at a time poll it."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bot.store.db.tables import CHAIN, audit_head
 from bot.store.db.tables import sight as table
 from bot.store.ledger.chain import append_event
 
-LEASE_US = 120 * 1_000_000  # longer than the slowest look
+LEASE_US = 120 * 1_000_000  # longer than the slowest poll
 
 
 @dataclass(frozen=True)
 class SqlSnapshotRepository:
-    """The `Sights`."""
+    """The SQL repository of health snapshots."""
 
     engine: Engine
     now_us: Callable[[], int]
@@ -32,7 +32,7 @@ class SqlSnapshotRepository:
         return {row.cluster: snapshot.decode_snapshot(row.seen) for row in rows}
 
     def changed(self) -> tuple[int, ...]:
-        """Another value whenever something was recorded or seen."""
+        """Return a value that changes with every new event or snapshot."""
         head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
         with read_tx(self.engine) as connection:
             looks = connection.execute(select(table.c.looked_us).order_by(table.c.cluster)).scalars()
@@ -63,7 +63,7 @@ class SqlSnapshotRepository:
 
 
 def _ensure_row(connection: Connection, cluster: str) -> None:
-    """Two bots that do so at the same moment: one is refused, and looks next time."""
+    """Create the cluster's row. If two replicas race, one fails and polls in the next round."""
     if connection.execute(select(table.c.cluster).where(table.c.cluster == cluster)).first() is None:
         connection.execute(insert(table).values(cluster=cluster, looked_us=0, lent_us=0, seen="", memory=""))
 

@@ -1,4 +1,4 @@
-"""Every checkpoint is in the file, whole, whatever cut a write off; and what is strange there is said."""
+"""The anchor file survives interrupted writes, and malformed lines are reported."""
 
 from __future__ import annotations
 

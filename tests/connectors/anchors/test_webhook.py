@@ -1,4 +1,4 @@
-"""A checkpoint is posted as its line; what is not taken is said without the address, which may hold a token."""
+"""Checkpoints are posted as JSON, and errors never show the secret URL."""
 
 from __future__ import annotations
 

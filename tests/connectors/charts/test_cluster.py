@@ -1,4 +1,4 @@
-"""A cluster and its votes are drawn whatever they are: fifty nodes with the longest names, links that nobody could ask, no votes at all."""
+"""Cluster charts handle extremes: fifty long names, unknown links and no votes."""
 
 from __future__ import annotations
 

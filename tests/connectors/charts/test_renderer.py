@@ -1,4 +1,4 @@
-"""Pictures are drawn in a process of their own, once each; `serve` knows nothing of their library."""
+"""Charts are rendered once, in a subprocess, and `serve` never imports matplotlib."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A CA of the tests' own, and a certificate of it for the loopback."""
+"""A test CA and a certificate for 127.0.0.1."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Receivers as there are in the world."""
+"""TLS fixtures for the sink tests."""
 
 from __future__ import annotations
 

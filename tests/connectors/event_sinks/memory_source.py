@@ -1,4 +1,4 @@
-"""A ledger in memory, and how far feeds of it have come."""
+"""An in-memory ledger with feed cursors."""
 
 from __future__ import annotations
 

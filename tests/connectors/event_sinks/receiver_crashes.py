@@ -1,4 +1,4 @@
-"""Kills a receiver again and again while it is sent a ledger."""
+"""Repeated crashes of a receiver while events are sent to it."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bot.services.periodic import PeriodicTask
 from tests.connectors.event_sinks.memory_source import MemorySource
 
 EVENT_COUNT = 3000
-KILLED_AT = (300, 1100, 1900)  # of the lines that have arrived
+KILLED_AT = (300, 1100, 1900)  # lines received
 TIMEOUT_S = 60.0
 
 
@@ -23,8 +23,8 @@ def send_through_crashes(
     start: Callable[[], AbstractContextManager[subprocess.Popen[bytes]]],
     arrived: Callable[[], int],
 ) -> None:
-    """Until everything is sent. *start*: one more such process."""
-    feeder = EventForwarder("of.tests", books, receiver, lambda: time.monotonic() * 1000)  # rests are ms here
+    """Send all events while killing the receiver. `start` launches a new receiver process."""
+    feeder = EventForwarder("of.tests", books, receiver, lambda: time.monotonic() * 1000)  # back off for ms, not s
     sending = PeriodicTask((feeder.round,), 0.01)
     sending.start()
     try:

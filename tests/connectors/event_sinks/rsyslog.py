@@ -1,4 +1,4 @@
-"""A real rsyslog: it takes messages over TLS, takes them apart, and writes a line of JSON for each."""
+"""A real rsyslog that receives messages over TLS and writes their parsed fields as JSON lines."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ class Rsyslog:
 
 @contextmanager
 def running_rsyslog(folder: Path, papers: TlsFiles, *, port: int = 0, mode: str = "anon") -> Iterator[Rsyslog]:
-    """Raise `FileNotFoundError` where there is none."""
+    """Run rsyslogd. Raise `FileNotFoundError` if it is not installed."""
     if which("rsyslogd") is None:
         raise FileNotFoundError("rsyslogd")
     port, out, conf = port or free_port(), folder / "told.jsonl", folder / "rsyslog.conf"
@@ -91,9 +91,9 @@ def _wait_for(port: int, process: subprocess.Popen[bytes]) -> None:
 def faulty_receiver(
     papers: TlsFiles, reads: int | None, *, drips: bool = False, closed: threading.Event | None = None
 ) -> Iterator[int]:
-    """Not rsyslog: takes one connection, reads so many bytes of it and closes; None: reads nothing and stays.
+    """Accept one connection, read `reads` bytes and close; with None, read nothing and stay connected.
 
-    *drips*: goes on reading so many, now and then. *closed*: set once it has.
+    With `drips`, keep reading slowly. `closed` is set after the connection closes.
     """
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(papers.certificate, papers.key)

@@ -1,4 +1,4 @@
-"""What is new is sent in order; what was not taken is sent again, and a receiver that fails is left alone for a while."""
+"""Events are forwarded in order, with retries and backoff."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NAME = "webhook.lake"
 
 @dataclass
 class Receiver:
-    """*moods*: for each time it is sent something, how many of it arrive all the same before it fails; None: it takes all."""
+    """`moods`: for each time it is sent something, how many of it arrive all the same before it fails; None: it takes all."""
 
     says_what_it_keeps: bool = True
     moods: list[int | None] = field(default_factory=list)
@@ -113,7 +113,7 @@ def test_a_receiver_that_does_not_say_what_it_keeps_gets_the_last_once_more_afte
 def test_nothing_is_lost_and_nothing_overtakes_whatever_fails(
     *, many: int, moods: list[int | None], says: bool
 ) -> None:
-    """*moods* that end in a failure after all arrived: that is a lost answer."""
+    """`moods` that end in a failure after all arrived: that is a lost answer."""
     books, receiver, clock = MemorySource(MemorySource.holding(many).records), Receiver(says, [*moods]), Clock()
     feeder = EventForwarder(NAME, books, receiver, clock)
     while feeder.behind():

@@ -1,4 +1,4 @@
-"""Syslog over TLS, to a real rsyslog: it takes apart what it gets, is killed in the middle, and in the end has everything."""
+"""A real rsyslog parses the events and receives all of them despite crashes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A web server that is given events: what it did not take it gets again, also when it is killed in the middle."""
+"""A webhook receives all events despite rejections and crashes."""
 
 from __future__ import annotations
 

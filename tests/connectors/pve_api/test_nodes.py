@@ -1,4 +1,4 @@
-"""The API as a second witness: what it answers, what it refuses, and that no token goes to a stranger."""
+"""API responses and errors. The token never goes to an unverified server."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A real Debian sshd on the loopback, with keys of its own; and servers that misbehave."""
+"""A real sshd on loopback with generated keys, and servers that misbehave."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ PVE01 = NodeName("pve01")
 
 
 def has_login_shell() -> bool:
-    """Whether sshd can run a command as who runs the tests: `nobody` and its like have a shell that runs none."""
+    """Return whether the current user has a shell that runs commands, unlike `nobody`."""
     try:
         shell = pwd.getpwuid(os.getuid()).pw_shell
     except KeyError:
@@ -44,7 +44,7 @@ SSHD = (
 
 @dataclass
 class Sshd:
-    """*known_hosts* holds its ed25519 key only."""
+    """A running sshd. `known_hosts` lists only its Ed25519 key."""
 
     folder: Path
     port: int
@@ -67,7 +67,7 @@ class Sshd:
 
 @dataclass
 class RecordingConnector:
-    """Opens sockets as the bot would, and keeps them to look at or to break."""
+    """A connect function that keeps its sockets, for tests to inspect or break."""
 
     sockets: list[socket.socket] = field(default_factory=list)
 
@@ -83,7 +83,7 @@ def new_key(path: Path, type_: str = "ed25519") -> Path:
 
 @contextmanager
 def running_sshd(folder: Path, *more: str, inside: Sequence[str] = (), path: str = "") -> Iterator[Sshd]:
-    """*more*: lines of its configuration. *inside*: the command that starts it. *path*: the PATH of who logs in."""
+    """Run sshd with `more` configuration lines, under the command prefix `inside`, with `path` as the login's PATH."""
     for type_ in ("ed25519", "rsa"):
         new_key(folder / f"host_{type_}", type_)
     new_key(folder / "user")
@@ -115,7 +115,7 @@ def _config(folder: Path, port: int, path: str) -> list[str]:
         "PidFile none",
         # Without root sshd cannot read /etc/shadow, and takes every account for a locked one unless PAM says otherwise.
         "UsePAM no" if os.geteuid() == 0 else "UsePAM yes",
-        f"SetEnv HOME={folder}{own_path}",  # a person's own start-up files would be part of what is measured
+        f"SetEnv HOME={folder}{own_path}",  # keep the user's shell start-up files out of the timings
         "StrictModes no",
         "PermitRootLogin yes",
         "PasswordAuthentication no",
@@ -143,13 +143,13 @@ def until(is_so: Callable[[], bool], within_s: float = 60) -> None:
     while not is_so():
         looked = time.monotonic()
         assert looked < deadline, "it did not come to pass"
-        threading.Event().wait(max(0.02, looked - begun))  # as long as a look took: they are not all that runs here
+        threading.Event().wait(max(0.02, looked - begun))  # poll at most half of the time
         begun = time.monotonic()
 
 
 @contextmanager
 def raw_server(says: bytes = b"") -> Iterator[int]:
-    """Takes connections, says *says* once, then nothing: the port."""
+    """Yield the port of a server that sends `says` to each client and then stays silent."""
     taken: list[socket.socket] = []
     with closing(socket.create_server(("127.0.0.1", 0))) as listener:
 
@@ -194,7 +194,7 @@ def run_one(nodes: SshNodes, *argv: str, timeout_s: int = 10) -> CommandResult:
 
 
 class UnresponsiveServer(paramiko.ServerInterface):
-    """Lets everyone in, gives them a session after *opens_s* seconds, and never confirms a command."""
+    """A server that accepts any login, opens sessions after `opens_s`, and never confirms a command."""
 
     def __init__(self, opens_s: float = 0) -> None:
         self.opens_s, self.is_over = opens_s, threading.Event()
@@ -214,7 +214,7 @@ class UnresponsiveServer(paramiko.ServerInterface):
 
 
 class DisconnectingServer(UnresponsiveServer):
-    """Says that a command ended well, and is gone before it has said all that it printed."""
+    """A server that reports exit status 0 and disconnects before the output is complete."""
 
     def check_channel_exec_request(self, channel: paramiko.Channel, command: bytes) -> bool:
         threading.Thread(target=self._answer, args=(channel,)).start()
@@ -229,7 +229,7 @@ class DisconnectingServer(UnresponsiveServer):
 
 @contextmanager
 def faulty_server(folder: Path, deaf: UnresponsiveServer | None = None) -> Iterator[int]:
-    """The port; its host key is in *folder*/deaf_known_hosts."""
+    """Yield the port of a misbehaving server. Its host key is in `deaf_known_hosts` in the folder."""
     deaf = deaf or UnresponsiveServer()
     with closing(socket.create_server(("127.0.0.1", 0))) as listener:
         port = int(listener.getsockname()[1])

@@ -1,3 +1,5 @@
+"""Host key verification and known_hosts parsing."""
+
 import subprocess
 from contextlib import closing
 from pathlib import Path

@@ -1,3 +1,5 @@
+"""Remote commands and their failures, against a real sshd."""
+
 import threading
 import time
 from collections.abc import Iterator

@@ -1,3 +1,5 @@
+"""Reuse, replacement and closing of persistent connections."""
+
 import os
 import signal
 import socket

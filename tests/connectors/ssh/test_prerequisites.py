@@ -1,4 +1,4 @@
-"""What keeps changes from being run on a node is named before anybody relies on it."""
+"""Unmet prerequisites for running changes are reported."""
 
 import time
 from contextlib import closing

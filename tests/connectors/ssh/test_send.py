@@ -1,4 +1,4 @@
-"""What may change something is sent once, with what it reads, to the host that was approved, or not at all."""
+"""A changing command is sent at most once, with its stdin, and only to the approved host."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""What a node knows of a ticket, as the real script tells it of files of the test: whatever a step printed, it is told apart."""
+"""The real status script is parsed correctly, whatever a step printed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What sudo says of itself is told apart from what a command says under it."""
+"""Messages from sudo are distinguished from the command's output."""
 
 from __future__ import annotations
 

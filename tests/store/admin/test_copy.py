@@ -1,4 +1,4 @@
-"""All of a SQLite database is in PostgreSQL afterwards, or none of it; and two bots never both go on."""
+"""Copying to PostgreSQL is atomic, and only one of the two databases stays usable."""
 
 from __future__ import annotations
 

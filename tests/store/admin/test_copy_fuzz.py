@@ -1,4 +1,4 @@
-"""Any ledger arrives on PostgreSQL as it was."""
+"""Arbitrary ledger content survives the copy to PostgreSQL."""
 
 from __future__ import annotations
 

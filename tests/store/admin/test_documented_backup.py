@@ -1,4 +1,4 @@
-"""Backup and restore, as the page on operating has them: its lines are run, and the ledger is whole afterwards."""
+"""The documented backup and restore commands leave an intact ledger."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A database is at this version, guarded and writable, or the bot does not start; and no error shows a password."""
+"""Startup requires a current, protected, writable database, and errors never show its password."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A database of each earlier version, with data in it, is brought here whole: as it was written, guarded, readable."""
+"""Populated databases of every earlier revision upgrade intact, with their triggers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A request lives its full time also where the machine's clock is behind the ledger, and time goes on there."""
+"""Request deadlines still work when the machine's clock is behind the ledger."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a database needs of the machine that the bot is on."""
+"""The database engine's requirements on the local machine."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Letters are lent to one process at a time, oldest first, and none overtakes another on its way to the same reader."""
+"""Messages are leased to one process at a time, in order for each recipient."""
 
 from __future__ import annotations
 

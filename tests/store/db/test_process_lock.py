@@ -1,4 +1,4 @@
-"""One bot works on a SQLite file; what it held is free the moment it is gone, however it went."""
+"""One bot holds a SQLite file, and its locks are released however it exits."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def sole(engine: Engine) -> ProcessLock:
 
 @contextmanager
 def process(program: str, url: str) -> Iterator[tuple[subprocess.Popen[str], str]]:
-    """*program* on the database of that name, and the first line that it says; it ends with its standard input."""
+    """`program` on the database of that name, and the first line that it says; it ends with its standard input."""
     argv = [sys.executable, "-c", program, url]
     with subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as running:
         assert running.stdout is not None

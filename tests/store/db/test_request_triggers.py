@@ -1,4 +1,4 @@
-"""What was shown stays as it was shown, and a vote as it was cast: the database itself sees to that."""
+"""Triggers keep submitted requests and cast votes immutable."""
 
 from __future__ import annotations
 

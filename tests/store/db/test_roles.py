@@ -1,4 +1,4 @@
-"""The roles of `migrations/postgres-roles.sql`: the bot can do its work with them, and nothing that undoes the ledger."""
+"""The roles in `migrations/postgres-roles.sql` let the bot work, but not alter the ledger."""
 
 from __future__ import annotations
 

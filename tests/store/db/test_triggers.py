@@ -1,4 +1,4 @@
-"""Whatever stands on the tables beside the guards is named, and an event that was not kept was not recorded."""
+"""Foreign triggers and silently discarded events are reported."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whoever Slack waits for does not queue behind those who have time."""
+"""Writes that Slack waits for do not queue behind ordinary ones."""
 
 from __future__ import annotations
 

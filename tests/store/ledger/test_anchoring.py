@@ -1,4 +1,4 @@
-"""How far a place outside of the database is, on both engines: nobody who can write there keeps anything from it in silence."""
+"""Anchor cursors: backoff, and detection of a cursor that was tampered with."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The ledger keeps everything, in one line, and finds what was changed behind its back."""
+"""The ledger forms one hash chain and detects altered rows."""
 
 from __future__ import annotations
 

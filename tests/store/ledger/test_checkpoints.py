@@ -1,4 +1,4 @@
-"""Checkpoints say what the ledger is, only grow, and are signed only over rows that are as they were written."""
+"""Checkpoints match the ledger, only grow, and are signed only over intact rows."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A bot that starts with another configuration says so in the ledger, once."""
+"""A configuration change is recorded once, at startup."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ def kinds(ledger: store.SqlLedger) -> list[str]:
 
 
 def config(*places: tuple[str, str]) -> FlatConfig:
-    """*places*: a cluster, and the host of a node."""
+    """`places`: a cluster, and the host of a node."""
     clusters: dict[str, Json] = {
         name: {"nodes": [{"name": "pve01", "host": host, "port": 22} for one, host in places if one == name]}
         for name, _ in places

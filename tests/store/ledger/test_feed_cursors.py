@@ -1,4 +1,4 @@
-"""How far a feed has come, on both engines: it goes on where it was, and not in another ledger."""
+"""A feed resumes at its cursor and stops if the ledger has diverged."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What steps printed is kept as it was, is held to its event, and can be erased without a trace but the event that says so."""
+"""Step output is bound to its event, and erasing it leaves only the erasure event."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ WORDS = "hunter2 was here"
 
 
 def ended(engine: Engine, said: str = WORDS, id_: str = "abc-1", *, steps: int = 1) -> SqlRequestRepository:
-    """A request whose every step printed *said*."""
+    """A request whose every step printed `said`."""
     docket = SqlRequestRepository(engine, now_us)
     apply_triggers(docket, store_request(engine, id_, cluster=id_, steps=steps).id, Trigger.APPROVE, Trigger.CLAIM)
     for number in range(steps):

@@ -1,4 +1,4 @@
-"""Asking the ledger, on both engines: every filter, page by page there and back, and only as far as a reach goes."""
+"""Ledger queries: filters, paging in both directions and access scopes."""
 
 from __future__ import annotations
 

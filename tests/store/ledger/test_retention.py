@@ -1,4 +1,4 @@
-"""The oldest events go into a sealed file, and only those; what is left is still proved."""
+"""Pruning archives only the oldest events, and the rest still verifies."""
 
 from __future__ import annotations
 

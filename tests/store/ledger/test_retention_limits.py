@@ -1,4 +1,4 @@
-"""What keeps events in the database although somebody would take them out."""
+"""The conditions that prevent pruning."""
 
 from __future__ import annotations
 

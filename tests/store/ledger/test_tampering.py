@@ -1,4 +1,4 @@
-"""Whatever is changed behind the bot's back, by whoever owns the database, is found, and named."""
+"""Verification detects and names changes made by the database owner."""
 
 from __future__ import annotations
 

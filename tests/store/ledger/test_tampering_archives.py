@@ -1,4 +1,4 @@
-"""What is done to archives, or to where they are said to be, hides nothing of what else was altered."""
+"""Tampering with archives or their locations cannot hide other changes."""
 
 from __future__ import annotations
 
@@ -66,7 +66,7 @@ def test_where_a_file_is_said_to_be_is_held_to_its_event_in_the_next_one(
 
 @contextmanager
 def as_another_user(folder: Path) -> Iterator[None]:
-    """In that *folder*: what is above it is closed to others. Root can read everything."""
+    """In that `folder`: what is above it is closed to others. Root can read everything."""
     me = os.geteuid()
     folder.chmod(0o755)
     with chdir(folder):

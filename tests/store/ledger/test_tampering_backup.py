@@ -1,4 +1,4 @@
-"""A backup that was put back, or went its own way, is found by an anchor."""
+"""Anchors reveal a restored or diverged backup."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_a_backup_that_went_its_own_way_is_found_by_an_anchor_too(case: Case, ur
 
 @dataclass(frozen=True)
 class Lost:
-    """*old*: a backup, taken before two more checkpoints, the *anchors*, were signed."""
+    """`old`: a backup, taken before two more checkpoints, the `anchors`, were signed."""
 
     old: Case
     anchors: tuple[SignedCheckpoint, ...]

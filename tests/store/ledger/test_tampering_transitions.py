@@ -1,4 +1,4 @@
-"""A request whose events say that it became what the bot lets none become is found, also where its row agrees."""
+"""Illegal state transitions are detected even if the request's row agrees with them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is not of its kind, in an event or in a cell, is found and named: it never ends the reading."""
+"""Values of the wrong type are reported without crashing the verifier."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ def test_an_event_without_what_its_kind_has_is_named(case: Case, event: Event, d
 
 
 def appended_as(case: Case, written: str, instead: str) -> None:
-    """An event whose text says something so *instead*. Its hash is right, so no guard refuses it."""
+    """An event whose text says something so `instead`. Its hash is right, so no guard refuses it."""
     with write_tx(case.engine) as connection:
         head = connection.execute(select(audit_head)).one()
         row: dict[str, Json] = {"seq": head.seq + 1, "event_id": "x", "at_us": head.at_us, "kind": "bot.started"}

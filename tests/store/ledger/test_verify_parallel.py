@@ -1,4 +1,4 @@
-"""A long ledger is read by several processes, and nothing that one alone would find is missed."""
+"""Parallel verification finds everything that a single process finds."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ STEP = Event(EventType.COMMAND_ANSWERED, "T1/U1", "prod", "status", outcome="goo
 
 @dataclass(frozen=True)
 class Heard(ParallelReader):
-    """*came*: what came of the other processes. *first_of_all* is done before they begin."""
+    """`came`: what came of the other processes. `first_of_all` is done before they begin."""
 
     came: list[VerifiedBatch | None] = field(default_factory=list)
     first_of_all: Callable[[], object] = lambda: None

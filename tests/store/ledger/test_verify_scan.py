@@ -1,4 +1,4 @@
-"""A walk over rows comes to the same end, however they are read."""
+"""A scan gives the same result however its rows are batched."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Where cards hang and when they are drawn anew: each at most every two seconds, by one process at a time, never lost."""
+"""Card updates are rate-limited, leased to one process and never lost."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A request that cannot be read is in no other's way: it is named once, and never due, listed or in line."""
+"""A corrupt request is logged once and skipped, without blocking others."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What people have chosen in a form, on both engines: one for each person and thing, and the last choice counts."""
+"""There is one draft per account and subject, and the last write wins."""
 
 from __future__ import annotations
 

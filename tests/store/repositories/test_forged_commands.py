@@ -1,4 +1,4 @@
-"""A command that somebody wrote into the database is not carried out, and the ledger says so."""
+"""Commands inserted directly into the database are rejected and audited."""
 
 from __future__ import annotations
 

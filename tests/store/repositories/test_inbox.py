@@ -1,4 +1,4 @@
-"""Commands that arrived are done once, and their answers reach people also after a restart."""
+"""Commands are handled once, and their replies survive a restart."""
 
 from __future__ import annotations
 

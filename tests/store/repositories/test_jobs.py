@@ -1,4 +1,4 @@
-"""On PostgreSQL an approval and the job to run it are one; of one request one job waits at a time."""
+"""On PostgreSQL, an approval commits with its job, and a request has at most one waiting job."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What monitoring is told of the database is what is in it."""
+"""Store metrics match the database's content."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who can write to the database, triggers dropped, still gets nothing run that the ledger does not confirm."""
+"""Even without triggers, a request runs only if the ledger confirms it."""
 
 from __future__ import annotations
 

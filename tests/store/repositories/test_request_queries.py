@@ -1,4 +1,4 @@
-"""Which requests are found, and in which order: what is due, the newest, what is in line, a glass that was broken."""
+"""Selection and order of due, recent, queued and unreviewed requests."""
 
 from __future__ import annotations
 

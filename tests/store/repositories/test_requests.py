@@ -1,4 +1,4 @@
-"""One change of a request is one transaction: all of it is written, or nothing; and two of them never overlap."""
+"""Request updates are atomic and never overlap."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Of several bots one looks at a cluster at a time; what it remembers goes on with the next."""
+"""One replica at a time polls a cluster, and passes its state on to the next."""
 
 from __future__ import annotations
 
