@@ -39,7 +39,7 @@ ci: setup ## what CI runs: `check`, integration tests and smoke tests
 	scripts/test --tier ci
 
 test-lab: setup .venv/.test-packages ## the lab tests; K=remove selects by name, like pytest -k
-	@$(BIN)/python -c 'from tests.lab.requirements import why_not; raise SystemExit((why := why_not()) and f"Cannot run the lab: {why}")'
+	@$(BIN)/python -c 'from tests.lab.requirements import unavailable_reason; raise SystemExit((why := unavailable_reason()) and f"Cannot run the lab: {why}")'
 	WORKERS=$(LAB_WORKERS) scripts/test -m lab -k '$(K)' tests/lab tests/contract tests/chaos
 
 test-all: ci .venv/.peers ## every test this machine can run

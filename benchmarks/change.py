@@ -36,7 +36,7 @@ from tests.lab.requirements import unavailable_reason
 NAME = "Approve to unit started on the node, warm: median"
 LINES = ("expected 4", "expected 3")  # there and back, on three nodes that are well
 ROUNDS = 20
-TIMED_METHODS = ("hear", "look_again", "change", "boot_id", "start")
+TIMED_METHODS = ("approve", "replan", "change", "boot_id", "start")
 
 
 def run() -> list[Figure]:
@@ -73,7 +73,7 @@ def _measure(lab: Lab, bot: ChangeDriver) -> Figure:
 def _round(lab: Lab, bot: ChangeDriver, watch: Stopwatch, wake: Callable[[], None], number: int) -> float:
     request = bot.file(LINES[number % 2])
     begun = time.time()
-    with watch.timing("hear"):
+    with watch.timing("approve"):
         bot.approve(request)
     wake()
     _wait_for_end(bot, request)

@@ -9,7 +9,7 @@ import time
 
 from benchmarks.figure import Figure
 
-MODULES = "bot.wiring, bot.cli, bot.slack.app"
+MODULES = "bot.app.factories.base, bot.cli, bot.slack.handlers.commands"
 
 
 def run() -> list[Figure]:

@@ -7,7 +7,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import fields, is_dataclass
 from importlib import import_module
 from pathlib import Path
-from pkgutil import iter_modules
+from pkgutil import walk_packages
 from typing import Any
 
 import bot.cluster
@@ -51,7 +51,7 @@ SILENT, UNREADABLE = "no answer", "not understood"
 def find_facts() -> dict[str, type[Fact]]:
     """Every fact that the bot can ask for, by name."""
     found: dict[str, type[Fact]] = {}
-    for module in iter_modules(bot.cluster.__path__, "bot.cluster."):
+    for module in walk_packages(bot.cluster.__path__, "bot.cluster."):
         loaded = import_module(module.name)
         found |= {kind.__name__: kind for kind in vars(loaded).values() if _is_fact(kind, module.name)}
     return found

@@ -242,7 +242,7 @@ def test_nobody_else_in_the_network_reaches_any_part_of_it(demo: Demo) -> None:
 
 def test_it_works_where_there_is_no_network_at_all(tmp_path: Path) -> None:
     """So nothing that is done there reaches Slack, or a cluster."""
-    typed = "import sys; from tests.demo.running import status; status(sys.argv[1])"
+    typed = "import sys; from tests.demo.demo_process import status; status(sys.argv[1])"
     inside = 'ip link set lo up && exec "$0" -c "$1" "$2"'
     alone = ("--net", "--map-root-user", "--pid", "--fork", "--kill-child")  # all of it ends with this test
     argv = ["unshare", *alone, "sh", "-c", inside, sys.executable, typed, str(tmp_path)]

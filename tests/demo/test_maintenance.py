@@ -56,7 +56,7 @@ def test_what_runs_leaves_the_node_and_comes_back_and_the_rest_stays(hosts: Host
     tell(hosts, "disable")
     assert places(hosts) == {"vm:300": "pve03", "vm:301": "pve03", "ct:302": "pve03"}
     assert hosts.fact(Ha, "pve01").homes == {}
-    assert hosts.fact(HaLog, "pve01").since_us("pve03") is None
+    assert hosts.fact(HaLog, "pve01").maintenance_since_us("pve03") is None
 
 
 def test_without_quorum_or_for_a_stranger_nothing_is_taken(hosts: Hosts) -> None:

@@ -49,17 +49,19 @@ def combine(*worlds: Scenario) -> Scenario:
     return all_of_them
 
 
-# By the name of the constant in bot/actions/certs/acme/checks.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "ACCOUNT_THERE": Refusal(REGISTER, READY),
-    "PLUGIN_THERE": Refusal(ADD, READY),
-    "NO_ACCOUNT": Refusal(DOMAIN, configured_with(_PLUGIN)),
-    "NO_PLUGIN": Refusal(DOMAIN, configured_with(_ACCOUNT)),
-    "NO_DOMAINS": Refusal(ORDER, configured_with(_ACCOUNT, _PLUGIN)),
-    "TOO_MANY": Refusal(f"certs acme domain {SEVEN} --node {NODE} --plugin cloudflare", READY),
-    "TWICE": Refusal(f"certs acme domain a.example.com A.example.com --node {NODE} --plugin cloudflare", READY),
-    "NOTHING_CHANGES": Refusal(DOMAIN, READY),
-    "CERTIFICATE_THERE": Refusal(ORDER, with_certificate),
+    "acme.account-exists": Refusal(REGISTER, READY),
+    "acme.plugin-exists": Refusal(ADD, READY),
+    "acme.unknown-account": Refusal(DOMAIN, configured_with(_PLUGIN)),
+    "acme.unknown-plugin": Refusal(DOMAIN, configured_with(_ACCOUNT)),
+    "acme.no-domains": Refusal(ORDER, configured_with(_ACCOUNT, _PLUGIN)),
+    "acme.too-many-domains": Refusal(f"certs acme domain {SEVEN} --node {NODE} --plugin cloudflare", READY),
+    "acme.duplicate-domain": Refusal(
+        f"certs acme domain a.example.com A.example.com --node {NODE} --plugin cloudflare", READY
+    ),
+    "acme.no-change": Refusal(DOMAIN, READY),
+    "acme.certificate-exists": Refusal(ORDER, with_certificate),
 }
 
 

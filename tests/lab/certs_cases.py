@@ -93,27 +93,31 @@ def read_only(lab: Lab) -> AbstractContextManager[None]:
     return temporary_change(lab, NODE, "mount -o remount,ro,bind /etc/pve", "mount -o remount,rw,bind /etc/pve")
 
 
-# By the name of the constant in bot/actions/certs/checks.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "SILENT": Refusal(UPDATE, partial(faults.sshd_stopped, node=THIRD)),
-    "NOT_KNOWN": Refusal(RENEW, stub_tool(NODE, "stat", "exit 7")),
-    "OTHER_HOST": Refusal(RENEW, lambda lab: temporary_change(lab, NODE, "hostname pve07", f"hostname {NODE}")),
-    "NO_CLUSTER": Refusal(RENEW, stub_tool(NODE, "head", HEAD_STANDALONE)),
-    "OTHER_CLUSTER": Refusal(UPDATE, stub_tool(THIRD, "head", HEAD_OTHER_CLUSTER)),
-    "NO_COROSYNC": Refusal(f"certs renew --node {THIRD}", lambda lab: without_corosync(lab, THIRD)),
-    "NO_QUORUM": Refusal(RENEW, without_quorum),
-    "READ_ONLY": Refusal(
+    "cert.node-unreachable": Refusal(UPDATE, partial(faults.sshd_stopped, node=THIRD)),
+    "cert.read-failed": Refusal(RENEW, stub_tool(NODE, "stat", "exit 7")),
+    "cert.hostname-mismatch": Refusal(
+        RENEW, lambda lab: temporary_change(lab, NODE, "hostname pve07", f"hostname {NODE}")
+    ),
+    "cert.no-cluster": Refusal(RENEW, stub_tool(NODE, "head", HEAD_STANDALONE)),
+    "cert.cluster-mismatch": Refusal(UPDATE, stub_tool(THIRD, "head", HEAD_OTHER_CLUSTER)),
+    "cert.corosync-stopped": Refusal(f"certs renew --node {THIRD}", lambda lab: without_corosync(lab, THIRD)),
+    "cert.no-quorum": Refusal(RENEW, without_quorum),
+    "cert.pmxcfs-read-only": Refusal(
         RENEW,
         read_only,
     ),
-    "NO_CA": Refusal(RENEW, preserving(NODE, (CA_KEY,), f"rm {CA_KEY}")),
-    "CA_BROKEN": Refusal(RENEW, preserving(NODE, (CA,), f"echo none >{CA}")),
-    "NOT_ALL_THERE": Refusal(RENEW_CA, lambda lab: without_corosync(lab, THIRD), also=frozenset({"NO_COROSYNC"})),
-    "CA_ENDING": Refusal(RENEW, ca_valid_for(13)),
-    "CA_EXPIRED": Refusal(RENEW, ca_valid_for(-1)),
+    "cert.ca-incomplete": Refusal(RENEW, preserving(NODE, (CA_KEY,), f"rm {CA_KEY}")),
+    "cert.signing-ca-invalid": Refusal(RENEW, preserving(NODE, (CA,), f"echo none >{CA}")),
+    "cert.node-offline": Refusal(
+        RENEW_CA, lambda lab: without_corosync(lab, THIRD), also=frozenset({"cert.corosync-stopped"})
+    ),
+    "cert.signing-ca-expiring": Refusal(RENEW, ca_valid_for(13)),
+    "cert.signing-ca-expired": Refusal(RENEW, ca_valid_for(-1)),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(UPDATE)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"cert.node-not-configured": Refusal(UPDATE)}
 
 
 @contextmanager

@@ -119,33 +119,38 @@ def other_corosync(lab: Lab) -> AbstractContextManager[None]:
     )
 
 
-# By the name of the constant in bot/actions/corosync/conf_change.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
-    "SILENT": Refusal(LINE, ssh_unreachable),
-    "NOT_ALL_THERE": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
-    "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"NOT_ALL_THERE"})),
-    "COPIES_DIFFER": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
-    "OTHER_LOADED": Refusal(LINE, not_reloaded),
-    "CHANGING": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
-    "MIXED_COROSYNC": Refusal(LINE, other_corosync),
-    "FLAWED": Refusal("corosync set totem.token=20"),
-    "REJECTED": Refusal("corosync set logging.debug=perhaps", also=frozenset({"FLAWED"})),
-    "NOT_TRIED": Refusal(LINE, partial(moved_away, OTHER, "/usr/sbin/corosync")),
-    "NOTHING_CHANGES": Refusal("corosync set totem.version=2"),
-    "NO_SECTION": Refusal("corosync set nowhere.token=5"),
-    "NO_VERSION": Refusal(
+    "conf.edit-no-cluster": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "conf.edit-node-unreachable": Refusal(LINE, ssh_unreachable),
+    "conf.edit-node-offline": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
+    "conf.edit-no-quorum": Refusal(
+        LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"conf.edit-node-offline"})
+    ),
+    "conf.edit-copies-differ": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
+    "conf.edit-loaded-version-mismatch": Refusal(LINE, not_reloaded),
+    "conf.edit-locked": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
+    "conf.edit-corosync-version-mismatch": Refusal(LINE, other_corosync),
+    "conf.edit-invalid": Refusal("corosync set totem.token=20"),
+    "conf.edit-rejected": Refusal("corosync set logging.debug=perhaps", also=frozenset({"conf.edit-invalid"})),
+    "conf.edit-untested": Refusal(LINE, partial(moved_away, OTHER, "/usr/sbin/corosync")),
+    "conf.edit-no-change": Refusal("corosync set totem.version=2"),
+    "conf.edit-section-missing": Refusal("corosync set nowhere.token=5"),
+    "conf.edit-version-missing": Refusal(
         LINE,
         partial(fake_conf_everywhere, script=f"exec grep -v config_version {CONF}"),
-        also=frozenset({"COPIES_DIFFER", "OTHER_LOADED"}),
+        also=frozenset({"conf.edit-copies-differ", "conf.edit-loaded-version-mismatch"}),
     ),
-    "FOR_GOOD": Refusal("corosync set totem.cluster_name=other"),
-    "NOT_HERE": Refusal("corosync set nodelist.node.pve03.quorum_votes=2"),
-    "NEEDS_RESTART": Refusal("corosync set totem.netmtu=1400"),
-    "HAS_KEY": Refusal("corosync set totem.key=deadbeef"),
+    "conf.immutable-key": Refusal("corosync set totem.cluster_name=other"),
+    "conf.managed-key": Refusal("corosync set nodelist.node.pve03.quorum_votes=2"),
+    "conf.restart-required": Refusal("corosync set totem.netmtu=1400"),
+    "conf.edit-contains-secret": Refusal("corosync set totem.key=deadbeef"),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE), "STALE": Refusal("corosync replace")}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {
+    "conf.edit-node-not-configured": Refusal(LINE),
+    "conf.edit-stale": Refusal("corosync replace"),
+}
 
 
 @contextmanager

@@ -136,32 +136,34 @@ def without_link1(lab: Lab) -> Iterator[None]:
 
 
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_SUCH_NODE": Refusal("create new --node pve09"),
-    "SILENT": Refusal(LINE, partial(faults.sshd_stopped, node=FIRST)),
-    "NOT_KNOWN": Refusal(LINE, stub_tool("hostname", '[ "$#" = 0 ] || exit 7\nexec /usr/bin/hostname')),
-    "OTHER_HOST": Refusal(
-        LINE, lambda lab: temporary_change(lab, FIRST, "hostname pve07", f"hostname {FIRST}"), frozenset({"UNRESOLVED"})
+    "create.unknown-node": Refusal("create new --node pve09"),
+    "create.node-unreachable": Refusal(LINE, partial(faults.sshd_stopped, node=FIRST)),
+    "create.read-failed": Refusal(LINE, stub_tool("hostname", '[ "$#" = 0 ] || exit 7\nexec /usr/bin/hostname')),
+    "create.hostname-mismatch": Refusal(
+        LINE,
+        lambda lab: temporary_change(lab, FIRST, "hostname pve07", f"hostname {FIRST}"),
+        frozenset({"create.hostname-unresolved"}),
     ),
-    "MEMBER": Refusal(LINE, partial(in_cluster, node=FIRST, name="old")),
-    "LEFTOVERS": Refusal(LINE, partial(faults.leftover_authkey, node=FIRST)),
-    "RUNNING": Refusal(LINE, corosync_without_a_file),
-    "NOT_MOUNTED": Refusal(LINE, partial(faults.stopped, node=FIRST, unit="pve-cluster")),
-    "READ_ONLY": Refusal(
+    "create.already-member": Refusal(LINE, partial(in_cluster, node=FIRST, name="old")),
+    "create.leftover-files": Refusal(LINE, partial(faults.leftover_authkey, node=FIRST)),
+    "create.corosync-running": Refusal(LINE, corosync_without_a_file),
+    "create.pmxcfs-not-mounted": Refusal(LINE, partial(faults.stopped, node=FIRST, unit="pve-cluster")),
+    "create.pmxcfs-read-only": Refusal(
         LINE,
         lambda lab: temporary_change(
             lab, FIRST, "mount -o remount,ro,bind /etc/pve", "mount -o remount,rw,bind /etc/pve"
         ),
     ),
-    "UNRESOLVED": Refusal(LINE, partial(faults.name_unknown, node=FIRST)),
-    "NAME_ELSEWHERE": Refusal(LINE, partial(faults.name_resolves_to, node=FIRST, address="127.0.1.1")),
-    "NO_LINK0": Refusal(f"create new --node {FIRST} --link1 10.77.2.11"),
-    "LOOPBACK": Refusal(f"create new --node {FIRST} --link0 127.0.0.1"),
-    "NOT_LOCAL": Refusal(f"create new --node {FIRST} --link0 10.77.1.12"),
-    "TWICE": Refusal(f"create new --node {FIRST} --link0 10.77.1.11 --link1 10.77.1.11"),
-    "CLOCK": Refusal(LINE, partial(faults.clock_skew, node=FIRST, seconds=-400)),
-    "CLUSTER_THERE": Refusal(LINE, partial(in_cluster, node=OTHER, name="old")),
-    "NAME_CONFIGURED": Refusal(f"create elsewhere --node {FIRST} {LINKS}"),  # of a bot that has two clusters
-    "NAME_TAKEN": Refusal(LINE, partial(in_cluster, node=OTHER, name="new")),
+    "create.hostname-unresolved": Refusal(LINE, partial(faults.name_unknown, node=FIRST)),
+    "create.hostname-not-local": Refusal(LINE, partial(faults.name_resolves_to, node=FIRST, address="127.0.1.1")),
+    "create.link0-missing": Refusal(f"create new --node {FIRST} --link1 10.77.2.11"),
+    "network.loopback-address": Refusal(f"create new --node {FIRST} --link0 127.0.0.1"),
+    "network.address-not-local": Refusal(f"create new --node {FIRST} --link0 10.77.1.12"),
+    "network.duplicate-address": Refusal(f"create new --node {FIRST} --link0 10.77.1.11 --link1 10.77.1.11"),
+    "create.clock-skew": Refusal(LINE, partial(faults.clock_skew, node=FIRST, seconds=-400)),
+    "create.peer-in-cluster": Refusal(LINE, partial(in_cluster, node=OTHER, name="old")),
+    "create.name-configured": Refusal(f"create elsewhere --node {FIRST} {LINKS}"),  # of a bot that has two clusters
+    "create.name-taken": Refusal(LINE, partial(in_cluster, node=OTHER, name="new")),
 }
 OWN_LOCK = "/var/lock/pvecm.lock"
 

@@ -161,39 +161,41 @@ BROKEN = stub_tool(
     f'case "$*" in *qemu/100/migrate*) echo "something broke" >&2; exit 255 ;; esac\nexec {REAL} pvesh "$@"',
 )
 
-# By the name of the constant in bot/actions/evacuate/refusals.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_SUCH_NODE": Refusal("evacuate pve09"),
-    "NOT_IN_THE_RING": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
-    "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD)),
-    "READ_ONLY": Refusal(LINE, READ_ONLY),
-    "NOT_KNOWN": Refusal(LINE, with_pve_file("replication.cfg", "garbage\n")),
-    "NO_SUCH_TARGET": Refusal(f"{LINE} --to pve09"),
-    "TARGET_NOT_ONLINE": Refusal(TO_THIRD, lambda lab: without_corosync(lab, THIRD)),
-    "TARGET_IN_MAINTENANCE": Refusal(TO_THIRD, in_maintenance(THIRD)),
-    "NO_TARGETS": Refusal(LINE, in_maintenance(OTHER, THIRD)),
-    "NO_SUCH_GUEST": Refusal(f"{LINE} --keep 7"),
-    "NOTHING": Refusal(LINE, without_guests),
-    "STATE_UNKNOWN": Refusal(LINE, UNCLEAR),
-    "LOCKED": Refusal(LINE, vm("lock: backup")),
-    "HIBERNATED": Refusal(LINE, vm("lock: suspended")),
-    "CDROM_IN_SNAPSHOT": Refusal(LINE, vm("ide2: none,media=cdrom", "[before]", "ide2: local:iso/a.iso,media=cdrom")),
-    "HA_PINNED": Refusal(LINE, pinned_in_maintenance),
-    "CANNOT_TELL": Refusal(LINE, BROKEN),
-    "DEVICES": Refusal(LINE, vm("hostpci0: 0000:01:00.0")),
-    "MOUNTS": Refusal(LINE, container("mp0: /srv/data,mp=/data")),
-    "LOCAL_CDROM": Refusal(LINE, vm("ide2: local:iso/debian.iso,media=cdrom")),
-    "SNAPSHOTS": Refusal(
+    "evacuate.unknown-node": Refusal("evacuate pve09"),
+    "evacuate.node-offline": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
+    "evacuate.no-quorum": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD)),
+    "evacuate.pmxcfs-read-only": Refusal(LINE, READ_ONLY),
+    "evacuate.read-failed": Refusal(LINE, with_pve_file("replication.cfg", "garbage\n")),
+    "evacuate.unknown-target": Refusal(f"{LINE} --to pve09"),
+    "evacuate.target-offline": Refusal(TO_THIRD, lambda lab: without_corosync(lab, THIRD)),
+    "evacuate.target-in-maintenance": Refusal(TO_THIRD, in_maintenance(THIRD)),
+    "evacuate.no-targets": Refusal(LINE, in_maintenance(OTHER, THIRD)),
+    "evacuate.unknown-guest": Refusal(f"{LINE} --keep 7"),
+    "evacuate.no-guests": Refusal(LINE, without_guests),
+    "evacuate.guest-status-unknown": Refusal(LINE, UNCLEAR),
+    "evacuate.guest-locked": Refusal(LINE, vm("lock: backup")),
+    "evacuate.guest-hibernated": Refusal(LINE, vm("lock: suspended")),
+    "evacuate.cdrom-in-snapshot": Refusal(
+        LINE, vm("ide2: none,media=cdrom", "[before]", "ide2: local:iso/a.iso,media=cdrom")
+    ),
+    "evacuate.ha-pinned": Refusal(LINE, pinned_in_maintenance),
+    "evacuate.preconditions-unknown": Refusal(LINE, BROKEN),
+    "evacuate.local-devices": Refusal(LINE, vm("hostpci0: 0000:01:00.0")),
+    "evacuate.local-mounts": Refusal(LINE, container("mp0: /srv/data,mp=/data")),
+    "evacuate.local-cdrom": Refusal(LINE, vm("ide2: local:iso/debian.iso,media=cdrom")),
+    "evacuate.local-snapshots": Refusal(
         LINE, vm("scsi0: local-lvm:vm-100-disk-0,size=1G", "[before]", "scsi0: local-lvm:vm-100-disk-0,size=1G")
     ),
-    "CLONES": Refusal(LINE, vm("scsi0: local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2,size=1G")),
-    "HA_DISARMED": Refusal(LINE, DISARMED),
-    "HA_ERROR": Refusal(LINE, with_ha_state("error")),
-    "HA_MOVES": Refusal(LINE, with_ha_state("migrate")),
-    "KEPT_TOGETHER": Refusal(f"{LINE} --keep 102", kept_together),
-    "HA_BRINGS_BACK": Refusal(LINE, partial(in_ha, rules=rule(f"{NODE}:2,{OTHER}:1"))),
-    "NO_PLACE": Refusal(LINE, vm("scsi0: local-own:100/vm-100-disk-0.raw,size=1G")),
-    "TOO_LITTLE_MEMORY": Refusal(LINE, vm("memory: 8192")),
+    "evacuate.linked-clones": Refusal(LINE, vm("scsi0: local:9/base-9-disk-0.qcow2/100/vm-100-disk-0.qcow2,size=1G")),
+    "evacuate.ha-disarmed": Refusal(LINE, DISARMED),
+    "evacuate.ha-service-state": Refusal(LINE, with_ha_state("error")),
+    "evacuate.ha-migrating": Refusal(LINE, with_ha_state("migrate")),
+    "evacuate.ha-affinity": Refusal(f"{LINE} --keep 102", kept_together),
+    "evacuate.ha-failback": Refusal(LINE, partial(in_ha, rules=rule(f"{NODE}:2,{OTHER}:1"))),
+    "evacuate.no-eligible-target": Refusal(LINE, vm("scsi0: local-own:100/vm-100-disk-0.raw,size=1G")),
+    "evacuate.insufficient-memory": Refusal(LINE, vm("memory: 8192")),
 }
 
 

@@ -91,27 +91,29 @@ def token(ms: int) -> str:
     return f"s/token: .*/token: {ms}/"
 
 
-# By the name of the constant in bot/actions/links/failover.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
-    "NO_SUCH_NODE": Refusal("links test 0 --node pve09"),
-    "NO_SUCH_LINK": Refusal(f"links test 2 --node {NODE}"),
-    "ONE_LINK": Refusal(LINE, partial(rewritten, edit="/ring1_addr/d; /interface {/{N;/linknumber: 1/{N;d}}")),
-    "SILENT": Refusal(LINE, ssh_unreachable),
-    "NOT_RUNNING": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
-    "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, FIRST, THIRD)),
-    "NO_MARGIN": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
-    "LINK_DOWN": Refusal(LINE, partial(unplugged, node=THIRD, number=0)),
-    "OTHERS_DOWN": Refusal(LINE, partial(unplugged, node=THIRD, number=1)),
-    "FENCED": Refusal(LINE, lambda lab: pve_files.ha_services(lab, NODE, "vm:100")),
-    "TOO_SHORT": Refusal(LINE, partial(rewritten, edit=token(9000))),
-    "LATE_TIMERS": Refusal(LINE, late_timers),
-    "NO_NFT": Refusal(LINE, lambda lab: moved_away(NODE, "/usr/sbin/nft", lab)),
-    "LEFT_OVER": Refusal(LINE, on_node(OTHER_TABLE, f"nft delete table inet {TABLE}")),
-    "NO_ADDRESS": Refusal(
+    "links.test-no-cluster": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "links.test-unknown-node": Refusal("links test 0 --node pve09"),
+    "links.test-unknown-link": Refusal(f"links test 2 --node {NODE}"),
+    "links.test-single-link": Refusal(
+        LINE, partial(rewritten, edit="/ring1_addr/d; /interface {/{N;/linknumber: 1/{N;d}}")
+    ),
+    "links.test-node-unreachable": Refusal(LINE, ssh_unreachable),
+    "links.test-corosync-stopped": Refusal(LINE, lambda lab: without_corosync(lab, NODE)),
+    "links.test-no-quorum": Refusal(LINE, lambda lab: without_corosync(lab, FIRST, THIRD)),
+    "links.test-no-quorum-margin": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
+    "links.test-link-down": Refusal(LINE, partial(unplugged, node=THIRD, number=0)),
+    "links.test-no-fallback": Refusal(LINE, partial(unplugged, node=THIRD, number=1)),
+    "links.test-node-ha-armed": Refusal(LINE, lambda lab: pve_files.ha_services(lab, NODE, "vm:100")),
+    "links.test-too-short": Refusal(LINE, partial(rewritten, edit=token(9000))),
+    "links.test-stale-timers": Refusal(LINE, late_timers),
+    "links.test-nft-missing": Refusal(LINE, lambda lab: moved_away(NODE, "/usr/sbin/nft", lab)),
+    "links.test-leftover-table": Refusal(LINE, on_node(OTHER_TABLE, f"nft delete table inet {TABLE}")),
+    "links.test-address-unknown": Refusal(
         LINE, partial(fake_conf_everywhere, script=f"exec /usr/bin/sed s/ring0_addr:.*/ring0_addr:pve01/ {CONF}")
     ),
-    "OTHER_TRANSPORT": Refusal(
+    "links.test-udp-required": Refusal(
         LINE,
         partial(
             fake_conf_everywhere,
@@ -120,7 +122,7 @@ REFUSALS: Mapping[str, Refusal] = {
     ),
 }
 # Asked of a bot with another configuration: the test beside the table does.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"links.test-node-not-configured": Refusal(LINE)}
 
 
 @contextmanager

@@ -51,23 +51,23 @@ def a_template(lab: Lab) -> AbstractContextManager[object]:
     return pve_file(lab, FIRST, f"nodes/{THIRD}/qemu-server/301.conf", "name: base\ntemplate: 1\n")
 
 
-# By the name of the constant in bot/actions/ha/checks.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(ADD, all_stopped),
-    "NO_QUORUM": Refusal(SET, lambda lab: without_corosync(lab, SECOND, THIRD)),
-    "NO_TELLER": Refusal(REMOVE, read_only),
-    "NOT_KNOWN": Refusal(REMOVE, silent_api),
-    "NO_SUCH_GUEST": Refusal("ha add vm:999"),
-    "WRONG_KIND": Refusal("ha add ct:301"),
-    "TEMPLATE": Refusal(ADD, a_template),
-    "ALREADY": Refusal("ha add 300"),
-    "NOT_MANAGED": Refusal("ha remove 301"),
-    "SAME": Refusal("ha set 300 --state started"),
-    "IN_ERROR": Refusal(SET, in_error),
-    "TOO_OLD": Refusal(DISARM, ha_package("4.0.6")),
-    "NOT_USED": Refusal(DISARM, no_resources),
-    "DISARMED_ALREADY": Refusal(DISARM, disarmed),
-    "NOT_DISARMED": Refusal(ARM),
+    "ha.no-corosync": Refusal(ADD, all_stopped),
+    "ha.quorum-required": Refusal(SET, lambda lab: without_corosync(lab, SECOND, THIRD)),
+    "ha.no-writable-node": Refusal(REMOVE, read_only),
+    "ha.facts-missing": Refusal(REMOVE, silent_api),
+    "ha.unknown-guest": Refusal("ha add vm:999"),
+    "ha.wrong-guest-type": Refusal("ha add ct:301"),
+    "ha.guest-is-template": Refusal(ADD, a_template),
+    "ha.already-managed": Refusal("ha add 300"),
+    "ha.not-managed": Refusal("ha remove 301"),
+    "ha.state-unchanged": Refusal("ha set 300 --state started"),
+    "ha.error-not-cleared": Refusal(SET, in_error),
+    "ha.disarm-unsupported": Refusal(DISARM, ha_package("4.0.6")),
+    "ha.nothing-to-disarm": Refusal(DISARM, no_resources),
+    "ha.already-disarmed": Refusal(DISARM, disarmed),
+    "ha.not-disarmed": Refusal(ARM),
 }
 
 

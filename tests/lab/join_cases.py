@@ -142,141 +142,149 @@ DEVICE = "/^quorum/a\\  device {\\n    model: net\\n    votes: 1\\n    net {\\n 
 FILE, LIST = "/etc/pve/corosync.conf", "/etc/pve/.members"
 LISTED = "/etc/pve/priv/authorized_keys"
 CASES: Mapping[str, Case] = {
-    "NOT_LISTED": command_case("has no node “pve09”: it has pve01, pve02, pve03", "join pve01 --node pve09"),
-    "NEW_SILENT": Case("pve03 does not answer: ", *off(NEW)),
-    "OTHER_HOST": script_case(
+    "join.unknown-node": command_case("has no node “pve09”: it has pve01, pve02, pve03", "join pve01 --node pve09"),
+    "join.node-unreachable": Case("pve03 does not answer: ", *off(NEW)),
+    "join.hostname-mismatch": script_case(
         NEW, "hostname pve07", f"hostname {NEW}", "The host that answers as pve03 is named pve07"
     ),
-    "NO_CLUSTER": Case("None of the other nodes that answer is in a cluster", *off("pve01", "pve02")),
-    "NOT_A_MEMBER": command_case("10.77.0.99 is neither the name nor an address", f"join 10.77.0.99 --node {NEW}"),
-    "MEMBER_SILENT": Case(
+    "join.no-cluster": Case("None of the other nodes that answer is in a cluster", *off("pve01", "pve02")),
+    "join.unknown-member": command_case(
+        "10.77.0.99 is neither the name nor an address", f"join 10.77.0.99 --node {NEW}"
+    ),
+    "join.member-unreachable": Case(
         "pve02, which is to take the new node in, does not answer", *off("pve02"), f"join pve02 --node {NEW}"
     ),
-    "NO_ADDRESS": script_case(
+    "join.member-address-unknown": script_case(
         "pve01",
         f"""sed 's/, *"ip": "[^"]*"//' {LIST} >/root/list; sed 's/\\(ring._addr\\): .*\\.11$/\\1: pve01/' {FILE} >/root/conf; """
         f"mount --bind /root/list {LIST}; mount --bind /root/conf {FILE}",
         f"umount {LIST} {FILE}",
         "No IP address of pve01 is known",
     ),
-    "NO_QUORUM": Case("pve01 has no quorum", alone_without_quorum, off("pve02")[1]),
-    "LOSES_QUORUM": Case("With pve03 that is 2 of 4, and 3 are needed", lower_expected, restore_expected),
-    "DISAGREE": Case("The members do not see the same ring: pve01: 1 · pve02: 2", partition, heal),
-    "READ_ONLY": script_case(
+    "join.no-quorum": Case("pve01 has no quorum", alone_without_quorum, off("pve02")[1]),
+    "join.loses-quorum": Case("With pve03 that is 2 of 4, and 3 are needed", lower_expected, restore_expected),
+    "join.membership-mismatch": Case("The members do not see the same ring: pve01: 1 · pve02: 2", partition, heal),
+    "join.pmxcfs-read-only": script_case(
         "pve01", "systemctl stop pve-cluster", "systemctl start pve-cluster", "/etc/pve cannot be written on pve01 yet"
     ),
-    "NAME_TAKEN": command_case("The cluster lab lists a node pve02 already", "join pve01 --node pve02"),
-    "NAME_UNKNOWN": hosts_file_case("", "pve03 does not resolve its own name"),
-    "NAME_LOOPBACK": hosts_file_case("127.0.1.1 pve03", "pve03 resolves its own name to 127.0.1.1"),
-    "NAME_FOREIGN": hosts_file_case("10.77.0.99 pve03", "pve03 resolves its own name to 10.77.0.99"),
-    "HAS_GUESTS": Case("pve03 has guests: 300, 301", has_guests, has_none),
-    "NO_PMXCFS": script_case(
+    "join.name-taken": command_case("The cluster lab lists a node pve02 already", "join pve01 --node pve02"),
+    "join.hostname-unresolved": hosts_file_case("", "pve03 does not resolve its own name"),
+    "join.hostname-loopback": hosts_file_case("127.0.1.1 pve03", "pve03 resolves its own name to 127.0.1.1"),
+    "join.hostname-not-local": hosts_file_case("10.77.0.99 pve03", "pve03 resolves its own name to 10.77.0.99"),
+    "join.has-guests": Case("pve03 has guests: 300, 301", has_guests, has_none),
+    "join.pmxcfs-not-mounted": script_case(
         NEW, "systemctl stop pve-cluster", "systemctl start pve-cluster", "/etc/pve is not mounted on pve03"
     ),
-    "HAS_CONF": script_case(
+    "join.conf-exists": script_case(
         NEW,
         f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf",
         "rm /etc/corosync/corosync.conf",
         "pve03 has a corosync.conf already: /etc/corosync/corosync.conf",
     ),
-    "HAS_AUTHKEY": script_case(
+    "join.authkey-exists": script_case(
         NEW, "touch /etc/corosync/authkey", "rm /etc/corosync/authkey", "pve03 still has the key of a cluster"
     ),
-    "COROSYNC_RUNS": script_case(
+    "join.corosync-running": script_case(
         NEW,
         f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf; systemctl start corosync",
         "systemctl stop corosync; rm /etc/corosync/corosync.conf",
         "corosync runs on pve03",
     ),
-    "OTHER_MAJOR": script_case(
+    "join.major-version-mismatch": script_case(
         NEW,
         "sed -i.away 's/^Version: 9.1.1$/Version: 8.4.1/' /var/lib/dpkg/status",
         "mv /var/lib/dpkg/status.away /var/lib/dpkg/status",
         "pve03 runs Proxmox VE 8.4.1, pve01 9.1.1, pve02 9.1.1: not the same major version",
     ),
-    "PORT_CLOSED": script_case(
+    "join.port-unreachable": script_case(
         "pve01",
         "systemctl stop pveproxy-lab.socket",
         "systemctl start pveproxy-lab.socket",
         "pve03 does not reach TCP port 8006 of pve01 (10.77.0.11): connection refused",
     ),
-    "LINK_MISSING": script_case(
+    "join.link-address-missing": script_case(
         NEW,
         "ip addr del 10.77.2.13/24 dev eth2",
         "ip addr add 10.77.2.13/24 dev eth2",
         "pve03 has no address in 10.77.2.0/24, the network of link 1",
     ),
-    "LINK_AMBIGUOUS": script_case(
+    "join.link-address-ambiguous": script_case(
         NEW,
         "ip addr add 10.77.2.113/24 dev eth2",
         "ip addr del 10.77.2.113/24 dev eth2",
         "pve03 has several addresses in 10.77.2.0/24, the network of link 1: 10.77.2.13, 10.77.2.113",
     ),
-    "NETWORK_UNKNOWN": Case(
+    "join.link-network-unknown": Case(
         "pve01 does not say in which network its address of link 1 lies", link_is_gone, link_is_back
     ),
-    "LINK_UNKNOWN": command_case("The cluster has no link 2: it has 0, 1", f"{OVER_API} --link2 10.77.0.13"),
-    "ADDRESS_TAKEN": command_case("10.77.2.12 is the address of pve02", f"{OVER_API} --link1 10.77.2.12"),
-    "INTERFACES": script_case(
+    "join.unknown-link": command_case("The cluster has no link 2: it has 0, 1", f"{OVER_API} --link2 10.77.0.13"),
+    "join.address-taken": command_case("10.77.2.12 is the address of pve02", f"{OVER_API} --link1 10.77.2.12"),
+    "join.interface-mismatch": script_case(
         "pve01",
         f"cp {FILE} /root/conf; sed '/interface {{/{{N;/linknumber: 1/{{N;d}}}}' /root/conf >{FILE}",
         f"cat /root/conf >{FILE}",
         "an interface section for 0, and its nodes have the links 0, 1",
     ),
-    "LOOPBACK": command_case("127.0.0.1", f"{OVER_API} --link1 127.0.0.1"),
-    "NOT_LOCAL": command_case("10.77.2.99", f"{OVER_API} --link1 10.77.2.99"),
-    "TWICE": command_case("10.77.1.13", f"{OVER_API} --link1 10.77.1.13"),
-    "QDEVICE": script_case(
+    "network.loopback-address": command_case("127.0.0.1", f"{OVER_API} --link1 127.0.0.1"),
+    "network.address-not-local": command_case("10.77.2.99", f"{OVER_API} --link1 10.77.2.99"),
+    "network.duplicate-address": command_case("10.77.1.13", f"{OVER_API} --link1 10.77.1.13"),
+    "join.qdevice-configured": script_case(
         "pve01",
         f"cp /etc/pve/corosync.conf /root/conf; sed '{DEVICE}' /root/conf >/etc/pve/corosync.conf",
         "cat /root/conf >/etc/pve/corosync.conf",
         "The cluster has a QDevice (on 10.77.0.200)",
     ),
-    "ID_TAKEN": command_case("pve02 has the node id 2 already", f"{OVER_API} --nodeid 2"),
-    "CLOCK": stub_tool_case(
+    "join.node-id-taken": command_case("pve02 has the node id 2 already", f"{OVER_API} --nodeid 2"),
+    "join.clock-skew": stub_tool_case(
         NEW, "date", 'exec /usr/bin/date -d "+5 seconds" "$@"', "The clocks of pve03 and pve01 are "
     ),
-    "BOT_KEY": script_case(
+    "join.bot-key-missing": script_case(
         "pve01",
         f"cp {LISTED} /root/keys; grep -v bot@pvelab /root/keys >{LISTED}",
         f"cat /root/keys >{LISTED}",
         "The bot's own key is not in the cluster's list",
     ),
-    "SAME_KEY": script_case(
+    "join.bot-uses-node-key": script_case(
         NEW,
         "cp /root/.ssh/id_rsa.pub /root/own.pub; grep bot@pvelab /root/.ssh/authorized_keys >/root/.ssh/id_rsa.pub",
         "mv /root/own.pub /root/.ssh/id_rsa.pub",
         "The bot logs in with the key that is root's own on pve03",
     ),
-    "SECOND_FACTOR": script_case(
+    "join.tfa-enabled": script_case(
         "pve01",
         """echo '{"users":{"root@pam":{"totp":[]}}}' >/etc/pve/priv/tfa.cfg""",
         "rm /etc/pve/priv/tfa.cfg",
         "root@pam has a second factor",
     ),
-    "CA_BROKEN": ca_case(f"echo none >{CA}", "The cluster's CA is no certificate"),
-    "CA_ENDING": ca_case(new_ca_script(13), "The cluster's CA ends in 1"),
-    "CA_EXPIRED": ca_case(new_ca_script(-1), "The cluster's CA expired"),
-    "NO_CERTIFICATE": missing_file_case(
+    "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster's CA is no certificate"),
+    "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster's CA ends in 1"),
+    "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster's CA expired"),
+    "join.member-certificate-missing": missing_file_case(
         "pve01", "/etc/pve/nodes/pve01/pve-ssl.pem", "pve01 has no certificate in /etc/pve"
     ),
-    "COPIES_DIFFER": script_case(
+    "join.certificate-mismatch": script_case(
         "pve02",
         "cp /etc/pve/nodes/pve02/pve-ssl.pem /root/other.pem; mount --bind /root/other.pem /etc/pve/nodes/pve01/pve-ssl.pem",
         "umount /etc/pve/nodes/pve01/pve-ssl.pem",
         "pve01 and pve02 do not have the same certificate of pve01",
     ),
-    "WRONG_FINGERPRINT": command_case("is not that of pve01: given AB:AB:", f"{OVER_API} --fingerprint {OTHER}"),
-    "SERVES_OTHER": script_case(
+    "join.fingerprint-mismatch": command_case(
+        "is not that of pve01: given AB:AB:", f"{OVER_API} --fingerprint {OTHER}"
+    ),
+    "join.served-certificate-mismatch": script_case(
         "pve01",
         "systemctl stop pveproxy-lab.socket; systemd-run --quiet --unit=other openssl s_server -quiet -accept 8006 "
         "-cert /etc/pve/nodes/pve02/pve-ssl.pem -key /etc/pve/nodes/pve02/pve-ssl.key",
         "systemctl stop other; systemctl start pveproxy-lab.socket",
         "What answers pve03 on 10.77.0.11:8006 shows another certificate than pve01 has",
     ),
-    "NO_OWN_KEY": missing_file_case(NEW, "/root/.ssh/id_rsa.pub", "root on pve03 has no SSH key of its own", OVER_SSH),
-    "NO_HOST_KEY": missing_file_case(
+    "join.root-key-missing": missing_file_case(
+        NEW, "/root/.ssh/id_rsa.pub", "root on pve03 has no SSH key of its own", OVER_SSH
+    ),
+    "join.host-key-missing": missing_file_case(
         "pve01", "/etc/ssh/ssh_host_ed25519_key.pub", "pve01 has no SSH host key", OVER_SSH
     ),
-    "NOT_KNOWN": stub_tool_case(NEW, "dpkg-query", "exit 1", "pve03 does not say which version of Proxmox VE it runs"),
+    "join.read-failed": stub_tool_case(
+        NEW, "dpkg-query", "exit 1", "pve03 does not say which version of Proxmox VE it runs"
+    ),
 }

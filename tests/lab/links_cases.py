@@ -82,55 +82,62 @@ def udp_blocked(lab: Lab, node: str, *others: str, link: int = 2, net: str = "mg
 
 
 COMMON = (
-    "NO_CLUSTER",
-    "SILENT",
-    "NOT_ALL_THERE",
-    "NO_QUORUM",
-    "COPIES_DIFFER",
-    "OTHER_LOADED",
-    "CHANGING",
-    "MIXED_COROSYNC",
-    "NOT_TRIED",
-    "NO_VERSION",
+    "conf.edit-no-cluster",
+    "conf.edit-node-unreachable",
+    "conf.edit-node-offline",
+    "conf.edit-no-quorum",
+    "conf.edit-copies-differ",
+    "conf.edit-loaded-version-mismatch",
+    "conf.edit-locked",
+    "conf.edit-corosync-version-mismatch",
+    "conf.edit-untested",
+    "conf.edit-version-missing",
 )
-# By the name of the constant in bot/actions/links/refusals*.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
     **{name: replace(corosync_cases.REFUSALS[name], line=PRIORITY) for name in COMMON},
-    "HAS_KEY": Refusal(
+    "conf.edit-contains-secret": Refusal(
         PRIORITY,
         partial(fake_conf_everywhere, script=f"exec sed 's/^totem {{/&\\n  key: deadbeef/' {CONF}"),
-        also=frozenset({"COPIES_DIFFER"}),
+        also=frozenset({"conf.edit-copies-differ"}),
     ),
-    "REJECTED": Refusal(
+    "conf.edit-rejected": Refusal(
         PRIORITY, partial(wrap_tool, OTHER, "corosync", "echo 'error [MAIN  ] parse error in config: no' >&2; exit 8")
     ),
-    "NOTHING_CHANGES": Refusal("links priority 0=1"),
-    "FLAWED": Refusal(add_command(2, "link1")),
-    "TAKEN": Refusal(add_command(1, "mgmt")),
-    "NO_ADDRESS": Refusal(ADD.rpartition(" ")[0]),
-    "NO_SUCH_NODE": Refusal(f"{ADD} pve04={PREFIX['mgmt']}.14"),
-    "GIVEN_TWICE": Refusal(f"{ADD} {ADD.rpartition(' ')[2]}"),
-    "LOOPBACK": Refusal(add_command(2, "mgmt", pve03="127.0.0.1"), also=frozenset({"TWO_NETWORKS", "FLAWED"})),
-    "NOT_LOCAL": Refusal(add_command(2, "mgmt", pve03=f"{PREFIX['mgmt']}.99")),
-    "ADDRESSES_UNKNOWN": Refusal(ADD, partial(wrap_tool, THIRD, "ip", "exit 1")),
-    "TWO_NETWORKS": Refusal(
+    "conf.edit-no-change": Refusal("links priority 0=1"),
+    "conf.edit-invalid": Refusal(add_command(2, "link1")),
+    "links.link-exists": Refusal(add_command(1, "mgmt")),
+    "links.address-missing": Refusal(ADD.rpartition(" ")[0]),
+    "links.add-unknown-node": Refusal(f"{ADD} pve04={PREFIX['mgmt']}.14"),
+    "links.duplicate-node": Refusal(f"{ADD} {ADD.rpartition(' ')[2]}"),
+    "network.loopback-address": Refusal(
+        add_command(2, "mgmt", pve03="127.0.0.1"), also=frozenset({"links.several-networks", "conf.edit-invalid"})
+    ),
+    "network.address-not-local": Refusal(add_command(2, "mgmt", pve03=f"{PREFIX['mgmt']}.99")),
+    "links.addresses-unknown": Refusal(ADD, partial(wrap_tool, THIRD, "ip", "exit 1")),
+    "links.several-networks": Refusal(
         add_command(2, "mgmt", pve03=f"{ELSEWHERE_NET}.13"),
         lambda lab: temporary_change(
             lab, THIRD, f"ip addr add {ELSEWHERE_NET}.13/24 dev eth0", f"ip addr del {ELSEWHERE_NET}.13/24 dev eth0"
         ),
     ),
-    "OTHER_FAMILY": Refusal(
-        ADD, partial(fake_both_confs, edit="s/ip_version: .*/ip_version: ipv6/"), also=frozenset({"REJECTED"})
+    "links.wrong-address-family": Refusal(
+        ADD, partial(fake_both_confs, edit="s/ip_version: .*/ip_version: ipv6/"), also=frozenset({"conf.edit-rejected"})
     ),
-    "NOT_KNET": Refusal(ADD, partial(fake_both_confs, edit="s/ip_version: .*/transport: udpu/")),
-    "NOT_THERE": Refusal("links remove 5"),
-    "APART": Refusal(REMOVE, cut),
-    "UNSEEN": Refusal(REMOVE, partial(wrap_tool, THIRD, "corosync-cmapctl", '[ "$1" != -m ] || exit 9')),
-    "NO_SUCH_LINK": Refusal("links priority 5=10"),
-    "RANKED_TWICE": Refusal("links priority 1=10 1=20"),
+    "links.knet-required": Refusal(ADD, partial(fake_both_confs, edit="s/ip_version: .*/transport: udpu/")),
+    "links.remove-unknown-link": Refusal("links remove 5"),
+    "links.remove-would-partition": Refusal(REMOVE, cut),
+    "links.remove-state-unknown": Refusal(
+        REMOVE, partial(wrap_tool, THIRD, "corosync-cmapctl", '[ "$1" != -m ] || exit 9')
+    ),
+    "links.priority-unknown-link": Refusal("links priority 5=10"),
+    "links.duplicate-priority": Refusal("links priority 1=10 1=20"),
 }
 # Asked in another way than by a line on these nodes: the tests beside the table do.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(PRIORITY), "LAST": Refusal("links remove 0")}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {
+    "conf.edit-node-not-configured": Refusal(PRIORITY),
+    "links.last-link": Refusal("links remove 0"),
+}
 
 # By line, and by what goes wrong with the one step of its plan; all that can is in the table of `corosync set`.
 FAILURES: Mapping[tuple[str, str], StepFailure] = {

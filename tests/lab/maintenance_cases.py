@@ -115,31 +115,33 @@ def silent_api(lab: Lab) -> AbstractContextManager[object]:
     return stub_tool(FIRST, "pvesh", "exit 9")(lab)
 
 
-# By the name of the constant in bot/actions/maintenance/refusals_….py.
+# Keyed by finding code.
 ENTER_REFUSALS: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(ENTER, all_stopped),
-    "NO_SUCH_NODE": Refusal("maintenance enter pve09"),
-    "NO_QUORUM": Refusal(ENTER, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"OFFLINE"})),
-    "NO_TELLER": Refusal(ENTER, read_only),
-    "NOT_KNOWN": Refusal(ENTER, silent_api),
-    "TOO_OLD": Refusal(ENTER, ha_package("3.5.0")),
-    "ASLEEP": Refusal(ENTER, without_services(ha_package("4.0.3"))),
-    "OFFLINE": Refusal(ENTER, lambda lab: without_corosync(lab, THIRD)),
-    "DISARMED": Refusal(ENTER, disarmed),
-    "FENCED": Refusal(ENTER, fenced),
-    "ALREADY": Refusal(ENTER, in_maintenance()),
-    "NOBODY_ELSE": Refusal(ENTER, lambda lab: _all(lab, lambda lab: entered(lab, SECOND), _without_first)),
+    "maintenance.no-corosync": Refusal(ENTER, all_stopped),
+    "maintenance.unknown-node": Refusal("maintenance enter pve09"),
+    "maintenance.quorum-required": Refusal(
+        ENTER, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"maintenance.node-offline"})
+    ),
+    "maintenance.no-writable-node": Refusal(ENTER, read_only),
+    "maintenance.facts-missing": Refusal(ENTER, silent_api),
+    "maintenance.unsupported": Refusal(ENTER, ha_package("3.5.0")),
+    "maintenance.manager-idle": Refusal(ENTER, without_services(ha_package("4.0.3"))),
+    "maintenance.node-offline": Refusal(ENTER, lambda lab: without_corosync(lab, THIRD)),
+    "maintenance.armed-ha-required": Refusal(ENTER, disarmed),
+    "maintenance.node-unavailable": Refusal(ENTER, fenced),
+    "maintenance.already-enabled": Refusal(ENTER, in_maintenance()),
+    "maintenance.no-target": Refusal(ENTER, lambda lab: _all(lab, lambda lab: entered(lab, SECOND), _without_first)),
 }
 LEAVE_REFUSALS: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(LEAVE, all_stopped),
-    "NO_SUCH_NODE": Refusal("maintenance leave pve09"),
-    "NO_QUORUM": Refusal(LEAVE, in_maintenance(lambda lab: without_corosync(lab, SECOND, THIRD))),
-    "NO_TELLER": Refusal(LEAVE, in_maintenance(read_only)),
-    "NOT_KNOWN": Refusal(LEAVE, in_maintenance(silent_api)),
-    "TOO_OLD": Refusal(LEAVE, in_maintenance(ha_package("3.5.0"))),
+    "maintenance.no-corosync": Refusal(LEAVE, all_stopped),
+    "maintenance.unknown-node": Refusal("maintenance leave pve09"),
+    "maintenance.quorum-required": Refusal(LEAVE, in_maintenance(lambda lab: without_corosync(lab, SECOND, THIRD))),
+    "maintenance.no-writable-node": Refusal(LEAVE, in_maintenance(read_only)),
+    "maintenance.facts-missing": Refusal(LEAVE, in_maintenance(silent_api)),
+    "maintenance.unsupported": Refusal(LEAVE, in_maintenance(ha_package("3.5.0"))),
     # In this order: what HA forgets while it is away does not come home.
-    "ASLEEP": Refusal(LEAVE, without_services(in_maintenance(ha_package("4.0.3")))),
-    "NOT_IN": Refusal(LEAVE),
+    "maintenance.manager-idle": Refusal(LEAVE, without_services(in_maintenance(ha_package("4.0.3")))),
+    "maintenance.not-enabled": Refusal(LEAVE),
 }
 
 

@@ -11,7 +11,6 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import AbstractContextManager, ExitStack, nullcontext
 from dataclasses import dataclass
-from types import ModuleType
 
 from bot.approvals.request import Progress, Request, State
 from bot.commands.result import Response
@@ -49,23 +48,13 @@ class StepFailure:
     stays: bool = False
 
 
-def constants(*modules: ModuleType) -> dict[str, Text]:
-    """The refusals of an action. Raise `ValueError` where two cannot be told apart."""
-    found = {name: value for module in modules for name, value in vars(module).items() if isinstance(value, Text)}
-    if uncoded := [name for name, text in found.items() if not text.code]:
-        raise ValueError(f"refusals without a code: {uncoded}")
-    if len({text.code for text in found.values()}) < len(found):
-        raise ValueError("two refusals have the same code")
-    return found
-
-
-def gaps(refusals: Mapping[str, Text], *cases: Mapping[str, Refusal]) -> list[str]:
+def gaps(refusals: set[str], *cases: Mapping[str, Refusal]) -> list[str]:
     """Empty cells, cells of nothing, and cells that are there twice."""
-    names = [name for table in cases for name in table]
+    codes = [code for table in cases for code in table]
     return [
-        *(f"{name} has no case" for name in refusals if name not in names),
-        *(f"{name} is no refusal" for name in sorted({*names} - {*refusals})),
-        *(f"{name} has two cases" for name in sorted({name for name in names if names.count(name) > 1})),
+        *(f"{code} has no case" for code in sorted(refusals) if code not in codes),
+        *(f"{code} is no refusal" for code in sorted({*codes} - refusals)),
+        *(f"{code} has two cases" for code in sorted({code for code in codes if codes.count(code) > 1})),
     ]
 
 
@@ -78,21 +67,20 @@ def step_gaps(request: Request, breaks: Mapping[int, StepFailure]) -> list[str]:
     return [*missing, *(f"there is no step {number}" for number in breaks if number not in steps)]
 
 
-def names_of(answer: Response, refusals: Mapping[str, Text]) -> set[str]:
+def blocking_codes(answer: Response) -> set[str]:
     """Which constants forbid it; the words of a blocking finding that is none of them."""
     assert answer.report is not None, answer.refusal
-    known = {text.code: name for name, text in refusals.items()}
-    return {known.get(found.code, found.text.render("en")) for found in answer.report.findings if found.blocks}
+    return {found.code or found.text.render("en") for found in answer.report.findings if found.blocks}
 
 
-def assert_refused(lab: Lab, bot: ChangeDriver, refusals: Mapping[str, Text], name: str, case: Refusal) -> Response:
-    """Assert that *case* is refused for *name* and for nothing that it does not announce."""
-    wanted = {name, *case.also}
+def assert_refused(lab: Lab, bot: ChangeDriver, code: str, case: Refusal) -> Response:
+    """Assert that *case* is refused for *code* and for nothing that it does not announce."""
+    wanted = {code, *case.also}
     with case.world(lab):
         answer = bot.ask(case.line)
-        if names_of(answer, refusals) - wanted:  # where much else runs, a node may be late once
+        if blocking_codes(answer) - wanted:  # where much else runs, a node may be late once
             answer = bot.ask(case.line)
-    found = names_of(answer, refusals)
+    found = blocking_codes(answer)
     assert found == wanted, found
     return answer
 

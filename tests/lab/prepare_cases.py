@@ -66,21 +66,25 @@ def listed(*clusters: str) -> Scenario:
     return stub_tool(QNETD, packages.QNETD + "-tool", f"printf '{said}'")
 
 
-# By the name of the constant in bot/actions/qdevice/qnetd_host.py and refusals_prepare.py.
+# Keyed by finding code.
 REFUSALS_PREPARE: Mapping[str, Refusal] = {
-    "HOST_SILENT": Refusal(PREPARE, lambda lab: faults.sshd_stopped(lab, QNETD), also=frozenset({"NOT_REACHED"})),
-    "UNFINISHED": Refusal(PREPARE, combine(package_missing, packages.interrupted(OTHER))),
-    "APT_FAILS": Refusal(PREPARE, combine(package_missing, packages.unreadable(OTHER))),
-    "NO_SUCH_PACKAGE": Refusal(PREPARE, combine(package_missing, packages.unknown(OTHER))),
-    "RENEWS": Refusal(PREPARE, combine(package_missing, packages.wants_newer(OTHER))),
-    "NO_HOST_KEY": Refusal(PREPARE, file_missing(QNETD, "/etc/ssh/ssh_host_ed25519_key.pub")),
+    "qdevice.host-read-failed": Refusal(
+        PREPARE, lambda lab: faults.sshd_stopped(lab, QNETD), also=frozenset({"qdevice.host-ssh-failed"})
+    ),
+    "qdevice.dpkg-interrupted": Refusal(PREPARE, combine(package_missing, packages.interrupted(OTHER))),
+    "qdevice.apt-failed": Refusal(PREPARE, combine(package_missing, packages.unreadable(OTHER))),
+    "qdevice.package-unavailable": Refusal(PREPARE, combine(package_missing, packages.unknown(OTHER))),
+    "qdevice.install-would-upgrade": Refusal(PREPARE, combine(package_missing, packages.wants_newer(OTHER))),
+    "qdevice.host-key-missing": Refusal(PREPARE, file_missing(QNETD, "/etc/ssh/ssh_host_ed25519_key.pub")),
 }
-# By the name of the constant in bot/actions/qdevice/remove.py: of a cluster that has no device any more.
+# Keyed by finding code: of a cluster that has no device any more.
 REFUSALS_SERVER: Mapping[str, Refusal] = {
-    "OTHERS_CONNECTED": Refusal(SERVER, listed("other")),
-    "OTHERS_SIGNED": Refusal(SERVER, signed),
-    "ALSO_REMOVES": Refusal(SERVER, packages.needed(QNETD)),
+    "qdevice.qnetd-other-clients": Refusal(SERVER, listed("other")),
+    "qdevice.qnetd-other-certs": Refusal(SERVER, signed),
+    "qdevice.apt-removes-others": Refusal(SERVER, packages.needed(QNETD)),
 }
+# These need another configuration: see test_qdevice_prepare.py.
+TESTED_SEPARATELY = {code: Refusal(PREPARE) for code in ("qdevice.host-login-missing", "qdevice.host-address-mismatch")}
 
 
 def folder_for(node: str, path: str) -> Scenario:

@@ -146,13 +146,13 @@ def leftover_store(node: str) -> Scenario:
 
 
 COMMON: Mapping[str, Scenario] = {
-    "NO_VIEW": no_corosync,
-    "NO_FILE": lambda lab: fake_conf(NODE, "exit 5", lab),
-    "READ_ONLY": lambda lab: fake_members(lab, '"quorate": 1', '"quorate": 0'),
-    "OTHER_HOST": lambda lab: fake_members(lab, f'"nodename": "{NODE}"', '"nodename": "pve07"'),
-    "CHANGING": partial(faults.lock_held, node=NODE),
-    "DISAGREE": fake_edited_conf(OTHER, "s/cluster_name: .*/cluster_name: other/"),
-    "NOT_KNOWN": file_missing(OTHER, "/usr/bin/ls"),
+    "qdevice.no-quorum-status": no_corosync,
+    "qdevice.conf-unreadable": lambda lab: fake_conf(NODE, "exit 5", lab),
+    "qdevice.pmxcfs-read-only": lambda lab: fake_members(lab, '"quorate": 1', '"quorate": 0'),
+    "qdevice.hostname-mismatch": lambda lab: fake_members(lab, f'"nodename": "{NODE}"', '"nodename": "pve07"'),
+    "qdevice.conf-change-in-progress": partial(faults.lock_held, node=NODE),
+    "qdevice.nodes-disagree": fake_edited_conf(OTHER, "s/cluster_name: .*/cluster_name: other/"),
+    "qdevice.node-read-failed": file_missing(OTHER, "/usr/bin/ls"),
 }
 
 
@@ -164,33 +164,43 @@ def fake_members(lab: Lab, old: str, new: str) -> AbstractContextManager[None]:
     return temporary_change(lab, NODE, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
 
 
-# By the name of the constant in bot/actions/qdevice/common.py: on a cluster without a QDevice.
+# Keyed by finding code: on a cluster without a QDevice.
 REFUSALS: Mapping[str, Refusal] = {
     **{name: Refusal(SETUP, world) for name, world in COMMON.items()},
-    "OFFLINE": Refusal(SETUP, off, also=frozenset({"NO_QUORUM"})),
-    "NOT_LET_IN": Refusal(SETUP, edited(OTHER, LOGINS, f"/root@{NODE}$/d")),
+    "qdevice.node-offline": Refusal(SETUP, off, also=frozenset({"qdevice.no-quorum"})),
+    "qdevice.node-ssh-failed": Refusal(SETUP, edited(OTHER, LOGINS, f"/root@{NODE}$/d")),
 }
 # With a QDevice, whose vote keeps the quorum when a node is off.
 REFUSALS_WITH: Mapping[str, Refusal] = {
-    "CONFIGURED": Refusal(SETUP, set_up),
-    "HALF_CONFIGURED": Refusal(SETUP, half_configured),
+    "qdevice.already-configured": Refusal(SETUP, set_up),
+    "qdevice.partly-configured": Refusal(SETUP, half_configured),
 }
-# By the name of the constant in bot/actions/qdevice/setup.py.
+# Keyed by finding code.
 REFUSALS_SETUP: Mapping[str, Refusal] = {
     **REFUSALS_WITH,
-    "TRACES_LEFT": Refusal(SETUP, leftover_store(OTHER)),
-    "EXCLUDED": Refusal(SETUP, fake_edited_conf(NODE, "s/provider:/two_node: 1\\n  provider:/")),
-    "INSIDE": Refusal("qdevice setup 10.77.1.12", also=frozenset({"PORT_CLOSED"})),
-    "OUTSIDE_NETWORK": Refusal(f"{SETUP} --network 10.77.1.0/24"),
-    "NOT_IN_NETWORK": Refusal(f"{SETUP} --network 10.77.0.128/25"),
-    "NO_PACKAGE": Refusal(SETUP, file_missing(OTHER, "/usr/sbin/corosync-qdevice-tool")),
-    "PORT_CLOSED": Refusal(SETUP, qnetd_port_blocked(OTHER, 5403)),
-    "NO_OWN_KEY": Refusal(SETUP, file_missing(NODE, "/root/.ssh/id_rsa.pub")),
-    "HOST_KEY_UNKNOWN": Refusal(SETUP, edited(NODE, KNOWN, f"/{ADDRESS}/d; /^{QNETD} /d")),
-    "KEY_REFUSED": Refusal(SETUP, edited(QNETD, LOGINS, f"/root@{NODE}$/d")),
-    "NOT_REACHED": Refusal(SETUP, qnetd_port_blocked(NODE, 22)),
+    "qdevice.setup-leftovers": Refusal(SETUP, leftover_store(OTHER)),
+    "qdevice.incompatible-option": Refusal(SETUP, fake_edited_conf(NODE, "s/provider:/two_node: 1\\n  provider:/")),
+    "qdevice.address-in-cluster": Refusal("qdevice setup 10.77.1.12", also=frozenset({"qdevice.port-unreachable"})),
+    "qdevice.address-outside-network": Refusal(f"{SETUP} --network 10.77.1.0/24"),
+    "qdevice.node-outside-network": Refusal(f"{SETUP} --network 10.77.0.128/25"),
+    "qdevice.setup-package-missing": Refusal(SETUP, file_missing(OTHER, "/usr/sbin/corosync-qdevice-tool")),
+    "qdevice.port-unreachable": Refusal(SETUP, qnetd_port_blocked(OTHER, 5403)),
+    "qdevice.root-key-missing": Refusal(SETUP, file_missing(NODE, "/root/.ssh/id_rsa.pub")),
+    "qdevice.host-key-unknown": Refusal(SETUP, edited(NODE, KNOWN, f"/{ADDRESS}/d; /^{QNETD} /d")),
+    "qdevice.root-key-rejected": Refusal(SETUP, edited(QNETD, LOGINS, f"/root@{NODE}$/d")),
+    "qdevice.host-ssh-failed": Refusal(SETUP, qnetd_port_blocked(NODE, 22)),
 }
-REFUSALS_REMOVE: Mapping[str, Refusal] = {"NOTHING": Refusal(REMOVE)}
+# These need another configuration or cluster: see test_qdevice_change.py and test_qdevice_odd.py.
+TESTED_SEPARATELY = {
+    code: Refusal(SETUP)
+    for code in (
+        "qdevice.node-not-configured",
+        "qdevice.no-quorum",
+        "qdevice.setup-odd-node-count",
+        "qdevice.duplicate-cluster-name",
+    )
+}
+REFUSALS_REMOVE: Mapping[str, Refusal] = {"qdevice.nothing-to-remove": Refusal(REMOVE)}
 
 
 @contextmanager

@@ -32,27 +32,29 @@ from tests.lab.service_cases import BAD_JOIN, bad_uidgid, edited
 LINE = "corosync reload"
 _VERSION = "s/config_version (u64) = .*/config_version (u64) = 99999/"
 
-# By the name of the constant in bot/actions/corosync/reload.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_CLUSTER": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
-    "SILENT": Refusal(LINE, ssh_unreachable),
-    "NOT_ALL_THERE": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
-    "NO_QUORUM": Refusal(LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"NOT_ALL_THERE"})),
-    "COPIES_DIFFER": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
-    "CHANGING": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
-    "MIXED_COROSYNC": Refusal(LINE, other_corosync),
-    "FLAWED": Refusal(
-        LINE, partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})
+    "conf.edit-no-cluster": Refusal(LINE, partial(fake_conf_everywhere, script="exec /usr/bin/cat /etc/pve/none")),
+    "conf.edit-node-unreachable": Refusal(LINE, ssh_unreachable),
+    "conf.edit-node-offline": Refusal(LINE, lambda lab: without_corosync(lab, THIRD)),
+    "conf.edit-no-quorum": Refusal(
+        LINE, lambda lab: without_corosync(lab, OTHER, THIRD), also=frozenset({"conf.edit-node-offline"})
     ),
-    "BROKEN": Refusal(LINE, bad_uidgid(OTHER)),
-    "NOT_KNOWN": Refusal(LINE, stub_tool(OTHER, "corosync", "exit 99")),
-    "OLDER": Refusal(
+    "conf.edit-copies-differ": Refusal(LINE, partial(fake_conf, THIRD, "echo '# mine'")),
+    "conf.edit-locked": Refusal(LINE, partial(faults.lock_held, node=EXECUTOR)),
+    "conf.edit-corosync-version-mismatch": Refusal(LINE, other_corosync),
+    "corosync.reload-conf-invalid": Refusal(
+        LINE, partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"conf.edit-copies-differ"})
+    ),
+    "corosync.reload-conf-rejected": Refusal(LINE, bad_uidgid(OTHER)),
+    "corosync.reload-conf-untested": Refusal(LINE, stub_tool(OTHER, "corosync", "exit 99")),
+    "corosync.reload-conf-outdated": Refusal(
         LINE, stub_tool(OTHER, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{_VERSION}'")
     ),
-    "APART": Refusal(LINE, edited(r"s/cluster_name: .*/cluster_name: other/")),
+    "corosync.service-incompatible-setting": Refusal(LINE, edited(r"s/cluster_name: .*/cluster_name: other/")),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(LINE)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"conf.edit-node-not-configured": Refusal(LINE)}
 
 
 @contextmanager

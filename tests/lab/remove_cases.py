@@ -121,49 +121,49 @@ BOT_KEY = script_scenario(
     f"cp {LOGINS} /root/kept; sed -i 's/ bot@pvelab$/ root@{NODE}/' {LOGINS}", f"cat /root/kept >{LOGINS}"
 )
 NO_PING = script_scenario("mv /usr/bin/ping /usr/bin/gone", "mv /usr/bin/gone /usr/bin/ping", OTHER)
-ALIVE = frozenset({"ONLINE", "ANSWERS_SSH", "ANSWERS_MEMBER"})
+ALIVE = frozenset({"remove.node-online", "remove.node-answers-ssh", "remove.node-answers-member"})
 
-# By the name of the constant in bot/actions/remove/refusals.py.
+# Keyed by finding code.
 REFUSALS: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(REMOVE, NO_VIEW),
-    "NO_SUCH_NODE": Refusal("remove pve09"),
-    "NOT_CONFIGURED": Refusal(REMOVE),  # asked of a bot that was never told of it
-    "NO_QUORUM": Refusal(REMOVE, NO_QUORUM, also=frozenset({"OTHER_ALIVE"})),
-    "READ_ONLY": Refusal(REMOVE, READ_ONLY),
-    "LOSES_QUORUM": Refusal(REMOVE, lowered, also=frozenset({"OTHER_ALIVE"})),
-    "ONLINE": Refusal(REMOVE, BACK, also=ALIVE - {"ONLINE"}),
-    "ANSWERS_SSH": Refusal(REMOVE, BACK, also=ALIVE - {"ANSWERS_SSH"}),
-    "ANSWERS_API": Refusal(REMOVE),  # asked of a bot that has a token for it
-    "ANSWERS_MEMBER": Refusal(REMOVE, PLUGGED_IN),
-    "NOT_TRIED": Refusal(REMOVE, NO_PING),
-    "MEMBER_SILENT": Refusal(REMOVE, ssh_unreachable),
-    "MEMBERS_DISAGREE": Refusal(REMOVE, stub_tool(OTHER, "corosync-quorumtool", OTHER_VOTES)),
-    "OTHER_ALIVE": Refusal(REMOVE, lowered, also=frozenset({"LOSES_QUORUM"})),
-    "CHANGING": Refusal(REMOVE, lambda lab: faults.lock_held(lab, EXECUTOR)),
-    "GUESTS": Refusal(REMOVE, a_guest),
-    "SERVICES": Refusal(REMOVE, SERVICES),
-    "ONLY_NODE_OF_RULE": Refusal(REMOVE, lambda lab: ha_rule(lab, EXECUTOR, "lonely", (f"{NODE}:1",), "vm:100")),
-    "REPLICATION": Refusal(REMOVE, lambda lab: replication(lab, EXECUTOR, 100, NODE)),
-    "CEPH": Refusal(REMOVE, stub_tool(EXECUTOR, "ceph", f"echo '{CEPH}'")),
-    "NOT_KNOWN": Refusal(REMOVE, with_pve_file("replication.cfg", "garbage\n")),
+    "remove.quorum-unknown": Refusal(REMOVE, NO_VIEW),
+    "remove.unknown-node": Refusal("remove pve09"),
+    "remove.node-not-configured": Refusal(REMOVE),  # asked of a bot that was never told of it
+    "remove.no-quorum": Refusal(REMOVE, NO_QUORUM, also=frozenset({"remove.other-node-partitioned"})),
+    "remove.read-only": Refusal(REMOVE, READ_ONLY),
+    "remove.would-lose-quorum": Refusal(REMOVE, lowered, also=frozenset({"remove.other-node-partitioned"})),
+    "remove.node-online": Refusal(REMOVE, BACK, also=ALIVE - {"remove.node-online"}),
+    "remove.node-answers-ssh": Refusal(REMOVE, BACK, also=ALIVE - {"remove.node-answers-ssh"}),
+    "remove.node-answers-api": Refusal(REMOVE),  # asked of a bot that has a token for it
+    "remove.node-answers-member": Refusal(REMOVE, PLUGGED_IN),
+    "remove.probe-failed": Refusal(REMOVE, NO_PING),
+    "remove.member-unreachable": Refusal(REMOVE, ssh_unreachable),
+    "remove.members-disagree": Refusal(REMOVE, stub_tool(OTHER, "corosync-quorumtool", OTHER_VOTES)),
+    "remove.other-node-partitioned": Refusal(REMOVE, lowered, also=frozenset({"remove.would-lose-quorum"})),
+    "remove.conf-change-in-progress": Refusal(REMOVE, lambda lab: faults.lock_held(lab, EXECUTOR)),
+    "remove.has-guests": Refusal(REMOVE, a_guest),
+    "remove.has-ha-services": Refusal(REMOVE, SERVICES),
+    "remove.only-node-of-rule": Refusal(REMOVE, lambda lab: ha_rule(lab, EXECUTOR, "lonely", (f"{NODE}:1",), "vm:100")),
+    "remove.has-replication-jobs": Refusal(REMOVE, lambda lab: replication(lab, EXECUTOR, 100, NODE)),
+    "remove.has-ceph-daemons": Refusal(REMOVE, stub_tool(EXECUTOR, "ceph", f"echo '{CEPH}'")),
+    "remove.read-failed": Refusal(REMOVE, with_pve_file("replication.cfg", "garbage\n")),
 }
 
-# By the name of the constant in bot/actions/remove/cleanup.py.
+# Keyed by finding code.
 REFUSALS_CLEANUP: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(CLEANUP, NO_VIEW),
-    "NO_QUORUM": Refusal(CLEANUP, NO_QUORUM),
-    "READ_ONLY": Refusal(CLEANUP, READ_ONLY),
-    "TWO_CLUSTERS": Refusal(CLEANUP, OTHER_CLUSTER),
-    "STILL_LISTED": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"STILL_A_MEMBER"})),
-    "STILL_A_MEMBER": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"STILL_LISTED"})),
-    "THINKS_IT_IS_A_MEMBER": Refusal(CLEANUP, scenario(removal.power_on_as_it_was, removal.power_off)),
-    "MEMBER_SILENT": Refusal(CLEANUP, ssh_unreachable),
-    "CHANGING": Refusal(CLEANUP, with_pve_file("corosync.conf.new", "")),
-    "GUESTS": Refusal(CLEANUP, a_guest),
-    "SERVICES": Refusal(CLEANUP, SERVICES),
-    "BOT_KEY": Refusal(CLEANUP, BOT_KEY),
-    "NOT_KNOWN": Refusal(CLEANUP, with_pve_file("storage.cfg", "garbage\n")),
-    "NOTHING": Refusal(CLEANUP, scenario(removal.remove_leftovers, removal.create_leftovers)),
+    "remove.cleanup-quorum-unknown": Refusal(CLEANUP, NO_VIEW),
+    "remove.cleanup-no-quorum": Refusal(CLEANUP, NO_QUORUM),
+    "remove.cleanup-read-only": Refusal(CLEANUP, READ_ONLY),
+    "remove.cleanup-multiple-clusters": Refusal(CLEANUP, OTHER_CLUSTER),
+    "remove.cleanup-still-listed": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"remove.cleanup-still-member"})),
+    "remove.cleanup-still-member": Refusal(CLEANUP, LISTED_AGAIN, also=frozenset({"remove.cleanup-still-listed"})),
+    "remove.cleanup-node-returned": Refusal(CLEANUP, scenario(removal.power_on_as_it_was, removal.power_off)),
+    "remove.cleanup-member-unreachable": Refusal(CLEANUP, ssh_unreachable),
+    "remove.cleanup-conf-change-in-progress": Refusal(CLEANUP, with_pve_file("corosync.conf.new", "")),
+    "remove.cleanup-has-guests": Refusal(CLEANUP, a_guest),
+    "remove.cleanup-has-ha-services": Refusal(CLEANUP, SERVICES),
+    "remove.cleanup-bot-key-conflict": Refusal(CLEANUP, BOT_KEY),
+    "remove.cleanup-read-failed": Refusal(CLEANUP, with_pve_file("storage.cfg", "garbage\n")),
+    "remove.cleanup-nothing-to-do": Refusal(CLEANUP, scenario(removal.remove_leftovers, removal.create_leftovers)),
 }
 
 

@@ -2,14 +2,11 @@
 
 from __future__ import annotations
 
-from bot.actions.corosync import conf_change
 from tests.connectors.ssh.sshd import until
 from tests.lab import matrix
 from tests.lab.change_driver import ChangeDriver
 from tests.lab.corosync_cases import CONF, EXECUTOR, LOCK
 from tests.lab.lab import Lab
-
-CONSTANTS = matrix.constants(conf_change)
 
 
 def conf(lab: Lab, node: str = EXECUTOR) -> str:
@@ -39,5 +36,5 @@ def with_version(text: str, old: int, new: int) -> str:
 def wait_until_changeable(bot: ChangeDriver) -> None:
     """Until nothing but the lack of a change would forbid one: connections stand again, and every node is there."""
     until(
-        lambda: matrix.names_of(bot.ask("corosync set totem.version=2"), CONSTANTS) == {"NOTHING_CHANGES"}, within_s=40
+        lambda: matrix.blocking_codes(bot.ask("corosync set totem.version=2")) == {"conf.edit-no-change"}, within_s=40
     )

@@ -141,56 +141,70 @@ def lock(lab: Lab) -> AbstractContextManager[None]:
     return faults.lock_held(lab, FIRST)
 
 
-# By the name of the constant in bot/actions/corosync/service/refusals_….py.
+# Keyed by finding code.
 RESTART_REFUSALS: Mapping[str, Refusal] = {
-    "NO_VIEW": Refusal(RESTART, all_stopped),
-    "NO_SUCH_NODE": Refusal("corosync restart --node pve09"),
-    "SILENT": Refusal(RESTART, ssh_unreachable),
-    "OTHER_HOST": Refusal(RESTART, renamed(SECOND)),
-    "NOT_RUNNING": Refusal(RESTART, stopped(), also=frozenset({"TOO_FEW"})),
-    "NOT_ALL_THERE": Refusal(RESTART, partitioned, also=frozenset({"TOO_FEW"})),
-    "NO_QUORUM": Refusal(RESTART, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"NOT_RUNNING"})),
-    "TOO_FEW": Refusal(RESTART, lambda lab: expecting(lab, 5)),
-    "COPIES_DIFFER": Refusal(RESTART, partial(fake_conf, THIRD, "echo '# mine'")),
-    "BROKEN": Refusal(RESTART, bad_uidgid(SECOND)),
-    "FLAWED": Refusal(
-        RESTART, partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"), also=frozenset({"COPIES_DIFFER"})
+    "corosync.restart-no-membership": Refusal(RESTART, all_stopped),
+    "corosync.service-unknown-node": Refusal("corosync restart --node pve09"),
+    "corosync.service-node-unreachable": Refusal(RESTART, ssh_unreachable),
+    "corosync.service-hostname-mismatch": Refusal(RESTART, renamed(SECOND)),
+    "corosync.restart-not-running": Refusal(RESTART, stopped(), also=frozenset({"corosync.restart-loses-quorum"})),
+    "corosync.restart-node-offline": Refusal(RESTART, partitioned, also=frozenset({"corosync.restart-loses-quorum"})),
+    "corosync.restart-no-quorum": Refusal(
+        RESTART, lambda lab: without_corosync(lab, SECOND, THIRD), also=frozenset({"corosync.restart-not-running"})
     ),
-    "MASKED": Refusal(RESTART, masked(SECOND)),
-    "READ_ONLY": Refusal(RESTART, read_only(SECOND)),
-    "CHANGING": Refusal(RESTART, lock),
-    "OTHER_LOADED": Refusal(RESTART, not_reloaded),
-    "APART": Refusal(RESTART, edited(r"s/cluster_name: .*/cluster_name: other/")),
-    "OTHER_SOCKET": Refusal(RESTART, edited(r"s/linknumber: 1/&\n    mcastport: 5600/")),
-    "NOT_KNOWN": Refusal(RESTART, stub_tool(SECOND, "corosync", "exit 99")),
+    "corosync.restart-loses-quorum": Refusal(RESTART, lambda lab: expecting(lab, 5)),
+    "corosync.service-conf-mismatch": Refusal(RESTART, partial(fake_conf, THIRD, "echo '# mine'")),
+    "corosync.service-conf-rejected": Refusal(RESTART, bad_uidgid(SECOND)),
+    "corosync.service-conf-invalid": Refusal(
+        RESTART,
+        partial(fake_conf_everywhere, script=f"{BAD_JOIN} {CONF}"),
+        also=frozenset({"corosync.service-conf-mismatch"}),
+    ),
+    "corosync.service-masked": Refusal(RESTART, masked(SECOND)),
+    "corosync.restart-pmxcfs-read-only": Refusal(RESTART, read_only(SECOND)),
+    "corosync.service-conf-locked": Refusal(RESTART, lock),
+    "conf.edit-loaded-version-mismatch": Refusal(RESTART, not_reloaded),
+    "corosync.service-incompatible-setting": Refusal(RESTART, edited(r"s/cluster_name: .*/cluster_name: other/")),
+    "corosync.service-socket-mismatch": Refusal(RESTART, edited(r"s/linknumber: 1/&\n    mcastport: 5600/")),
+    "corosync.service-read-failed": Refusal(RESTART, stub_tool(SECOND, "corosync", "exit 99")),
 }
 STOP_REFUSALS: Mapping[str, Refusal] = {
-    "NO_SUCH_NODE": Refusal("corosync stop --node pve09"),
-    "SILENT": Refusal(STOP, ssh_unreachable),
-    "OTHER_HOST": Refusal(STOP, renamed(THIRD)),
-    "ALREADY_STOPPED": Refusal(STOP, stopped()),
-    "LOSES_QUORUM": Refusal(STOP, lambda lab: without_corosync(lab, SECOND)),
-    "SERVICES": Refusal(STOP, lambda lab: pve_files.ha_services(lab, THIRD, "vm:100")),
-    "WATCHDOG": Refusal(STOP, lambda lab: pve_files.ha_holding(lab, THIRD)),
-    "CHANGING": Refusal(STOP, lock),
-    "NOT_KNOWN": Refusal(STOP, stub_tool(THIRD, "corosync-quorumtool", "exit 9")),
+    "corosync.service-unknown-node": Refusal("corosync stop --node pve09"),
+    "corosync.service-node-unreachable": Refusal(STOP, ssh_unreachable),
+    "corosync.service-hostname-mismatch": Refusal(STOP, renamed(THIRD)),
+    "corosync.stop-already-stopped": Refusal(STOP, stopped()),
+    "corosync.stop-loses-quorum": Refusal(STOP, lambda lab: without_corosync(lab, SECOND)),
+    "corosync.stop-ha-services": Refusal(STOP, lambda lab: pve_files.ha_services(lab, THIRD, "vm:100")),
+    "corosync.stop-watchdog-active": Refusal(STOP, lambda lab: pve_files.ha_holding(lab, THIRD)),
+    "corosync.service-conf-locked": Refusal(STOP, lock),
+    "corosync.service-read-failed": Refusal(STOP, stub_tool(THIRD, "corosync-quorumtool", "exit 9")),
 }
 START_REFUSALS: Mapping[str, Refusal] = {
-    "NO_SUCH_NODE": Refusal("corosync start --node pve09"),
-    "SILENT": Refusal(START, ssh_unreachable),
-    "OTHER_HOST": Refusal(START, renamed(THIRD)),
-    "RUNS": Refusal(START),
-    "MASKED": Refusal(START, stopped(masked(THIRD))),
-    "BROKEN": Refusal(START, stopped(bad_uidgid(THIRD))),
-    "FLAWED": Refusal(START, stopped(fake_local_conf(f"{BAD_JOIN} {LOCAL}")), also=frozenset({"OTHER_FILE"})),
-    "NO_CONF": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_STANDALONE))),
-    "OTHER_CLUSTER": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_OTHER_CLUSTER))),
-    "OTHER_FILE": Refusal(START, stopped(fake_local_conf(f"echo '# mine'; exec /usr/bin/cat {LOCAL}"))),
-    "CHANGING": Refusal(START, stopped(lock)),
-    "OTHER_LOADED": Refusal(START, stopped(fake_cmap("s/config_version (u64) = .*/config_version (u64) = 1/"))),
-    "APART": Refusal(START, stopped(fake_cmap("s/cluster_name (str) = .*/cluster_name (str) = other/"))),
-    "OTHER_SOCKET": Refusal(START, stopped(stub_tool(SECOND, "ss", '/usr/bin/ss "$@" | sed s/:5406/:5600/'))),
-    "NOT_KNOWN": Refusal(START, stopped(stub_tool(THIRD, "corosync", "exit 99"))),
+    "corosync.service-unknown-node": Refusal("corosync start --node pve09"),
+    "corosync.service-node-unreachable": Refusal(START, ssh_unreachable),
+    "corosync.service-hostname-mismatch": Refusal(START, renamed(THIRD)),
+    "corosync.start-already-running": Refusal(START),
+    "corosync.service-masked": Refusal(START, stopped(masked(THIRD))),
+    "corosync.service-conf-rejected": Refusal(START, stopped(bad_uidgid(THIRD))),
+    "corosync.service-conf-invalid": Refusal(
+        START, stopped(fake_local_conf(f"{BAD_JOIN} {LOCAL}")), also=frozenset({"corosync.start-conf-mismatch"})
+    ),
+    "corosync.start-conf-missing": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_STANDALONE))),
+    "corosync.start-cluster-mismatch": Refusal(START, stopped(stub_tool(THIRD, "head", HEAD_OTHER_CLUSTER))),
+    "corosync.start-conf-mismatch": Refusal(
+        START, stopped(fake_local_conf(f"echo '# mine'; exec /usr/bin/cat {LOCAL}"))
+    ),
+    "corosync.service-conf-locked": Refusal(START, stopped(lock)),
+    "conf.edit-loaded-version-mismatch": Refusal(
+        START, stopped(fake_cmap("s/config_version (u64) = .*/config_version (u64) = 1/"))
+    ),
+    "corosync.service-incompatible-setting": Refusal(
+        START, stopped(fake_cmap("s/cluster_name (str) = .*/cluster_name (str) = other/"))
+    ),
+    "corosync.service-socket-mismatch": Refusal(
+        START, stopped(stub_tool(SECOND, "ss", '/usr/bin/ss "$@" | sed s/:5406/:5600/'))
+    ),
+    "corosync.service-read-failed": Refusal(START, stopped(stub_tool(THIRD, "corosync", "exit 99"))),
 }
 # Asked in another way than by a line on these nodes: the test beside the table does.
-TESTED_SEPARATELY: Mapping[str, Refusal] = {"NOT_CONFIGURED": Refusal(RESTART)}
+TESTED_SEPARATELY: Mapping[str, Refusal] = {"corosync.service-node-not-configured": Refusal(RESTART)}

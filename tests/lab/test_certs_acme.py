@@ -11,7 +11,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.actions.certs.acme import checks
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -37,7 +36,6 @@ from tests.lab.lab import Lab
 from tests.lab.network import connector
 from tests.lab.test_certs_change import fingerprint, shown
 
-CONSTANTS = matrix.constants(checks)
 CASES = [(line, name) for line, (_, cases) in FAILURES.items() for name in cases]
 TOKEN = "s3cr-t0ken=1"
 TABLE = '\n[clusters.lab.acme.cloudflare]\nCF_Token = "file:cf_token"\nCF_Account_ID = "file:cf_account"\n'
@@ -60,13 +58,9 @@ def lab(booted: Lab, bot: ChangeDriver) -> Lab:
     return booted
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
 def test_from_an_account_to_a_certificate_that_port_8006_shows(lab: Lab, bot: ChangeDriver) -> None:

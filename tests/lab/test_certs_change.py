@@ -13,7 +13,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.certs import checks, messages, renew, renew_ca, update
+from bot.actions.certs import messages, renew, renew_ca, update
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -29,7 +29,6 @@ from tests.lab.certs_cases import (
     REFUSALS,
     RENEW,
     RENEW_CA,
-    TESTED_SEPARATELY,
     THIRD,
     UPDATE,
     run,
@@ -40,7 +39,6 @@ from tests.lab.lab import Lab
 from tests.lab.matrix import StepFailure
 from tests.lab.network import connector
 
-CONSTANTS = matrix.constants(checks)
 CASES = [(line, number, name) for line, steps in FAILURES.items() for number, cases in steps.items() for name in cases]
 SHOWN = "timeout 8 openssl s_client -connect {address}:8006 </dev/null 2>/dev/null | openssl x509 -noout -fingerprint -sha256"
 FINGERPRINT = "openssl x509 -noout -fingerprint -sha256 -in {pem}"
@@ -73,13 +71,9 @@ def told(bot: ChangeDriver, line: str) -> list[str]:
     return [f"{found.level}: {found.text.render('en')}" for found in report.findings]
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
 def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_path: Path) -> None:
@@ -88,7 +82,7 @@ def test_a_member_that_the_bot_was_not_told_of_would_be_left_out(lab: Lab, tmp_p
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
     with open_driver(load(path), connector(lab)) as ignorant:
-        assert matrix.names_of(ignorant.ask(UPDATE), CONSTANTS) == {"NOT_CONFIGURED"}
+        assert matrix.blocking_codes(ignorant.ask(UPDATE)) == {"cert.node-not-configured"}
         assert not ignorant.ask(f"{UPDATE} --node {NODE} --dry-run").blocked
 
 

@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.corosync import reload
 from bot.actions.corosync.reload import NODES_BEHIND
 from bot.approvals.request import State
 from bot.cluster.changes.conf_swap import IN_FORCE
@@ -20,9 +19,7 @@ from tests.lab.conftest import config_file
 from tests.lab.corosync_cases import CONF, EXECUTOR, OTHER, THIRD, wait_settled, write_unloaded_conf
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.reload_cases import FAILURES, LINE, REFUSALS, TESTED_SEPARATELY
-
-CONSTANTS = matrix.constants(reload)
+from tests.lab.reload_cases import FAILURES, LINE, REFUSALS
 
 
 @pytest.fixture(scope="module")
@@ -47,13 +44,9 @@ def loaded(lab: Lab) -> list[str]:
 # What forbids it
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
 def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_path: Path) -> None:
@@ -61,7 +54,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
     listed = f', {{ name = "{THIRD}", host = "{lab.address(THIRD)}" }}'
     path.write_text(path.read_text().replace(listed, ""))
     with open_driver(load(path), connector(lab)) as ignorant:
-        assert matrix.names_of(ignorant.ask(LINE), CONSTANTS) == {"NOT_CONFIGURED"}
+        assert matrix.blocking_codes(ignorant.ask(LINE)) == {"conf.edit-node-not-configured"}
 
 
 # What it does

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.corosync.service import restart, start, stop
+from bot.actions.corosync.service import restart
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -27,18 +27,17 @@ from tests.lab.service_cases import (
     START_REFUSALS,
     STOP,
     STOP_REFUSALS,
-    TESTED_SEPARATELY,
     THIRD,
     edited,
 )
 from tests.lab.service_failures import RESTART_FAILURES, START_FAILURES, STOP_FAILURES
 
 TABLES = {
-    "restart": (matrix.constants(restart), RESTART_REFUSALS),
-    "stop": (matrix.constants(stop), STOP_REFUSALS),
-    "start": (matrix.constants(start), START_REFUSALS),
+    "restart": RESTART_REFUSALS,
+    "stop": STOP_REFUSALS,
+    "start": START_REFUSALS,
 }
-CASES = [(verb, name) for verb, (_, cases) in TABLES.items() for name in cases]
+CASES = [(verb, name) for verb, cases in TABLES.items() for name in cases]
 FAILS = [(number, name) for number, cases in RESTART_FAILURES.items() for name in cases]
 
 
@@ -69,15 +68,10 @@ def writes(lab: Lab, node: str) -> bool:
 # What forbids it
 
 
-@pytest.mark.parametrize("verb", TABLES)
-def test_nothing_that_forbids_it_is_without_a_case(verb: str) -> None:
-    assert matrix.gaps(*TABLES[verb], TESTED_SEPARATELY) == []
-
-
 @pytest.mark.parametrize(("verb", "name"), CASES)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
-    constants, cases = TABLES[verb]
-    matrix.assert_refused(lab, bot, constants, name, cases[name])
+    cases = TABLES[verb]
+    matrix.assert_refused(lab, bot, name, cases[name])
 
 
 @pytest.mark.parametrize("verb", TABLES)
@@ -89,7 +83,7 @@ def test_where_the_bot_was_not_told_of_a_member_it_does_nothing(lab: Lab, tmp_pa
     line = RESTART if verb == "restart" else f"corosync {verb} --node {THIRD}"
     with open_driver(load(path), connector(lab)) as ignorant:
         answer = ignorant.ask(line)
-    assert matrix.names_of(answer, TABLES[verb][0]) == {"NOT_CONFIGURED"}
+    assert matrix.blocking_codes(answer) == {"corosync.service-node-not-configured"}
 
 
 # What they do

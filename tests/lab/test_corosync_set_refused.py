@@ -12,10 +12,10 @@ from bot.config.loader import load
 from tests.lab import faults, matrix
 from tests.lab.change_driver import ChangeDriver, open_driver
 from tests.lab.conftest import config_file
-from tests.lab.corosync_cases import LINE, OTHER, REFUSALS, TESTED_SEPARATELY, THIRD
+from tests.lab.corosync_cases import LINE, OTHER, REFUSALS, THIRD
 from tests.lab.lab import Lab
 from tests.lab.network import connector
-from tests.lab.running_conf import CONSTANTS, conf, wait_until_changeable
+from tests.lab.running_conf import conf, wait_until_changeable
 
 
 @pytest.fixture(scope="module")
@@ -24,16 +24,12 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
         yield parts
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
     wait_until_changeable(bot)
     before = conf(booted)
-    matrix.assert_refused(booted, bot, CONSTANTS, name, REFUSALS[name])
-    if name != "OTHER_LOADED":
+    matrix.assert_refused(booted, bot, name, REFUSALS[name])
+    if name != "conf.edit-loaded-version-mismatch":
         assert conf(booted) == before
 
 
@@ -44,7 +40,7 @@ def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: La
     path.write_text(path.read_text().replace(listed, ""))
     with open_driver(load(path), connector(booted)) as ignorant:
         answer = ignorant.ask(LINE)
-    assert matrix.names_of(answer, CONSTANTS) == {"NOT_CONFIGURED"}
+    assert matrix.blocking_codes(answer) == {"conf.edit-node-not-configured"}
 
 
 def test_a_form_that_was_opened_before_somebody_elses_change_is_refused(booted: Lab, bot: ChangeDriver) -> None:
@@ -53,7 +49,7 @@ def test_a_form_that_was_opened_before_somebody_elses_change_is_refused(booted: 
     faults.bump_conf(booted, OTHER)
     edited = str(opened.data["text"]).replace("link_mode: passive\n", "link_mode: passive\n  hold: 180\n")
     answer = bot.ask(f"corosync replace {PackedConf.pack(edited)} --since {opened.data['since']}")
-    assert matrix.names_of(answer, CONSTANTS) == {"STALE"}
+    assert matrix.blocking_codes(answer) == {"conf.edit-stale"}
 
 
 def test_a_form_from_which_the_last_brace_was_lost_is_refused_and_nothing_is_written(
@@ -64,5 +60,5 @@ def test_a_form_from_which_the_last_brace_was_lost_is_refused_and_nothing_is_wri
     assert opened is not None
     cut = str(opened.data["text"]).rstrip().removesuffix("}")
     answer = bot.ask(f"corosync replace {PackedConf.pack(cut)} --since {opened.data['since']}")
-    assert matrix.names_of(answer, CONSTANTS) == {"FLAWED"}
+    assert matrix.blocking_codes(answer) == {"conf.edit-invalid"}
     assert conf(booted) == before

@@ -11,7 +11,6 @@ import pytest
 
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, Request, State
-from bot.cluster.changes.create import checks
 from bot.cluster.changes.create.plan import MARKER
 from bot.config.loader import load
 from bot.core.action import Report, Severity
@@ -28,7 +27,6 @@ from tests.lab.network import connector
 needs_ping = pytest.mark.skipif(
     shutil.which("ping", path=SYSTEM_PATH) is None, reason="not installed: ping (Debian package: iputils-ping)"
 )
-CONSTANTS = matrix.constants(checks)
 
 
 @dataclass(frozen=True)
@@ -68,19 +66,20 @@ def empty(hosts: Lab, bot: ChangeDriver) -> Empty:
     return Empty(hosts, bot)
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(empty: Empty, name: str) -> None:
-    matrix.assert_refused(empty.lab, empty.bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(empty.lab, empty.bot, name, REFUSALS[name])
 
 
 def test_all_that_forbids_it_is_said_at_once(empty: Empty) -> None:
     with faults.leftover_authkey(empty.lab, FIRST), faults.name_unknown(empty.lab, FIRST):
         found = empty.bot.ask(f"create new --node {FIRST} --link0 10.77.9.9 --link1 127.0.0.1")
-    assert matrix.names_of(found, CONSTANTS) == {"LEFTOVERS", "UNRESOLVED", "NOT_LOCAL", "LOOPBACK"}
+    assert matrix.blocking_codes(found) == {
+        "create.leftover-files",
+        "create.hostname-unresolved",
+        "network.address-not-local",
+        "network.loopback-address",
+    }
 
 
 # What is seen of the networks

@@ -6,7 +6,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.actions.evacuate import refusals
 from bot.actions.evacuate.report import SOME_MOVED
 from bot.approvals.messages import InteractionType
 from bot.approvals.request import Progress, Request, State
@@ -41,7 +40,6 @@ from tests.lab.evacuate_cases import (
 from tests.lab.lab import Lab
 from tests.lab.network import connector
 
-CONSTANTS = matrix.constants(refusals)
 BEFORE = dict.fromkeys((100, 101, 102), NODE)
 
 
@@ -66,13 +64,9 @@ def approved(bot: ChangeDriver, line: str = LINE) -> Request:
     return request
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
 # The moves

@@ -22,7 +22,6 @@ from tests.lab.maintenance_cases import FIRST, THIRD, disarmed, with_services
 from tests.lab.network import connector
 from tests.lab.pve_files import ha_rule
 
-CONSTANTS = matrix.constants(checks)
 FAILS = [(line, name) for line, cases in FAILURES.items() for name in cases]
 
 
@@ -57,13 +56,9 @@ def kept(bot: ChangeDriver) -> dict[str, object]:
 # What forbids it
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 
 # What they do

@@ -5,19 +5,13 @@ from __future__ import annotations
 import pytest
 
 from bot.approvals.request import State
-from bot.cluster.changes.join import messages
 from bot.core.action import Severity
-from bot.core.i18n import Text
 from tests.lab.change_driver import assert_state, describe_run
 from tests.lab.join_cases import CASES, NEW, OVER_API, OVER_SSH, Case
 from tests.lab.join_fixtures import JoinLab, joining, parts
 from tests.lab.topology import PASSWORD
 
 __all__ = ["joining", "parts"]
-
-
-def test_each_thing_that_forbids_it_has_its_case() -> None:
-    assert CASES.keys() == {name for name, text in vars(messages).items() if isinstance(text, Text)}
 
 
 @pytest.mark.parametrize("name", CASES)
@@ -32,7 +26,7 @@ def test_what_forbids_it(joining: JoinLab, name: str) -> None:
     assert [text for text in found if case.says in text], found
 
 
-@pytest.mark.parametrize(("name", "ask"), [("NAME_LOOPBACK", ""), ("HAS_CONF", f"reset {NEW}")])
+@pytest.mark.parametrize(("name", "ask"), [("join.hostname-loopback", ""), ("join.conf-exists", f"reset {NEW}")])
 def test_who_asks_why_it_cannot_join_is_told_and_gets_the_button_that_helps(
     joining: JoinLab, name: str, ask: str
 ) -> None:

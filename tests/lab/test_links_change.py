@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.links import add, common, priority, remove
 from bot.actions.links.common import NOT_CONNECTED
 from bot.approvals.request import State
 from bot.cluster.changes.conf_lock import LOCK
@@ -27,13 +26,10 @@ from tests.lab.links_cases import (
     PRIORITY,
     REFUSALS,
     REMOVE,
-    TESTED_SEPARATELY,
     add_command,
     udp_blocked,
 )
 from tests.lab.network import connector
-
-CONSTANTS = matrix.constants(common, add, remove, priority)
 
 
 @pytest.fixture(scope="module")
@@ -75,22 +71,18 @@ def is_whole(lab: Lab) -> None:
 
 def calm(bot: ChangeDriver) -> None:
     """Until nothing but the lack of a change would forbid one."""
-    until(lambda: matrix.names_of(bot.ask("links priority 0=1"), CONSTANTS) == {"NOTHING_CHANGES"}, within_s=90)
+    until(lambda: matrix.blocking_codes(bot.ask("links priority 0=1")) == {"conf.edit-no-change"}, within_s=90)
 
 
 # What forbids it
-
-
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
     calm(bot)
     before = conf(booted)
-    matrix.assert_refused(booted, bot, CONSTANTS, name, REFUSALS[name])
-    if name != "OTHER_LOADED":
+    matrix.assert_refused(booted, bot, name, REFUSALS[name])
+    if name != "conf.edit-loaded-version-mismatch":
         assert conf(booted) == before
 
 
@@ -101,7 +93,7 @@ def test_a_member_that_the_bot_was_not_told_of_could_not_try_the_file(booted: La
     path.write_text(path.read_text().replace(listed, ""))
     with open_driver(load(path), connector(booted)) as ignorant:
         answer = ignorant.ask(PRIORITY)
-    assert matrix.names_of(answer, CONSTANTS) == {"NOT_CONFIGURED"}
+    assert matrix.blocking_codes(answer) == {"conf.edit-node-not-configured"}
 
 
 # The step that fails: what is left, what to do
@@ -149,7 +141,7 @@ def test_a_link_is_removed_and_then_the_last_one_stays(booted: Lab, bot: ChangeD
     assert "ring1_addr" not in conf(booted)
     assert "linknumber: 1" not in conf(booted)
     assert (rings(booted), formed(booted)) == ring
-    assert "LAST" in matrix.names_of(bot.ask("links remove 0"), CONSTANTS)
+    assert "links.last-link" in matrix.blocking_codes(bot.ask("links remove 0"))
 
 
 def test_a_second_link_is_added_to_a_live_cluster_without_losing_a_member(booted: Lab, bot: ChangeDriver) -> None:

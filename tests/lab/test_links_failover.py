@@ -29,7 +29,6 @@ from tests.lab.failover_cases import (
     LINE,
     NODE,
     REFUSALS,
-    TESTED_SEPARATELY,
     THIRD,
     raise_token_retransmits,
     rewritten,
@@ -37,7 +36,6 @@ from tests.lab.failover_cases import (
 from tests.lab.lab import Lab
 from tests.lab.network import connector
 
-CONSTANTS = matrix.constants(failover)
 THERE = f"nft list table inet {TABLE}"
 DOWN = "corosync-cfgtool -n | grep 'LINK: {link} ' | grep -qv ' connected '"
 ARMED = f"systemctl is-active --quiet {UNIT}.timer"
@@ -88,16 +86,12 @@ def is_clean(lab: Lab) -> None:
 # What forbids it
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS, TESTED_SEPARATELY) == []
-
-
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(lab, bot, name, REFUSALS[name])
     wait_settled(lab)
     # The bot's connection that was cut is given up by whoever uses it next.
-    until(lambda: "SILENT" not in matrix.names_of(bot.ask(f"{LINE} --dry-run"), CONSTANTS), within_s=60)
+    until(lambda: "links.test-node-unreachable" not in matrix.blocking_codes(bot.ask(f"{LINE} --dry-run")), within_s=60)
 
 
 def test_on_a_member_that_the_bot_was_not_told_of_nothing_is_cut(lab: Lab, tmp_path: Path) -> None:
@@ -106,7 +100,7 @@ def test_on_a_member_that_the_bot_was_not_told_of_nothing_is_cut(lab: Lab, tmp_p
     assert listed in path.read_text()
     path.write_text(path.read_text().replace(listed, ""))
     with open_driver(load(path), connector(lab)) as ignorant:
-        assert matrix.names_of(ignorant.ask(LINE), CONSTANTS) == {"NOT_CONFIGURED"}
+        assert matrix.blocking_codes(ignorant.ask(LINE)) == {"links.test-node-not-configured"}
 
 
 # The test
@@ -192,7 +186,7 @@ def test_the_one_step_of_the_plan_is_the_one_that_fails_in_these_cases(lab: Lab,
 def test_what_moved_since_it_was_asked_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:
     request = bot.file(LINE)
     bot.approve(request)
-    with REFUSALS["NO_MARGIN"].world(lab):
+    with REFUSALS["links.test-no-quorum-margin"].world(lab):
         assert_state(bot.run(request), State.SUPERSEDED)
     is_clean(lab)
 

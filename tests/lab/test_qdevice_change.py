@@ -15,7 +15,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.qdevice import common, remove, setup
+from bot.actions.qdevice import setup
 from bot.approvals.request import State
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.config.loader import load
@@ -40,10 +40,7 @@ from tests.lab.qdevice_cases import (
 )
 from tests.lab.topology import QNETD
 
-CONSTANTS = matrix.constants(common, setup, remove)
 ALL = {**REFUSALS, **REFUSALS_SETUP, **REFUSALS_REMOVE}
-# Asked in another way than by a line of this bot on these two nodes: tests below, and in test_qdevice_odd.py.
-ELSEWHERE = {name: matrix.Refusal(SETUP) for name in ("NOT_CONFIGURED", "NO_QUORUM", "ODD", "SAME_NAME")}
 
 
 @pytest.fixture(scope="module")
@@ -66,13 +63,9 @@ def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
     return two[1]
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, ALL, ELSEWHERE) == []
-
-
 @pytest.mark.parametrize("name", ALL)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, ALL[name])
+    matrix.assert_refused(lab, bot, name, ALL[name])
 
 
 def test_a_qdevice_comes_and_goes_on_two_nodes(lab: Lab, bot: ChangeDriver) -> None:
@@ -110,13 +103,13 @@ def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextMana
 def test_a_node_that_the_bot_was_not_told_of_forbids_it(lab: Lab, tmp_path: Path) -> None:
     listed = f', {{ name = "{OTHER}", host = "{lab.address(OTHER)}" }}'
     with other_bot(lab, tmp_path, listed, "") as bot:
-        assert matrix.names_of(bot.ask(SETUP), CONSTANTS) == {"NOT_CONFIGURED"}
+        assert matrix.blocking_codes(bot.ask(SETUP)) == {"qdevice.node-not-configured"}
 
 
 def test_without_quorum_nothing_is_changed(lab: Lab, bot: ChangeDriver) -> None:
     with qdevice_cases.off(lab):
         for line in (SETUP, REMOVE):
-            assert "NO_QUORUM" in matrix.names_of(bot.ask(line), CONSTANTS)
+            assert "qdevice.no-quorum" in matrix.blocking_codes(bot.ask(line))
 
 
 def test_the_host_of_the_qdevice_is_asked_too_where_the_bot_has_a_login(lab: Lab, tmp_path: Path) -> None:
@@ -124,7 +117,7 @@ def test_the_host_of_the_qdevice_is_asked_too_where_the_bot_has_a_login(lab: Lab
     other = """printf 'Cluster "lab":\\n    Algorithm:\\tLMS\\n'"""
     with other_bot(lab, tmp_path, "[clusters.lab]\n", table) as bot:
         with qdevice_cases.stub_tool(QNETD, "corosync-qnetd-tool", other)(lab):
-            assert matrix.names_of(bot.ask(SETUP), CONSTANTS) == {"SAME_NAME"}
+            assert matrix.blocking_codes(bot.ask(SETUP)) == {"qdevice.duplicate-cluster-name"}
         assert_state(bot.change(SETUP), State.SUCCEEDED)
         assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]
         assert_state(bot.change(REMOVE), State.SUCCEEDED)

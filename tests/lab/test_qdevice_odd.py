@@ -7,7 +7,6 @@ from collections.abc import Iterator
 
 import pytest
 
-from bot.actions.qdevice import setup
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -15,7 +14,7 @@ from tests.lab import qdevice_cases
 from tests.lab.change_driver import ChangeDriver, assert_state, describe_run, open_driver
 from tests.lab.conftest import TOKEN_MS, config_file
 from tests.lab.lab import Lab
-from tests.lab.matrix import constants, names_of
+from tests.lab.matrix import blocking_codes
 from tests.lab.network import connector
 from tests.lab.qdevice_cases import NODE, REMOVE, SETUP, run
 
@@ -30,7 +29,7 @@ def three(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, Chang
 
 
 def test_an_odd_number_is_refused(three: tuple[Lab, ChangeDriver]) -> None:
-    assert names_of(three[1].ask(SETUP), constants(setup)) == {"ODD"}
+    assert blocking_codes(three[1].ask(SETUP)) == {"qdevice.setup-odd-node-count"}
 
 
 def test_forced_it_counts_as_was_said_and_goes_again(three: tuple[Lab, ChangeDriver]) -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from bot.actions.qdevice import common, prepare, qnetd_host, remove, setup
+from bot.actions.qdevice import prepare
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -31,11 +31,7 @@ from tests.lab.prepare_cases import (
 from tests.lab.qdevice_cases import ADDRESS, KNOWN, LOGINS, NODE, OTHER, REMOVE, SETUP, run
 from tests.lab.topology import QNETD
 
-OWN = matrix.constants(qnetd_host, qnetd_host, remove)
-CONSTANTS = matrix.constants(common, qnetd_host, qnetd_host, remove, remove, setup)
 ALL = {**REFUSALS_PREPARE, **REFUSALS_SERVER}
-# Asked of a bot with another configuration: a test below.
-ELSEWHERE = {name: matrix.Refusal(PREPARE) for name in ("NO_LOGIN", "OTHER_PLACE")}
 TABLE = '[clusters.lab.qnetd]\nname = "{name}"\nhost = "{host}"\n[clusters.lab]\n'
 
 
@@ -66,24 +62,20 @@ def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
     return two[1]
 
 
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(OWN, ALL, ELSEWHERE) == []
-
-
 @pytest.mark.parametrize("name", ALL)
 def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
-    matrix.assert_refused(lab, bot, CONSTANTS, name, ALL[name])
+    matrix.assert_refused(lab, bot, name, ALL[name])
 
 
 def test_a_bot_without_the_login_or_with_that_of_another_host_does_neither(lab: Lab, tmp_path: Path) -> None:
     with bot_with(lab, tmp_path, "[clusters.lab]\n") as bot:
         for line in (PREPARE, SERVER):
-            assert matrix.names_of(bot.ask(line), CONSTANTS) == {"NO_LOGIN"}
+            assert matrix.blocking_codes(bot.ask(line)) == {"qdevice.host-login-missing"}
     elsewhere = TABLE.format(name="other", host=lab.address(OTHER, "link0"))
     with bot_with(lab, tmp_path, elsewhere) as bot:
-        assert "OTHER_PLACE" in matrix.names_of(bot.ask(PREPARE), CONSTANTS)
+        assert "qdevice.host-address-mismatch" in matrix.blocking_codes(bot.ask(PREPARE))
         with prepare_cases.set_up(lab):
-            assert "OTHER_PLACE" in matrix.names_of(bot.ask(SERVER), CONSTANTS)
+            assert "qdevice.host-address-mismatch" in matrix.blocking_codes(bot.ask(SERVER))
 
 
 def test_what_is_missing_is_told_with_a_button_for_what_brings_it(lab: Lab, bot: ChangeDriver) -> None:
@@ -119,7 +111,7 @@ def test_qnetd_goes_with_the_last_cluster_that_it_served(lab: Lab, bot: ChangeDr
         assert bot.reports[-1].level is Severity.GOOD, (bot.reports[-1], describe_run(ended))
         assert not packages.is_installed(lab, QNETD, packages.QNETD)
         assert run(lab, QNETD, f"systemctl is-active {packages.QNETD} || true").strip() != "active"
-        assert matrix.names_of(bot.ask(SERVER), CONSTANTS) == {"NOTHING"}
+        assert matrix.blocking_codes(bot.ask(SERVER)) == {"qdevice.nothing-to-remove"}
 
 
 # Each step that fails

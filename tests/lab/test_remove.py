@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from bot.actions.remove import refusals
 from bot.actions.remove.report import LOST_QUORUM, NOT_EVERYWHERE
 from bot.approvals.request import State
 from bot.core.action import Severity, Votes
@@ -26,22 +25,17 @@ from tests.lab.remove_cases import (
 from tests.lab.remove_fixtures import RemovalLab, dead, off
 
 __all__ = ["dead", "off"]
-CONSTANTS = matrix.constants(refusals)
-ASKED = {"NOT_CONFIGURED": "ignorant", "ANSWERS_API": "with_api"}
-
-
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS) == []
+ASKED = {"remove.node-not-configured": "ignorant", "remove.node-answers-api": "with_api"}
 
 
 @pytest.mark.parametrize("name", REFUSALS)
 def test_what_forbids_it(dead: RemovalLab, name: str) -> None:
-    matrix.assert_refused(dead.lab, getattr(dead, ASKED.get(name, "bot")), CONSTANTS, name, REFUSALS[name])
+    matrix.assert_refused(dead.lab, getattr(dead, ASKED.get(name, "bot")), name, REFUSALS[name])
 
 
 def test_a_corosync_conf_that_is_being_prepared_is_a_change_in_progress(dead: RemovalLab) -> None:
     prepared = Refusal(REMOVE, with_pve_file("corosync.conf.new", ""))
-    matrix.assert_refused(dead.lab, dead.bot, CONSTANTS, "CHANGING", prepared)
+    matrix.assert_refused(dead.lab, dead.bot, "remove.conf-change-in-progress", prepared)
 
 
 # The removal

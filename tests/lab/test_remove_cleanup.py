@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from bot.actions.remove import cleanup
 from bot.approvals.request import State
 from bot.core.action import Severity
 from tests.lab import matrix, removal
@@ -16,17 +15,12 @@ from tests.lab.remove_cases import CLEANUP, FAILURES_CLEANUP, FULL_DISK, REFUSAL
 from tests.lab.remove_fixtures import RemovalLab, gone, off
 
 __all__ = ["gone", "off"]
-CONSTANTS = matrix.constants(cleanup)
 STEPS = ("archive", "forget-logins", "forget-hosts", "pvesm", "ha-manager", "ha-manager", "pvesr")
-
-
-def test_nothing_that_forbids_it_is_without_a_case() -> None:
-    assert matrix.gaps(CONSTANTS, REFUSALS_CLEANUP) == []
 
 
 @pytest.mark.parametrize("name", REFUSALS_CLEANUP)
 def test_what_forbids_it(gone: RemovalLab, name: str) -> None:
-    matrix.assert_refused(gone.lab, gone.bot, CONSTANTS, name, REFUSALS_CLEANUP[name])
+    matrix.assert_refused(gone.lab, gone.bot, name, REFUSALS_CLEANUP[name])
 
 
 def test_all_that_was_left_is_taken_away_and_nothing_else(gone: RemovalLab) -> None:

@@ -155,12 +155,12 @@ def node_maintenance(words: tuple[str, ...]) -> Program:
     """`ha-manager crm-command node-maintenance enable|disable NODE`. Here HA does at once what takes it some turns there."""
     match words:
         case ("crm-command", "node-maintenance", "enable" | "disable" as verb, name):
-            return single_stage(partial(_set_maintenance, verb == "enable", name))
+            return single_stage(partial(_set_maintenance, name, is_in=verb == "enable"))
     return single_stage(lambda now, _node, _clock: (ProcessOutput("", "400 not enough arguments\n", 255), now))
 
 
 def _set_maintenance(
-    is_in: bool, name: str, now: ClusterState, node: str, clock: float
+    name: str, now: ClusterState, node: str, clock: float, *, is_in: bool
 ) -> tuple[ProcessOutput, ClusterState]:
     if not now.can_write(node, clock):
         return ProcessOutput("", "cluster not ready - no quorum?\n", 255), now

@@ -1,0 +1,109 @@
+"""Every refusal of a subcommand with a lab table has exactly one case in it. These tests need no lab."""
+
+from dataclasses import replace
+
+import pytest
+
+from bot.commands.result import Response
+from bot.core.action import Finding, Report, Severity, blocker
+from bot.core.i18n import Text
+from tests.lab import (
+    acme_cases,
+    certs_cases,
+    corosync_cases,
+    create_cases,
+    evacuate_cases,
+    failover_cases,
+    ha_cases,
+    join_cases,
+    links_cases,
+    maintenance_cases,
+    prepare_cases,
+    qdevice_cases,
+    reload_cases,
+    remove_cases,
+    service_cases,
+)
+from tests.lab.matrix import Refusal, blocking_codes, gaps
+from tests.support.refusals import refusal_codes, scan_checks
+
+# Keyed by action and subcommands; an action alone stands for all of its changes.
+TABLES = {
+    "certs": (certs_cases.REFUSALS, certs_cases.TESTED_SEPARATELY, acme_cases.REFUSALS),
+    "corosync set replace": (corosync_cases.REFUSALS, corosync_cases.TESTED_SEPARATELY),
+    "corosync reload": (reload_cases.REFUSALS, reload_cases.TESTED_SEPARATELY),
+    "corosync restart": (service_cases.RESTART_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "corosync start": (service_cases.START_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "corosync stop": (service_cases.STOP_REFUSALS, service_cases.TESTED_SEPARATELY),
+    "create": (create_cases.REFUSALS,),
+    "evacuate": (evacuate_cases.REFUSALS,),
+    "ha": (ha_cases.REFUSALS,),
+    "join": (join_cases.CASES,),
+    "links add remove priority": (links_cases.REFUSALS, links_cases.TESTED_SEPARATELY),
+    "links test": (failover_cases.REFUSALS, failover_cases.TESTED_SEPARATELY),
+    "maintenance enter": (maintenance_cases.ENTER_REFUSALS,),
+    "maintenance leave": (maintenance_cases.LEAVE_REFUSALS,),
+    "qdevice setup remove": (
+        qdevice_cases.REFUSALS,
+        qdevice_cases.REFUSALS_SETUP,
+        qdevice_cases.REFUSALS_REMOVE,
+        qdevice_cases.TESTED_SEPARATELY,
+        prepare_cases.REFUSALS_PREPARE,
+        prepare_cases.REFUSALS_SERVER,
+        prepare_cases.TESTED_SEPARATELY,
+    ),
+    "remove": (remove_cases.REFUSALS, remove_cases.REFUSALS_CLEANUP),
+}
+DIRECT, INDIRECT, KEYWORD, METHOD, WARNING, FIX = (
+    Text(en=name, fr=name, code=f"sample.{name}")
+    for name in ("direct", "indirect", "keyword", "method", "warning", "fix")
+)
+BY_REASON = {"busy": INDIRECT}
+CASE = Refusal("remove pve03")
+
+
+class SampleFacts:
+    def problem(self):
+        return replace(sample_warning(METHOD), blocks=True)
+
+
+def sample_warning(text):
+    return Finding(Severity.WARNING, text)
+
+
+def sample_helper(reason):
+    text = BY_REASON[reason]
+    return blocker(text)
+
+
+def sample_check(facts: SampleFacts):
+    yield blocker(DIRECT, FIX)
+    yield sample_helper("busy")
+    yield Finding(Severity.BAD, KEYWORD, blocks=True)
+    yield facts.problem()
+    yield Finding(Severity.WARNING, WARNING)
+
+
+@pytest.mark.parametrize("command", TABLES)
+def test_every_refusal_has_one_lab_case(command):
+    assert gaps(refusal_codes(*command.split()), *TABLES[command]) == []
+
+
+def test_the_scan_finds_what_a_check_blocks_with():
+    blocking = {finding.code for finding in sample_check(SampleFacts()) if finding.blocks}
+    assert scan_checks(sample_check) == blocking == {DIRECT.code, INDIRECT.code, KEYWORD.code, METHOD.code}
+
+
+def test_missing_obsolete_and_duplicate_cases_are_reported():
+    assert gaps({"a.one", "a.two"}, {"a.one": CASE}, {"a.two": CASE}) == []
+    assert gaps({"a.one", "a.two"}, {"a.one": CASE, "a.gone": CASE}, {"a.one": CASE}) == [
+        "a.two has no case",
+        "a.gone is no refusal",
+        "a.one has two cases",
+    ]
+
+
+def test_a_blocker_is_identified_by_its_code_or_else_its_text():
+    findings = (blocker(DIRECT), blocker(Text(en="uncoded", fr="sans code")), Finding(Severity.BAD, WARNING))
+    report = Report(Severity.BAD, Text(en="Refused", fr="Refusé"), findings=findings)
+    assert blocking_codes(Response("remove pve03", report=report)) == {DIRECT.code, "uncoded"}

@@ -1,0 +1,151 @@
+"""List a subcommand's refusals by finding code, so that a test can require a case for each one.
+
+Refusals are found by reading the source of the subcommand's `check` and of everything it calls. The scan errs on the
+side of reporting: any coded `Text` counts unless it visibly belongs to a non-blocking finding. If it reports a code that
+never blocks, add the code to `NEVER_BLOCKING`.
+"""
+
+import ast
+import inspect
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from functools import cache
+from types import ModuleType
+
+from bot.actions import load_actions
+from bot.core.action import Finding, blocker
+from bot.core.i18n import Text
+
+# Warnings, notes and fixes that reach their Finding through a variable or a helper.
+NEVER_BLOCKING = {
+    "cert.ca-expired",
+    "cert.ca-expiring",
+    "cert.expired",
+    "cert.expiring",
+    "conf.applies-at-restart",
+    "conf.byte-order-mark",
+    "conf.local-node-missing",
+    "conf.offline-node-outdated",
+    "corosync.stop-guest-impact",
+    "corosync.stop-running-guests",
+    "create.corosync-version-mismatch",
+    "create.peer-clock-skew",
+    "create.pve-version-mismatch",
+    "evacuate.memory-overcommitted",
+    "evacuate.replica-not-checked",
+    "evacuate.storage-overcommitted",
+    "evacuate.target-capacity",
+    "ha.arms-first-watchdog",
+    "ha.arms-watchdog",
+    "ha.removed-from-rules",
+    "ha.rule-cleanup-unknown",
+    "ha.stays-armed",
+    "ha.stays-in-rules",
+    "ha.will-disarm",
+    "join.corosync-version-mismatch",
+    "join.even-votes",
+    "join.minor-version-mismatch",
+    "join.odd-votes",
+    "join.reset-node",
+    "links.redundancy",
+    "network.interface-down",
+    "network.tcp-port-unreachable",
+    "remove.node-unreachable",
+    "remove.referenced-by-storage",
+}
+# Refusals of shared code that do not apply to one subcommand.
+NOT_APPLICABLE = {
+    # A reload writes no new file, and loading a newer one is its purpose.
+    "corosync reload": {
+        "conf.edit-contains-secret",
+        "conf.edit-invalid",
+        "conf.edit-loaded-version-mismatch",
+        "conf.edit-no-change",
+        "conf.edit-rejected",
+        "conf.edit-untested",
+    },
+    # These take no section name, and `add` takes only one link, so two links cannot share an address.
+    "links add": {"conf.edit-section-missing", "network.duplicate-address"},
+    "links priority": {"conf.edit-section-missing"},
+    "links remove": {"conf.edit-section-missing"},
+}
+
+
+def refusal_codes(action: str, *subcommands: str) -> set[str]:
+    """Return the codes that can block the given subcommands of an action; by default, all of its changes."""
+    changes = {verb.name: verb for verb in load_actions()[action].verbs if verb.change}
+    codes = set()
+    for name in subcommands or changes:
+        verb = changes[name]
+        codes |= scan_checks(verb.change.check, verb.args) - NOT_APPLICABLE.get(f"{action} {name}", set())
+    return codes - NEVER_BLOCKING
+
+
+def scan_checks(*checks: Callable[..., object]) -> set[str]:
+    """Return the possibly blocking codes reachable from these functions and classes, within their top-level package."""
+    package = checks[0].__module__.partition(".")[0]
+    pending, seen, codes = list(checks), set(), set()
+    methods, attributes = {}, set()
+
+    def visit(definition: ast.AST | None, module: ModuleType) -> None:
+        if isinstance(definition, ast.ClassDef):
+            methods.update({node: module for node in definition.body if isinstance(node, ast.FunctionDef)})
+        elif definition:
+            nodes = list(_walk(definition, module))
+            pending.extend(value for node in nodes for value in _flatten(_resolve(node, module)))
+            attributes.update(node.attr for node in nodes if isinstance(node, ast.Attribute))
+
+    while pending:
+        value = pending.pop()
+        if isinstance(value, Text):
+            codes.add(value.code)
+        elif _is_defined_in(package, value) and value not in seen:
+            seen.add(value)
+            module = sys.modules[value.__module__]
+            visit(_definitions(module).get(value.__name__), module)
+        if not pending:  # Receiver types are unknown: follow a method once both its class and its name were seen.
+            for method in [method for method in methods if method.name in attributes]:
+                visit(method, methods.pop(method))
+    return codes - {""}
+
+
+def _flatten(value: object) -> Iterator[object]:
+    if isinstance(value, Mapping | tuple | list):
+        for item in value.values() if isinstance(value, Mapping) else value:
+            yield from _flatten(item)
+    else:
+        yield value
+
+
+def _is_defined_in(package: str, value: object) -> bool:
+    return (inspect.isfunction(value) or inspect.isclass(value)) and value.__module__.partition(".")[0] == package
+
+
+@cache
+def _definitions(module: ModuleType) -> dict[str, ast.AST]:
+    body = ast.parse(inspect.getsource(module)).body
+    return {node.name: node for node in body if isinstance(node, ast.FunctionDef | ast.ClassDef)}
+
+
+def _walk(node: ast.AST, module: ModuleType) -> Iterator[ast.AST]:
+    """Like `ast.walk`, but skip `Finding(...)` calls that do not set `blocks`, and the fix of a blocker."""
+    called = _resolve(node.func, module) if isinstance(node, ast.Call) else None
+    if called is Finding and not _sets_blocks(node):
+        return
+    yield node
+    for child in node.args[:1] if called is blocker and node.args else ast.iter_child_nodes(node):
+        yield from _walk(child, module)
+
+
+def _sets_blocks(call: ast.Call) -> bool:
+    positional = list(inspect.signature(Finding).parameters)[: len(call.args)]
+    return "blocks" in positional or any(keyword.arg in {"blocks", None} for keyword in call.keywords)
+
+
+def _resolve(node: ast.AST, module: ModuleType) -> object:
+    """Return the value of a global name or of `module.name`, or None."""
+    if isinstance(node, ast.Name):
+        return vars(module).get(node.id)
+    if isinstance(node, ast.Attribute) and isinstance(owner := _resolve(node.value, module), ModuleType):
+        return vars(owner).get(node.attr)
+    return None
