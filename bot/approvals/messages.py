@@ -46,6 +46,7 @@ class Interaction:
 
 INTERIM = "interim/"
 SLASH_COMMAND = "command/"  # the start of a slash command's key
+SET_ASIDE = " (set aside)"  # suffix of an outbox error that lets later messages overtake the failing one
 
 
 @dataclass(frozen=True)

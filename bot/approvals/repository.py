@@ -27,6 +27,7 @@ from bot.approvals.request import (
     next_state,
 )
 from bot.core.action import Json
+from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 
@@ -98,15 +99,15 @@ class RequestUpdate:
     places: tuple[str, ...] = ()
 
 
-class ClusterBusyError(Exception):
+class ClusterBusyError(BotError):
     """The cluster is taken: another request of it is running, or its outcome is not known."""
 
 
-class UnreviewedBreakGlassError(Exception):
+class UnreviewedBreakGlassError(BotError):
     """An earlier break-glass waits for its review: no other until then."""
 
 
-class RequestNotFoundError(Exception):
+class RequestNotFoundError(BotError):
     """There is no such request."""
 
 

@@ -10,6 +10,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 
 from bot.approvals.requirements import ApprovalRequirements
+from bot.core.errors import BotError
 from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.identity import Account
@@ -106,7 +107,7 @@ STATE_EVENTS: Mapping[State, EventType] = {
 }
 
 
-class IllegalTransitionError(Exception):
+class IllegalTransitionError(BotError):
     """What cannot happen to a request in its state."""
 
 

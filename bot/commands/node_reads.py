@@ -10,7 +10,7 @@ from bot.core.action import Action, CommandResult, Fact, ParseError, PerNode
 from bot.core.introspect import field_types
 
 # One fact for each line of the sudoers list of 0.1.0. Nodes may still have that list, so every later read is optional.
-_REQUIRED = """
+_REQUIRED_FACTS = """
 AcmeAccounts AcmePlugins Addresses AuthorityDigest AuthorityFiles Booted Ceph Certificates Clock ConfChange ConfTest
 CorosyncConf CorosyncLog CorosyncPackage CorosyncUnit CorosyncVersion Guests Ha HaLog HaPackage HaResources HaRules
 HostKeys Identity KeyLists Leftovers LinkRecord LinkStats LoadedTotem LocalConf LocalGuests LoginKeys Lrms Members
@@ -30,7 +30,7 @@ class NodeRead:
     @property
     def is_required(self) -> bool:
         """Whether `check` fails on a node that cannot run this command."""
-        return any(fact.__name__ in _REQUIRED.split() for fact in self.facts)
+        return any(fact.__name__ in _REQUIRED_FACTS.split() for fact in self.facts)
 
     def parse_error(self, output: CommandResult) -> str | None:
         """Why no fact can be read from *output*; None if one can: what another misses may not be there to read."""

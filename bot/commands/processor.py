@@ -26,9 +26,9 @@ from bot.core.introspect import field_types
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Plan
 from bot.core.step_ticket import START_WITHIN_S
+from bot.core.units import SECOND_US
 
 TRANSIT_MARGIN_S = 10  # what is on its way for that long must still be in time
-_US = 1_000_000
 
 
 @dataclass(frozen=True)
@@ -46,11 +46,11 @@ def check_clocks(look: FactCollector, nodes: Iterable[NodeName]) -> tuple[Findin
 
 
 def _is_ahead(own: Clock) -> bool:
-    return own.offset_us - own.error_us >= (START_WITHIN_S - TRANSIT_MARGIN_S) * _US
+    return own.offset_us - own.error_us >= (START_WITHIN_S - TRANSIT_MARGIN_S) * SECOND_US
 
 
 def _clock_finding(node: NodeName, own: Clock) -> Finding:
-    text = CLOCK_AHEAD.format(node=node, seconds=f"{own.offset_us / _US:.0f}", limit=START_WITHIN_S)
+    text = CLOCK_AHEAD.format(node=node, seconds=f"{own.offset_us / SECOND_US:.0f}", limit=START_WITHIN_S)
     return blocker(text, SET_CLOCK.format(node=node))
 
 

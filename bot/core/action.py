@@ -15,6 +15,7 @@ from enum import StrEnum
 from typing import Any, ClassVar, Generic, Protocol, Self, TypeAlias, TypeVar
 
 from bot.core.attachments import Attachment, NavButton
+from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 from bot.core.redact import redact
@@ -74,7 +75,7 @@ class NodeUnreachableError(UserError):
     """A node did not answer: no connection, no login, an unknown host key, or too late."""
 
 
-class ParseError(ValueError):
+class ParseError(BotError, ValueError):
     """A node answered something its parser does not understand; the message names the line, is short, and quotes no secret."""
 
     def __init__(self, why: str) -> None:

@@ -16,6 +16,8 @@ from datetime import datetime
 from string import Formatter
 from typing import Literal
 
+from bot.core.errors import BotError
+
 # International English: 18 Dec 2026.
 _LOCALES = {"en": "en_001", "fr": "fr"}
 
@@ -87,7 +89,7 @@ class Text:
         return template.format(**{name: _render_value(value, language) for name, value in self.values.items()})
 
 
-class UserError(Exception):
+class UserError(BotError):
     """A reason to stop that the person should read; any other exception is a bug."""
 
     def __init__(self, text: Text) -> None:

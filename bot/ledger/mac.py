@@ -5,15 +5,14 @@ from __future__ import annotations
 import hmac
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass, field, replace
-from dataclasses import fields as fields_of
+from dataclasses import dataclass, field, fields, replace
 from hashlib import sha256
 from typing import Any
 
 from bot.core.events import Event
 
 MAC_FIELD = "stamp"  # in the detail of an event
-COVERED_FIELDS = tuple(one.name for one in fields_of(Event))
+COVERED_FIELDS = tuple(member.name for member in fields(Event))
 
 
 @dataclass(frozen=True)

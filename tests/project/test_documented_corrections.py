@@ -11,16 +11,19 @@ from bot.commands.aliases import expand_alias
 
 ACTIONS = (Path(__file__).parents[2] / "docs/actions.md").read_text(encoding="utf-8")
 TABLE = [line for line in ACTIONS.partition("## What differs from the notes")[2].splitlines() if line.startswith("| ")]
-QDEVICE, CERTS, ACME, CA = (
-    f"tests.actions.test_{name}" for name in ("qdevice_setup", "certs_change", "certs_acme", "certs_renew_ca")
-)
-SET, RELOAD, SERVICE = (f"tests.actions.test_corosync_{name}" for name in ("set", "reload", "service"))
+QDEVICE = "tests.actions.qdevice.test_setup"
+CERTS = "tests.actions.certs.test_update_renew"
+ACME = "tests.actions.certs.test_acme"
+CA = "tests.actions.certs.test_renew_ca"
+SET = "tests.actions.corosync.test_set"
+RELOAD = "tests.actions.corosync.test_reload"
+SERVICE = "tests.actions.corosync.test_service_checks"
 EVACUATE = "tests.actions.evacuate.test_checks"
 MAINTENANCE = "tests.actions.maintenance.test_checks"
-# How the row begins; the test.
+# The start of a table row → the module and name of its test.
 ROWS = {
     "maintenance of a node: `ha-manager set": (
-        f"{MAINTENANCE}_told",
+        "tests.actions.maintenance.test_report",
         "test_ha_is_told_on_another_node_and_then_waited_for",
     ),
     "maintenance of a node: `qm migrate": (MAINTENANCE, "test_what_ha_does_not_move_is_named_and_evacuate_offered"),
@@ -58,10 +61,13 @@ ROWS = {
     "a corrupted CA": (CA, "test_the_first_node_makes_the_ca_and_each_is_whole_before_the_next"),
     "`pvenode acme plugin add dns cloudflare": (ACME, "test_the_commands_are_those_that_pvenode_has"),
     "`pvenode acme account register`": (
-        f"{ACME}_told",
+        "tests.actions.certs.test_acme_report",
         "test_who_confirms_an_account_is_told_that_terms_are_agreed_to",
     ),
-    "`pvenode acme cert list`": (f"{ACME}_told", "test_what_people_know_from_the_shell_leads_to_what_there_is"),
+    "`pvenode acme cert list`": (
+        "tests.actions.certs.test_acme_report",
+        "test_what_people_know_from_the_shell_leads_to_what_there_is",
+    ),
     "`pvenode acme cert order` first": (ACME, "test_each_refusal_has_a_situation_in_which_it_alone_forbids_it"),
     "`token`: “1000 ms by default”": (
         "tests.cluster.corosync.test_facts",
@@ -91,9 +97,12 @@ ROWS = {
         SERVICE,
         "test_services_of_ha_forbid_a_stop_also_while_it_is_disarmed",
     ),
-    "remove: `for vmid in $(qm list": (f"{EVACUATE}_targets", "test_they_are_spread_by_memory_the_largest_first"),
+    "remove: `for vmid in $(qm list": (
+        "tests.actions.evacuate.test_targets",
+        "test_they_are_spread_by_memory_the_largest_first",
+    ),
     "remove: `pct migrate $ctid": (EVACUATE, "test_containers_that_restart_are_named_as_down"),
-    "maintenance: `qm migrate <vmid>": (f"{EVACUATE}_plan", "test_each_guest_is_one_step_on_its_node"),
+    "maintenance: `qm migrate <vmid>": ("tests.actions.evacuate.test_plan", "test_each_guest_is_one_step_on_its_node"),
     "maintenance: `ha-manager set vm:100": (
         "tests.actions.ha.test_args",
         "test_the_states_of_old_notes_are_refused_with_what_is_meant",

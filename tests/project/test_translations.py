@@ -21,7 +21,7 @@ def texts() -> Iterator[tuple[str, str, str]]:
         source = path.read_text(encoding="utf-8")
         for call in ast.walk(ast.parse(source)) if "Text(" in source else ():
             if isinstance(call, ast.Call) and isinstance(call.func, ast.Name) and call.func.id == "Text":
-                said = [*call.args, *(keyword.value for keyword in call.keywords)]
+                said = [*call.args, *(keyword.value for keyword in call.keywords if keyword.arg != "code")]
                 if len(said) == 2 and all(isinstance(one, ast.Constant) for one in said):
                     en, fr = map(ast.literal_eval, said)
                     yield f"{path.relative_to(ROOT)}:{call.lineno}", en, fr

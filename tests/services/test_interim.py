@@ -110,12 +110,12 @@ def test_a_hung_node_is_only_called_pending(bot, preliminary, line, node, power,
     bot.finish()
     assert "Pending" not in shown(*bot.due())
     reads = len(bot.nodes.asked)
-    assert len(bot.workflow.answer(line, People().who(ALICE)).outputs) == reads
+    assert len(bot.workflow.process(line, People().who(ALICE)).outputs) == reads
 
 
 def test_a_change_is_never_answered_from_some_of_its_facts(bot):
     bot.nodes.hung = set()
-    assert bot.workflow.answer("expected 3", People().who(ALICE), track=lambda *_: pytest.fail("tracked")).outputs
+    assert bot.workflow.process("expected 3", People().who(ALICE), track=lambda *_: pytest.fail("tracked")).outputs
 
 
 def test_without_any_answer_there_is_only_a_notice(bot, monkeypatch):
