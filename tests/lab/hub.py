@@ -31,7 +31,7 @@ def main(base: Path) -> None:
     if pid := os.fork():
         sys.stdout.write(f"{pid}\n")
         sys.stdout.flush()
-        os._wait_for_exit(0)
+        os._exit(0)
     os.setsid()
     _own_mounts(base)
     libc.sethostname(b"pvelab", 6)
