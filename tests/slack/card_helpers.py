@@ -17,7 +17,7 @@ def card_text(card: JsonObject) -> str:
 
 
 class NoCardSync:
-    async def hang_due(self) -> bool:
+    async def sync_due(self) -> bool:
         return False
 
 

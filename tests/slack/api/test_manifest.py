@@ -83,7 +83,7 @@ def test_every_method_that_the_code_calls_is_in_the_list_and_no_other() -> None:
 def called() -> set[str]:
     """The Web API methods that bot/slack names, as `client.users_info(` or as `"users.info"`."""
     known = {name.replace(".", "_"): name for name in METHODS}
-    files = [file for file in Path(str(bot.slack.__file__)).parent.glob("*.py") if file.stem != "manifest"]
+    files = [file for file in Path(str(bot.slack.__file__)).parent.rglob("*.py") if file.stem != "manifest"]
     words = {attribute or quoted.replace(".", "_") for file in files for attribute, quoted in _words(file)}
     uploads = {"files.getUploadURLExternal", "files.completeUploadExternal"} if "files_upload_v2" in words else set()
     return {known[word] for word in words & known.keys()} | uploads

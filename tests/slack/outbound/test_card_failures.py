@@ -96,11 +96,11 @@ async def test_rate_limit_on_updates_does_not_delay_a_new_card(office):
     office.moves(Trigger.CANCEL)
     office.later_us += MINUTE_US // 2
     office.fault("rate_limited", times=3)
-    await office.hanging.hang_due()
+    await office.hanging.sync_due()
     office.fault("rate_limited", on=False)
     assert set(office.slack.web_api.throttled) == {"chat.update"}
     office.cards.put_up("req1", "U0ALICE", now_us=office.now_us())
-    await office.hanging.hang_due()
+    await office.hanging.sync_due()
     assert "cancelled" in card_blocks(office, "D0ALICE")
     assert updates(office) == 0
 
@@ -121,7 +121,7 @@ async def test_channel_card_shows_new_states_while_copies_wait(office):
 
 async def test_card_with_rejected_blocks_is_approved_only_through_the_form(office, monkeypatch):
     await file_without_cards(office)
-    monkeypatch.setattr(card_sync, "draw", lambda *_, **__: RenderedCard("text", [{"type": "unknown"}]))
+    monkeypatch.setattr(card_sync, "render_card", lambda *_, **__: RenderedCard("text", [{"type": "unknown"}]))
     await office.settle()
     assert "Turn the gear" in card_blocks(office)
     assert office.buttons() == ["form/approve", "deny", "cancel", "form/plan"]

@@ -212,7 +212,7 @@ async def test_who_is_no_member_any_more_gets_no_file(office: SlackHarness) -> N
         await office.types("audit export --format csv")
         await office.told("U0ALICE", "approve", office.card(ALICE))
         dispatcher = office.made.dispatcher
-        await asyncio.to_thread(dispatcher.attempts.make, "req1")  # type: ignore[attr-defined] # that of SQLite
+        await asyncio.to_thread(dispatcher.attempts.attempt, "req1")  # type: ignore[attr-defined] # that of SQLite
         assert office.request().state is State.SUCCEEDED
         office.knows("U0ALICE", is_restricted=True)
         await office.settle()
@@ -244,7 +244,7 @@ async def test_a_file_that_was_not_sent_when_the_bot_died_is_sent_by_the_next(
         await signing.types("audit export")
         await signing.told("U0ALICE", "approve", signing.card(ALICE))
         dispatcher = signing.made.dispatcher
-        await asyncio.to_thread(dispatcher.attempts.make, "req1")  # type: ignore[attr-defined] # that of SQLite
+        await asyncio.to_thread(dispatcher.attempts.attempt, "req1")  # type: ignore[attr-defined] # that of SQLite
         signing.fault("web_api_down")
         await signing.delivery.send_due()
         signing.fault("web_api_down", on=False)
