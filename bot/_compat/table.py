@@ -3431,7 +3431,7 @@ RENAMED: dict[str, str] = {
     "bot.store.ledger:NO_HEAD": "bot.store.ledger.chain:HEAD_MISMATCH",
     "bot.store.ledger:Row": "bot.store.ledger.chain:LedgerRow",
     "bot.store.ledger:Row.told": "bot.store.ledger.chain:LedgerRow.parsed_body",
-    "bot.store.ledger:SqlLedger": "bot.store.ledger.chain:SqlLedger",
+    "bot.store.ledger:SqlLedger": "bot.store.ledger.repository:SqlLedger",
     "bot.store.ledger:Verdict": "bot.store.ledger.chain:VerificationResult",
     "bot.store.ledger:Verdict.is_whole": "bot.store.ledger.chain:VerificationResult.is_intact",
     "bot.store.ledger:append": "bot.store.ledger.chain:append_event",

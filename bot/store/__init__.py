@@ -22,12 +22,13 @@ from bot.store.db.errors import StorageError
 from bot.store.db.outbox import SqlOutbox
 from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
 from bot.store.ledger.anchoring import SqlAnchoring
-from bot.store.ledger.chain import LedgerRow, SqlLedger, VerificationResult, check_head
+from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head
 from bot.store.ledger.checkpoints import LedgerIntegrityError, SqlCheckpoints
 from bot.store.ledger.config_history import record_config_changes
 from bot.store.ledger.export import SignedExport, stream_records
 from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors
 from bot.store.ledger.queries import SqlRecords, query_condition
+from bot.store.ledger.repository import SqlLedger
 from bot.store.ledger.restore_gate import RestoreGate
 from bot.store.ledger.verify import ProgressCallback, verify_database
 from bot.store.ledger.verify_scan import TrustSources

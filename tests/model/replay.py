@@ -24,7 +24,7 @@ from bot.services.execution.runner import Runner
 from bot.services.execution.step_monitor import StepMonitor
 from bot.services.request_timers import GroupMembers, RequestTimers
 from bot.store.db.engine import write_tx
-from bot.store.ledger.chain import SqlLedger
+from bot.store.ledger.repository import SqlLedger
 from bot.store.repositories.requests import SqlRequestRepository, insert_request
 from tests.model.fakes import FakeNode, FakePeople, ReadOnlyNodes, SteppedNodes, account
 from tests.model.flow import APPROVE_BY, RUN_WITHIN, ModelState, Phase, Step, TicketState

@@ -12,7 +12,7 @@ from bot.approvals.repository import RequestUpdate
 from bot.approvals.request import TRANSITIONS, IllegalTransitionError, State, Transition, Trigger, Verdict
 from bot.core.i18n import UserError
 from bot.core.identity import Account, User
-from bot.store.ledger.chain import SqlLedger
+from bot.store.ledger.repository import SqlLedger
 from tests.model.clock import Clock
 from tests.model.fakes import account
 from tests.model.replay import Replay

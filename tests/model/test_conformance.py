@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from bot.approvals.request import State
-from bot.store.ledger.chain import SqlLedger
+from bot.store.ledger.repository import SqlLedger
 from tests.model.clock import Clock
 from tests.model.flow import Phase
 from tests.model.replay import TICK_US, Replay

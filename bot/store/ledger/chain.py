@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable, Sequence
 from dataclasses import dataclass, fields
 from typing import Any
 from uuid import uuid4
@@ -11,16 +10,12 @@ from uuid import uuid4
 from sqlalchemy import Connection, Engine, Select, insert, select, update
 from sqlalchemy import Row as SqlRow
 
-from bot.approvals.messages import OutboundMessage
 from bot.core.action import Json
-from bot.core.events import Event, EventType, canonical, chain_hash
+from bot.core.events import Event, canonical, chain_hash
 from bot.core.i18n import Text
-from bot.store.db.engine import read_tx, write_tx
+from bot.store.db.engine import read_tx
 from bot.store.db.errors import WRITE_DISCARDED, StorageError, display_url
-from bot.store.db.outbox import encode_message
-from bot.store.db.tables import CHAIN, audit_event, audit_head, outbox
-from bot.store.ledger.archives import load_chain_start
-from bot.store.ledger.outputs import load_output
+from bot.store.db.tables import CHAIN, audit_event, audit_head
 
 
 @dataclass(frozen=True)
@@ -75,81 +70,6 @@ class VerificationResult:
     @property
     def is_intact(self) -> bool:
         return self.problem is None
-
-
-@dataclass(frozen=True)
-class SqlLedger:
-    """The audit ledger in a fully migrated database."""
-
-    engine: Engine
-    now_us: Callable[[], int]
-
-    def append(self, event: Event, connection: Connection) -> int:
-        """Append an event in the caller's transaction, and return its number."""
-        return append_event(connection, event, self.now_us())
-
-    def record(self, event: Event, letters: Sequence[OutboundMessage] = ()) -> int:
-        """Commit an event with the messages in `letters`, and return its number. Raise `StorageError` on failure."""
-        with write_tx(self.engine) as connection:
-            if letters:
-                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
-            return self.append(event, connection)
-
-    def page(
-        self,
-        *,
-        kind: EventType | None = None,
-        actor: str | None = None,
-        cluster: str | None = None,
-        action: str | None = None,
-        request: str | None = None,
-        since_us: int | None = None,
-        until_us: int | None = None,
-        before: int | None = None,
-        limit: int = 50,
-    ) -> list[LedgerRow]:
-        """Return the newest `limit` matches, oldest first. `until_us` and the event number `before` are exclusive."""
-        column = audit_event.c
-        same = {"kind": kind, "actor": actor, "cluster": cluster, "action": action, "request_id": request}
-        query = select_rows().where(*(column[name] == value for name, value in same.items() if value is not None))
-        if since_us is not None:
-            query = query.where(column.at_us >= since_us)
-        if until_us is not None:
-            query = query.where(column.at_us < until_us)
-        if before is not None:
-            query = query.where(column.seq < before)
-        with read_tx(self.engine) as connection:
-            found = connection.execute(query.order_by(column.seq.desc()).limit(limit)).all()
-        return [decode_row(row) for row in reversed(found)]
-
-    def row(self, seq: int) -> LedgerRow | None:
-        with read_tx(self.engine) as connection:
-            found = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
-        return decode_row(found) if found else None
-
-    def problem(self, row: LedgerRow) -> str | None:
-        """Check a row's content, its link to the previous row and its step output. Return the problem, or None."""
-        if problem := self._check_link(row):
-            return problem
-        with read_tx(self.engine) as connection:
-            is_so = load_output(connection, row.detail) is not None
-        return None if is_so else "what it printed is not as it was kept"
-
-    def _check_link(self, row: LedgerRow) -> str | None:
-        before = self.row(row.seq - 1)
-        if before is not None:
-            return check_row(row, row.seq, before.hash, before.at_us)
-        with read_tx(self.engine) as connection:
-            first = load_chain_start(connection)
-        if row.seq != first.frontier.size + 1:
-            return f"gap: {row.seq - 1} is missing"
-        return check_row(row, row.seq, first.hash, first.at_us)
-
-    def verify(self) -> VerificationResult:
-        """Verify the whole ledger, trusting the signing keys that it names."""
-        from bot.store.ledger.verify import verify_database  # which reads rows by what stands here
-
-        return verify_database(self.engine)
 
 
 def check_head(engine: Engine) -> Text | None:

@@ -16,8 +16,9 @@ from bot.core.events import EventType
 from bot.ledger.query import QUARTER_US, Activity, ActivityKey, AuditQuery, Entry, FilterColumn, Page
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import audit_event
-from bot.store.ledger.chain import LedgerRow, SqlLedger
+from bot.store.ledger.chain import LedgerRow
 from bot.store.ledger.outputs import load_output
+from bot.store.ledger.repository import SqlLedger
 from bot.store.ledger.text_search import contains_text
 
 MAX_DISTINCT = 500  # values per column
