@@ -51,7 +51,7 @@ class ProcessSignals:
 
 def _force_exit() -> None:
     log.warning("not all that was begun has ended: the next start goes on with it")
-    os._wait_for_exit(0)
+    os._exit(0)
 
 
 async def wait_for_any(*events: asyncio.Event) -> None:

@@ -161,7 +161,7 @@ def test_nothing_is_sent_if_the_command_ends_while_the_notice_is_written():
 def test_the_shell_gets_the_notice_only_on_a_terminal(monkeypatch, is_terminal):
     said = Event()
     monkeypatch.setattr(terminal, "NOTICE_AFTER_S", 0)
-    monkeypatch.setattr(terminal, "say", lambda _line: said.set())
+    monkeypatch.setattr(terminal, "print_stderr", lambda _line: said.set())
     monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
     with terminal.notice_if_slow():
         assert said.wait(WAIT_S if is_terminal else 0.05) is is_terminal

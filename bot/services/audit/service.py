@@ -178,7 +178,7 @@ class AuditService:
         return len(page.entries) if is_all_there_is else self.records.count(inquiry, MAX_COUNT)
 
     def _chart(self, command: Command, who: User, asker: Caller, channel: str | None) -> Report:
-        which: ListArgs = command.args.which
+        which: ListArgs = command.args.list_args
         inquiry = resolve_filters(which, command.cluster, asker, KnownFilterValues(self.records, self.setting))
         again = format_command(which, command.cluster, inquiry, "audit chart")
         self.record_read(who, again, inquiry.cluster or None)
