@@ -7,6 +7,7 @@ from dataclasses import dataclass, field
 
 import structlog
 
+from bot.core.backoff import backoff_s
 from bot.core.units import SECOND_US
 from bot.services.periodic import ShutdownRequestedError
 
@@ -25,7 +26,7 @@ class RetryScheduler:
     rest_s: float = 5.0
     rest_most_s: float = 300.0
     _until: dict[str, int] = field(default_factory=dict, init=False)
-    _mistakes: dict[str, int] = field(default_factory=dict, init=False)
+    _failures: dict[str, int] = field(default_factory=dict, init=False)
 
     def attempt(self, id_: str) -> None:
         """Once. Raise nothing."""
@@ -35,10 +36,10 @@ class RetryScheduler:
             log.info("a run is left to its node", request=id_)
         except Exception:
             log.exception("a run stumbled", request=id_)
-            self._mistakes[id_] = self._mistakes.get(id_, 0) + 1
-            self._defer(id_, self.rest_s * 2 ** min(self._mistakes[id_], 16))
+            self._failures[id_] = self._failures.get(id_, 0) + 1
+            self._defer(id_, backoff_s(self._failures[id_], first_s=self.rest_s, max_s=self.rest_most_s))
         else:
-            self._mistakes.pop(id_, None)
+            self._failures.pop(id_, None)
             self._until.pop(id_, None)
             if not is_done:
                 self._defer(id_, self.rest_s)

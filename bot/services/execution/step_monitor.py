@@ -10,6 +10,7 @@ from typing import TypeVar
 from bot.approvals.request import Progress, Request, StepRun
 from bot.commands.gather import StepExecutor
 from bot.core.action import NodeUnreachableError
+from bot.core.backoff import backoff_s
 from bot.core.i18n import Language, Text, UserError, replace_surrogates
 from bot.core.names import ClusterName, Secret
 from bot.core.redact import redact
@@ -93,7 +94,7 @@ class StepMonitor:
         """The step as it ended. *heard* is told what it prints, each time that there is more."""
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
-        printed, wait_s, silent_s = "", self.pace.look_s, self.pace.silent_s
+        printed, wait_s, failures = "", self.pace.look_s, 0
         while True:
             trace = self._read_status(request, ticket)
             found = self._outcome(request, ticket, trace, run.boot_id)
@@ -107,9 +108,10 @@ class StepMonitor:
             if trace is not None and _combined_output(trace) != printed:
                 printed = _combined_output(trace)
                 heard(self._sanitize(request, printed))
-            self.sleep(min(silent_s if trace is None else wait_s, self._seconds_until(until_us)))
+            retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
+            self.sleep(min(retry_s if trace is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
-            silent_s = min(silent_s * 2, self.pace.silent_max_s) if trace is None else self.pace.silent_s
+            failures = failures + 1 if trace is None else 0
 
     def retry_write(self, write: Callable[[], T]) -> T:
         """Write, and try again while the database is away: nobody else knows what is to be written."""
