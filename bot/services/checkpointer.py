@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Protocol
 
@@ -13,10 +13,61 @@ from bot.core.action import Risk
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Receipt, SignedCheckpoint, Signer
-from bot.store import LedgerIntegrityError, SqlAnchoring, SqlCheckpoints
-from bot.store.ledger.restore_gate import require_trusted_anchor
+from bot.ledger.trust import LedgerIntegrityError, require_trusted_anchor
 
 FILE, WEBHOOK, RECEIPTS = "file", "webhook", "receipts"
+
+
+class CheckpointRepository(Protocol):
+    """The checkpoints stored in the database."""
+
+    def sign(
+        self, signer: Signer, announce: Callable[[SignedCheckpoint], Sequence[OutboundMessage]], every_us: int
+    ) -> SignedCheckpoint | None:
+        """Sign the ledger and queue the announcement, unless the last checkpoint is younger than `every_us`.
+
+        Raises:
+            LedgerIntegrityError: The ledger was altered.
+        """
+
+    def since(self, number: int, limit: int = ...) -> list[SignedCheckpoint]:
+        """Return the checkpoints after `number`, in order."""
+
+    def receipt(self, seq: int) -> Receipt | None:
+        """Return an event's inclusion proof, or None if the event is unsigned or archived."""
+
+
+class RunEndEvent(Protocol):
+    """The ledger event that ended a run."""
+
+    @property
+    def seq(self) -> int: ...
+
+    @property
+    def request_id(self) -> str: ...
+
+
+class AnchorCursors(Protocol):
+    """The delivery progress of each target outside the database."""
+
+    @property
+    def altered(self) -> Mapping[str, Text]:
+        """A warning for each target whose cursor was tampered with."""
+
+    def cursor_if_due(self, target: str, *, start: int = 0) -> int | None:
+        """Return the last number delivered, `start` for a new target, or None during a backoff."""
+
+    def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
+        """Advance the cursor and queue `letters` in one transaction."""
+
+    def back_off(self, target: str) -> None:
+        """Delay the next delivery after a failure."""
+
+    def run_ends(self, after: int) -> tuple[Sequence[RunEndEvent], int]:
+        """Return the ends of runs after event `after`, and the ledger's last sequence number."""
+
+    def has_unsigned_outcome(self) -> bool:
+        """Return whether a request ended after the last checkpoint."""
 
 
 class CheckpointFile(Protocol):
@@ -52,8 +103,8 @@ class Checkpointer:
     *why*: what keeps a checkpoint from a place, by that place.
     """
 
-    checkpoints: SqlCheckpoints
-    anchoring: SqlAnchoring
+    checkpoints: CheckpointRepository
+    anchoring: AnchorCursors
     docket: RequestRepository
     signer: Signer
     every_us: int
@@ -94,9 +145,8 @@ class Checkpointer:
             return
         try:
             if last := self.file.last():
-                require_trusted_anchor(
-                    last, self.signer.keyring
-                )  # else one with a high number would keep out all that follow
+                # A forged checkpoint with a high number would block all later ones.
+                require_trusted_anchor(last, self.signer.keyring)
             while missing := self.checkpoints.since(last.checkpoint.number if last else 0):
                 self.file.append(missing)
                 last = missing[-1]

@@ -4,6 +4,7 @@ Each subpackage imports only those after it: `admin` (maintenance commands), `re
 (the audit log) and `db` (connections and schema).
 """
 
+from bot.ledger.trust import LedgerIntegrityError
 from bot.store.admin.migrate import (
     CurrentSchema,
     EmptySchema,
@@ -23,7 +24,7 @@ from bot.store.db.outbox import SqlOutbox
 from bot.store.db.process_lock import DatabaseInUseError, ProcessLock
 from bot.store.ledger.anchoring import SqlAnchoring
 from bot.store.ledger.chain import LedgerRow, VerificationResult, check_head
-from bot.store.ledger.checkpoints import LedgerIntegrityError, SqlCheckpoints
+from bot.store.ledger.checkpoints import SqlCheckpoints
 from bot.store.ledger.config_history import record_config_changes
 from bot.store.ledger.export import SignedExport, stream_records
 from bot.store.ledger.feed_cursors import LedgerDivergedError, SqlFeedCursors

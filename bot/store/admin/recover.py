@@ -13,9 +13,9 @@ from bot.core.action import Json
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text
 from bot.ledger.checkpoint import SignedCheckpoint, Signer
+from bot.ledger.trust import require_trusted_anchor
 from bot.store.ledger.checkpoints import SqlCheckpoints
 from bot.store.ledger.repository import SqlLedger
-from bot.store.ledger.restore_gate import require_trusted_anchor
 from bot.store.repositories.requests import SqlRequestRepository
 
 MAX_ROWS = 100_000

@@ -16,9 +16,9 @@ from sqlalchemy.exc import OperationalError
 from bot.approvals.messages import OutboundMessage
 from bot.core.action import Json
 from bot.core.events import GENESIS, Event, EventType
-from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Checkpoint, Keyring, Receipt, SignedCheckpoint, Signer
 from bot.ledger.merkle import AuditPaths, Frontier, leaf
+from bot.ledger.trust import LedgerIntegrityError
 from bot.store.db.clock import DatabaseClock
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.errors import describe_decode_error
@@ -28,14 +28,6 @@ from bot.store.ledger.chain import LedgerRow, append_event, check_row, decode_ro
 
 Announcer = Callable[[SignedCheckpoint], Sequence[OutboundMessage]]
 """A function that builds the messages announcing a checkpoint."""
-
-
-class LedgerIntegrityError(UserError):
-    """The ledger was altered, so nothing is signed. `problem` describes the first bad row."""
-
-    def __init__(self, problem: str) -> None:
-        super().__init__(BROKEN.format(problem=problem))
-        self.problem = problem
 
 
 @dataclass(frozen=True)
@@ -240,11 +232,3 @@ def leaves_between(connection: Connection, after: int, until: int) -> Iterator[b
     query = select(audit_event.c.hash).where(numbers).order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": 1000}) as rows:
         yield from (merkle_leaf(one) for one in rows.scalars())
-
-
-BROKEN = Text(
-    code="audit.log-altered",
-    en="The ledger is not as it was written ({problem}), so no checkpoint is signed: pve-cluster-bot audit verify --config F",
-    fr="Le registre n'est pas tel qu'il fut écrit ({problem}), donc aucun point de contrôle n'est signé : "
-    "pve-cluster-bot audit verify --config F",
-)

@@ -9,6 +9,7 @@ from sqlalchemy import Engine
 
 from bot.core.i18n import Text, UserError
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint
+from bot.ledger.trust import require_trusted_anchor
 from bot.store.ledger.checkpoints import SqlCheckpoints
 
 
@@ -71,13 +72,6 @@ class RestoreGate:
         return None if found == [anchor] else DATABASE_BEHIND_ANCHOR.format(number=one.number, size=one.size)
 
 
-def require_trusted_anchor(anchor: SignedCheckpoint, keyring: Keyring) -> None:
-    """Raise `UserError` unless a trusted key signed the anchor. Others may be able to write to its location."""
-    one = anchor.checkpoint
-    if problem := keyring.checkpoint_error(anchor):
-        raise UserError(ANCHOR_UNTRUSTED.format(number=one.number, problem=problem, key=one.key_id))
-
-
 READ_ONLY = Text(
     en="Nothing can be changed now, only read: {why}",
     fr="Rien ne peut être changé pour l'instant, seulement lu : {why}",
@@ -87,10 +81,4 @@ DATABASE_BEHIND_ANCHOR = Text(
     "or cut. Find out why; then an owner runs pve-cluster-bot audit recover --config F",
     fr="la base n'a pas le point de contrôle {number} de {size} événements, gardé ailleurs : elle vient d'une sauvegarde, ou a "
     "été coupée. Cherchez pourquoi ; puis un responsable lance pve-cluster-bot audit recover --config F",
-)
-ANCHOR_UNTRUSTED = Text(
-    en="checkpoint {number}, kept elsewhere, cannot be relied upon ({problem}: {key}); if that key was in use before, "
-    "add its public key to audit.former_keys; if not, find out who wrote it, and name a copy of the file without that line",
-    fr="le point de contrôle {number}, gardé ailleurs, n'est pas fiable ({problem} : {key}) ; si cette clé servait avant, "
-    "ajoutez sa clé publique à audit.former_keys ; sinon, cherchez qui l'a écrit et indiquez une copie du fichier sans cette ligne",
 )
