@@ -4,12 +4,13 @@ from __future__ import annotations
 
 from typing import Any
 
+from bot.core.errors import BotError
 from bot.demo.slack import modals
 from bot.demo.slack.people import Object
 from bot.demo.slack.workspace import View, elements_of
 
 
-class NoSuchElementError(Exception):
+class NoSuchElementError(BotError):
     """The person sees no such button."""
 
 

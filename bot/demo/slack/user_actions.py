@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from typing import Any
 
 from bot.approvals.messages import INTERIM
+from bot.core.errors import BotError
 from bot.demo.slack import block_actions, modals, payloads, view_submission
 from bot.demo.slack.delivery import ACK_S, Ack, Delivery
 from bot.demo.slack.dispatcher import DeliveryDispatcher
@@ -18,7 +19,7 @@ WAIT_S = 10.0
 SETTLE_S = 0.1  # an answer may come in several messages
 
 
-class ImpossibleActionError(Exception):
+class ImpossibleActionError(BotError):
     """Nobody could do that in Slack: there is no such person, channel, message, button."""
 
 

@@ -15,6 +15,8 @@ from http import HTTPStatus
 import aiohttp
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.core.errors import BotError
+
 ERROR_CODE = re.compile(r"[a-z][a-z0-9_]*")  # the synchronous client gives a proxy's whole page as the error
 
 
@@ -97,7 +99,7 @@ BACKOFF_MAX_S = 60
 PROMPT_ATTEMPTS = 10
 
 
-class RetryableError(Exception):
+class RetryableError(BotError):
     """Not now; Slack, or the backoff, says in how many seconds."""
 
     def __init__(self, why: str, after_s: float | None = None) -> None:
@@ -105,7 +107,7 @@ class RetryableError(Exception):
         self.after_s = after_s
 
 
-class PermanentError(Exception):
+class PermanentError(BotError):
     """Slack will not take this letter, whenever it is sent."""
 
 

@@ -12,10 +12,8 @@ from datetime import UTC
 from typing import Any, Protocol
 from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
 
-import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncApp
-from slack_sdk.errors import SlackClientError
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.core.i18n import Language, UserError
@@ -23,7 +21,7 @@ from bot.core.identity import Account, User
 from bot.core.names import ClusterName
 from bot.core.timeparse import Calendar
 from bot.core.units import SECOND_US
-from bot.slack.api.errors import parse_failure
+from bot.slack.api.errors import CALL_ERRORS, parse_failure
 from bot.slack.api.rate_limit import UpdateBudget
 from bot.slack.views.home import render_home
 from bot.slack.views.home_data import HomeData
@@ -35,7 +33,6 @@ REFRESH_INTERVAL_US = 5 * SECOND_US  # at most, for one person
 SNAPSHOT_MAX_AGE_US = 120 * SECOND_US
 TOO_MANY = 429
 PAUSE_S = 30.0
-CALL_ERRORS = (SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 
 
 class HomeSource(Protocol):

@@ -10,10 +10,8 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
-from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.approvals.decisions import NOT_YOUR_DENIAL, BreakGlassPolicy, decide
 from bot.approvals.messages import Interaction, InteractionType
@@ -23,6 +21,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.services.approval_service import ApprovalService
 from bot.services.inbox_worker import TOO_LONG
+from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import AFTER_ACK_TIMEOUT_S, LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.modal_window import Modal
 from bot.slack.handlers.payloads import (
@@ -54,7 +53,6 @@ MODAL_BUTTON_IDS = re.compile(r"\Aform/(" + "|".join(modals.KINDS) + r")\Z")
 MODAL_CALLBACK_IDS = re.compile(r"\Aform/")  # also of a form that another version opened
 AGAIN = "again"
 DATABASE_TIMEOUT_S = 1.0  # for the database, before the acknowledgement
-CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 UserLookup = Callable[[Account], User]
 ModalOpener = Callable[[str, str, Account, str], Awaitable[None]]

@@ -7,10 +7,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, get_type_hints
 
-import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp, AsyncRespond
-from slack_sdk.errors import SlackApiError, SlackClientError
 
 from bot.cluster.host.addresses import Addresses
 from bot.commands import parser, policy
@@ -21,6 +19,7 @@ from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
+from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.app_home import calendar_of
 from bot.slack.handlers.buttons import NOT_OPENED, reply_privately
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
@@ -43,7 +42,6 @@ from bot.slack.views.command_form import (
 from bot.slack.views.modals import render_error_modal, replace_modal
 
 log = structlog.get_logger()
-CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 
 

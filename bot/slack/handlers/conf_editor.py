@@ -7,12 +7,9 @@ import shlex
 from dataclasses import dataclass
 from typing import Any, Protocol
 
-import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncAck, AsyncApp
-from slack_sdk.errors import SlackApiError, SlackClientError
 
-from bot.actions.corosync.edit import SINCE, TEXT
 from bot.cluster.conf.packed import MAX_CONF_LENGTH, PAYLOAD_TOO_LARGE, PackedConf
 from bot.commands import parser
 from bot.commands.parser import Command
@@ -22,6 +19,7 @@ from bot.commands.tokenizer import MAX_LINE_LENGTH
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account, User
 from bot.core.names import ClusterName
+from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.handlers.payloads import account_of, command_from_form
 from bot.slack.views.block_kit import Object, plain
@@ -30,8 +28,8 @@ from bot.slack.views.modals import ModalMetadata, render_error_modal, replace_mo
 log = structlog.get_logger()
 CALLBACK_ID = "edited/corosync"
 CONF, REASON = "conf", "reason"
+TEXT, SINCE = "text", "since"  # keys in the JSON data of the `corosync edit` report
 REASON_MAX = 300
-CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 
 

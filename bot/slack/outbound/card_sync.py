@@ -17,6 +17,7 @@ from bot.approvals.request import Request, State
 from bot.cluster.links.diagram import vote_change_chart
 from bot.core.action import Finding, Severity
 from bot.core.attachments import Attachment
+from bot.core.errors import BotError
 from bot.core.i18n import Language, Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.requests_command import PERSON
@@ -56,7 +57,7 @@ class _Sent:
     content: int
 
 
-class SharedChannelError(Exception):
+class SharedChannelError(BotError):
     """Another organisation reads there."""
 
 

@@ -14,6 +14,7 @@ import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
 from bot.approvals.messages import OutboundMessage
+from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
 from bot.services.inbox_worker import Outbox
@@ -43,7 +44,7 @@ RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only h
 SLACK_HOSTS = frozenset({"hooks.slack.com", "hooks.slack-gov.com"})
 
 
-class ResponseUrlExpiredError(Exception):
+class ResponseUrlExpiredError(BotError):
     """The response_url is used up or too old."""
 
 

@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from itertools import chain
 
-from bot.actions.status import STANDALONE, SUGGEST_WIZARD
 from bot.approvals.labels import STATE_ICONS, STATE_LABELS, with_severity
 from bot.approvals.messages import InteractionType
 from bot.commands.parser import SLASH
@@ -93,12 +92,8 @@ def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Langu
 def _wizard_button(health: ClusterOverview, sight: HealthSnapshot, language: Language) -> list[Block]:
     """Where hosts stand alone, the window in which they become a cluster."""
     verdict = sight.verdicts[STATUS].text
-    stands_alone = verdict.code == STANDALONE.code if verdict.code else verdict.render("en") == STANDALONE_0_1_0
-    return (
-        block_kit.suggestion_button(SUGGEST_WIZARD, health.cluster, language)
-        if stands_alone and WIZARD in health.asks
-        else []
-    )
+    stands_alone = verdict.code == "status.standalone" if verdict.code else verdict.render("en") == STANDALONE_0_1_0
+    return block_kit.command_button(WIZARD, health.cluster, language) if stands_alone and WIZARD in health.asks else []
 
 
 def _render_issues(sight: HealthSnapshot, language: Language) -> Iterable[Block]:

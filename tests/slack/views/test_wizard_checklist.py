@@ -8,7 +8,7 @@ import pytest
 
 from bot.actions.build import checks
 from bot.actions.build.checks import check
-from bot.cluster.changes.create import checks as creating
+from bot.cluster.changes.create import checks as create_checks
 from bot.cluster.changes.join import messages
 from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, verbatim
@@ -21,7 +21,7 @@ def lines(more: Answers | None = None) -> dict[str, Severity]:
     return {line.text.render("en"): line.level for line in build_checklist(check(args(), gather_facts(more)))}
 
 
-@pytest.mark.parametrize("module", [checks, creating, messages], ids=lambda module: str(module.__name__))
+@pytest.mark.parametrize("module", [checks, create_checks, messages], ids=lambda module: str(module.__name__))
 def test_all_that_can_forbid_it_has_its_line(module: ModuleType) -> None:
     known = {text.code for topic in TOPICS for text in topic.of}
     assert [name for name, text in vars(module).items() if isinstance(text, Text) and text.code not in known] == []

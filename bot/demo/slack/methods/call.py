@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from bot.core.errors import BotError
 from bot.demo.slack.people import Channel, Object, Person
 from bot.demo.slack.workspace import Workspace
 
@@ -24,7 +25,7 @@ SCOPES = frozenset(
 )
 
 
-class MethodError(Exception):
+class MethodError(BotError):
     """The method answers `ok: false`. *more*: what else the answer says."""
 
     def __init__(self, error: str, **more: object) -> None:

@@ -8,18 +8,17 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 from typing import Any, Protocol
 
-import aiohttp
 import structlog
 from slack_bolt.async_app import AsyncApp
-from slack_sdk.errors import SlackApiError, SlackClientError
+from slack_sdk.errors import SlackApiError
 
-from bot.actions.wizard import NETWORKS
 from bot.approvals.messages import InboundCommand
 from bot.commands import parser
 from bot.commands.result import Response
 from bot.core.action import Action
 from bot.core.i18n import Language, Text, UserError
 from bot.core.identity import Account
+from bot.slack.api.errors import CALL_ERRORS
 from bot.slack.handlers.commands import LANGUAGE_TIMEOUT_S, CommandReceiver
 from bot.slack.views.block_kit import Object, escape
 from bot.slack.views.modals import render_error_modal
@@ -27,7 +26,6 @@ from bot.slack.views.wizard import pages
 from bot.slack.views.wizard.draft import Draft, Inventory, Page
 
 log = structlog.get_logger()
-CALL_ERRORS = (SlackApiError, SlackClientError, aiohttp.ClientError, OSError, TimeoutError)
 Body = dict[str, Any]
 RunCommand = Callable[[InboundCommand], Response]
 """Has a read done and recorded, as if it was typed. It asks nodes, so it takes its time."""
@@ -102,7 +100,7 @@ class Wizard:
         """Where they were, on what the hosts say now."""
         answer = self.ask(asked)
         report = answer.report
-        if report is None or answer.cluster is None or not report.data.get(NETWORKS):
+        if report is None or answer.cluster is None or not report.data.get("networks"):
             return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
         offer, kept = Inventory.of(report.data), self.load_draft(asked.account, answer.cluster)
         new = Draft(answer.cluster, asked.channel or "", offer, name=answer.cluster)

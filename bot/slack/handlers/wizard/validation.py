@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping
 from dataclasses import replace
 
+from bot.core.errors import BotError
 from bot.core.free_text import require_short
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName
@@ -14,7 +15,7 @@ from bot.slack.views.wizard.pages import AGAIN, ASK, FIRST, HOSTS, LINK0, LINK1,
 InputValues = Mapping[str, tuple[str, ...]]
 
 
-class InvalidInputError(Exception):
+class InvalidInputError(BotError):
     """*name*: the input beside which *text* is said."""
 
     def __init__(self, name: str, text: Text) -> None:

@@ -5,9 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
-from bot.actions.build import checks
 from bot.cluster.certs import ca_checks
-from bot.cluster.changes.create import checks as creating
+from bot.cluster.changes.create import checks as create_checks
 from bot.cluster.changes.join import impact, messages
 from bot.cluster.links import preflight
 from bot.core.action import Finding, Severity
@@ -29,29 +28,34 @@ class ChecklistTopic:
 
     text: Text
     of: tuple[Text, ...]
+    codes: tuple[str, ...] = ()
+
+    def covers(self, code: str) -> bool:
+        return code in self.codes or any(text.code == code for text in self.of)
 
 
 def build_checklist(found: Sequence[Finding]) -> tuple[ChecklistItem, ...]:
     """Every line; what belongs to none tells of the result, or is in a line of its own where it forbids something."""
-    heard, *more = (_build_item(topic.text, found, topic.of) for topic in TOPICS)
-    if heard.level is Severity.BAD:  # then the rest is not known of all hosts
+    reachable, *more = (_build_item(topic, found) for topic in TOPICS)
+    if reachable.level is Severity.BAD:  # then the rest is not known of all hosts
         more = [each if each.found else ChecklistItem(each.text, Severity.UNKNOWN) for each in more]
-    known = {text.code for topic in TOPICS for text in topic.of}
-    rest = tuple(each for each in found if each.blocks and each.text.code not in known)
+    rest = tuple(each for each in found if each.blocks and not any(topic.covers(each.text.code) for topic in TOPICS))
     return (
-        heard,
+        reachable,
         *more,
         *([ChecklistItem(OTHER, Severity.BAD, rest)] if rest else []),
         ChecklistItem(UDP, Severity.UNKNOWN),
     )
 
 
-def _build_item(text: Text, found: Iterable[Finding], of: tuple[Text, ...]) -> ChecklistItem:
-    wanted = {each.code for each in of}
-    here = tuple(each for each in found if each.text.code in wanted and each.level in _WORST_FIRST)
-    return ChecklistItem(text, min((each.level for each in here), key=_WORST_FIRST.index, default=Severity.GOOD), here)
+def _build_item(topic: ChecklistTopic, found: Iterable[Finding]) -> ChecklistItem:
+    here = tuple(each for each in found if topic.covers(each.text.code) and each.level in _WORST_FIRST)
+    return ChecklistItem(
+        topic.text, min((each.level for each in here), key=_WORST_FIRST.index, default=Severity.GOOD), here
+    )
 
 
+ALREADY_COMPLETE = "build.already-complete"
 _WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # a note is no objection
 OTHER = Text(en="What else stands in the way", fr="Ce qui gêne encore")
 UDP = Text(
@@ -62,17 +66,17 @@ TOPICS = (
     ChecklistTopic(
         Text(en="Every host answers, and is the one meant", fr="Chaque hôte répond, et c'est bien lui"),
         (
-            creating.NO_SUCH_NODE,
-            creating.UNREACHABLE,
-            creating.READ_FAILED,
-            creating.HOSTNAME_MISMATCH,
+            create_checks.NO_SUCH_NODE,
+            create_checks.UNREACHABLE,
+            create_checks.READ_FAILED,
+            create_checks.HOSTNAME_MISMATCH,
             messages.NOT_LISTED,
             messages.NODE_UNREACHABLE,
             messages.MEMBER_UNREACHABLE,
             messages.HOSTNAME_MISMATCH,
             messages.READ_FAILED,
-            checks.DUPLICATE_NODE,
         ),
+        codes=("build.duplicate-node",),
     ),
     ChecklistTopic(
         Text(
@@ -80,14 +84,14 @@ TOPICS = (
             fr="Aucun n'est dans un autre cluster ni n'en garde de restes",
         ),
         (
-            creating.ALREADY_MEMBER,
-            creating.LEFTOVERS,
-            creating.RUNNING,
-            creating.NOT_MOUNTED,
-            creating.READ_ONLY,
-            creating.PEER_IN_CLUSTER,
-            creating.NAME_CONFIGURED,
-            creating.NAME_TAKEN,
+            create_checks.ALREADY_MEMBER,
+            create_checks.LEFTOVERS,
+            create_checks.RUNNING,
+            create_checks.NOT_MOUNTED,
+            create_checks.READ_ONLY,
+            create_checks.PEER_IN_CLUSTER,
+            create_checks.NAME_CONFIGURED,
+            create_checks.NAME_TAKEN,
             messages.NO_CLUSTER,
             messages.NOT_A_MEMBER,
             messages.HAS_CONF,
@@ -101,14 +105,14 @@ TOPICS = (
             messages.DISAGREE,
             messages.READ_ONLY,
             messages.QDEVICE,
-            checks.ALREADY_COMPLETE,
         ),
+        codes=(ALREADY_COMPLETE,),
     ),
     ChecklistTopic(
         Text(en="All have the same Proxmox VE", fr="Tous ont le même Proxmox VE"),
         (
-            creating.PVE_DIFFERS,
-            creating.COROSYNC_DIFFERS,
+            create_checks.PVE_DIFFERS,
+            create_checks.COROSYNC_DIFFERS,
             messages.OTHER_MAJOR,
             impact.OTHER_MINOR,
             impact.OTHER_COROSYNC,
@@ -120,8 +124,8 @@ TOPICS = (
             fr="Les noms d'hôtes désignent leurs propres adresses, pas 127.0.1.1",
         ),
         (
-            creating.UNRESOLVED,
-            creating.HOSTNAME_NOT_LOCAL,
+            create_checks.UNRESOLVED,
+            create_checks.HOSTNAME_NOT_LOCAL,
             messages.NAME_UNKNOWN,
             messages.NAME_LOOPBACK,
             messages.NAME_NOT_LOCAL,
@@ -129,7 +133,7 @@ TOPICS = (
     ),
     ChecklistTopic(
         Text(en="The clocks agree to a second", fr="Les horloges s'accordent à la seconde"),
-        (creating.CLOCK, creating.CLOCK_OFF, messages.CLOCK),
+        (create_checks.CLOCK, create_checks.CLOCK_OFF, messages.CLOCK),
     ),
     ChecklistTopic(
         Text(en="Those that join have no guests", fr="Ceux qui rejoignent n'ont pas de machines"),
@@ -138,7 +142,7 @@ TOPICS = (
     ChecklistTopic(
         Text(en="They reach each other on every link", fr="Ils se joignent sur chaque lien"),
         (
-            creating.NO_LINK0,
+            create_checks.NO_LINK0,
             messages.NO_ADDRESS,
             messages.LINK_MISSING,
             messages.LINK_AMBIGUOUS,
@@ -146,8 +150,6 @@ TOPICS = (
             messages.NETWORK_UNKNOWN,
             messages.ADDRESS_TAKEN,
             messages.INTERFACES,
-            checks.LINKS_MISMATCH,
-            checks.ADDRESS_MISMATCH,
             preflight.LOOPBACK,
             preflight.NOT_LOCAL,
             preflight.DUPLICATE_ADDRESS,
@@ -162,6 +164,7 @@ TOPICS = (
             preflight.SLOW,
             preflight.TOO_SLOW,
         ),
+        codes=("build.links-mismatch", "build.address-mismatch"),
     ),
     ChecklistTopic(
         Text(

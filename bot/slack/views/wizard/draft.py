@@ -9,8 +9,7 @@ from dataclasses import asdict, dataclass, replace
 from enum import StrEnum
 from typing import Any, Self
 
-from bot.actions.wizard import HOSTS, NETWORKS, UNREACHABLE
-from bot.actions.wizard.networks import DEFAULT_LINK_COUNT
+RECOMMENDED_LINKS = 2  # the wizard has inputs for links 0 and 1
 
 
 class Page(StrEnum):
@@ -39,7 +38,7 @@ class Inventory:
 
     @classmethod
     def of(cls, data: Mapping[str, Any]) -> Self:
-        return cls(dict(data[HOSTS]), tuple(Network(**each) for each in data[NETWORKS]), tuple(data[UNREACHABLE]))
+        return cls(dict(data["hosts"]), tuple(Network(**each) for each in data["networks"]), tuple(data["silent"]))
 
     def available_hosts(self, name: str) -> tuple[str, ...]:
         """Who can be in the cluster *name*: who is alone, or in it already."""
@@ -97,7 +96,7 @@ class Draft:
     @property
     def recommended_links(self) -> tuple[str, ...]:
         """The networks to recommend for link 0 and link 1."""
-        return tuple(each.network for each in self.offer.shared_networks(self.hosts)[:DEFAULT_LINK_COUNT])
+        return tuple(each.network for each in self.offer.shared_networks(self.hosts)[:RECOMMENDED_LINKS])
 
     @property
     def line(self) -> str:

@@ -5,21 +5,20 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
-from bot.actions.build import checks
-from bot.actions.build.checks import EVEN, ODD
 from bot.commands.parser import SLASH
 from bot.commands.result import Response
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity
 from bot.core.i18n import Language, Text
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object, plain
-from bot.slack.views.wizard.checklist import ChecklistItem, build_checklist
+from bot.slack.views.wizard.checklist import ALREADY_COMPLETE, ChecklistItem, build_checklist
 from bot.slack.views.wizard.draft import Draft, Network, Page
 from bot.slack.views.wizard.inputs import make_optional, menu, multi_select, option, text_input
 
 ASK, AGAIN, BACK, DEVICE = "wizard/ask", "wizard/again", "wizard/back", "wizard/qdevice"
 NAME, HOSTS, FIRST, LINK0, LINK1 = "name", "hosts", "first", "link0", "link1"
 REASON, TICKET, ADDRESS = "reason", "ticket", "address"
+EVEN_VOTES, ODD_VOTES = "build.even-votes", "build.odd-votes"  # finding codes
 NAME_MAX, REASON_MAX, TICKET_MAX, ADDRESS_MAX = 15, 300, 64, 45
 BLOCKS_MAX = 60  # blocks
 
@@ -66,7 +65,7 @@ def render_networks(draft: Draft, language: Language) -> Object:
 def render_checklist(draft: Draft, answer: Response, language: Language) -> Object:
     """*answer*: of `build … --dry-run`."""
     found = answer.report.findings if answer.report else ()
-    if any(each.text.code == checks.ALREADY_COMPLETE.code for each in found):
+    if any(each.text.code == ALREADY_COMPLETE for each in found):
         return _render_complete(found, language)
     may_ask = answer.report is not None and not answer.blocked
     lines = build_checklist(found) if answer.report else ()
@@ -101,7 +100,7 @@ def _summary(answer: Response, draft: Draft, language: Language) -> list[Block]:
     report = answer.report or Report(Severity.BAD, answer.refusal or FAILED)
     drawn = block_kit.headline(report.level, report.headline, language)
     for each in report.findings:
-        if each.text.code in {EVEN.code, ODD.code}:
+        if each.text.code in {EVEN_VOTES, ODD_VOTES}:
             drawn += block_kit.finding(replace(each, fix=None), language)
     return [*drawn, *block_kit.code(CodeBlock(TYPED, f"{SLASH} {draft.line}"), language)]
 
@@ -110,10 +109,10 @@ def _render_complete(found: tuple[Finding, ...], language: Language) -> Object:
     """The cluster stands. Where its votes are an even number, a QDevice comes next."""
     drawn = block_kit.title(COMPLETE_STEP, language)
     for each in found:
-        is_good = each.text.code == checks.ALREADY_COMPLETE.code
+        is_good = each.text.code == ALREADY_COMPLETE
         drawn += block_kit.finding(Finding(Severity.GOOD if is_good else each.level, each.text), language)
     blocks = _blocks(drawn)
-    if not any(each.text.code == EVEN.code for each in found):
+    if not any(each.text.code == EVEN_VOTES for each in found):
         return _modal([*blocks, _back(language, Page.HOSTS)], language)
     blocks.append(_back(language, Page.HOSTS))
     blocks.append(text_input(ADDRESS, DEVICE_AT.render(language), "", ADDRESS_MAX))
