@@ -1,4 +1,4 @@
-"""The demo's bot: a process of its own, so that it can be killed as on a bad day, and started again."""
+"""The demo's bot process. It is separate so that it can be killed and restarted."""
 
 from __future__ import annotations
 
@@ -20,13 +20,13 @@ from bot.app import server
 from bot.config.loader import load
 from bot.core.i18n import UserError
 
-FORK = get_context("fork")  # so that no Python is started a second time
+FORK = get_context("fork")  # avoids a second interpreter startup
 PR_SET_PDEATHSIG = 1  # prctl(2)
-SIGNAL_POLL_S = 1.0  # a signal that another thread gets does not wake the one that heeds it
+SIGNAL_POLL_S = 1.0  # a signal delivered to another thread does not wake the main thread
 
 
 class BotProcess:
-    """Made while the demo has no threads yet: what starts the bot, each time anew, is forked from it here."""
+    """A handle on the supervised bot. Create it before starting any thread, because it forks the supervisor."""
 
     def __init__(self) -> None:
         self._here, there = FORK.Pipe()
@@ -36,7 +36,7 @@ class BotProcess:
         self._bot = 0
 
     def run(self, config: Path, ready: Callable[[int], None]) -> None:
-        """Until SIGINT or SIGTERM. *ready* is told the HTTP port each time. Raise `SystemExit` if the bot fails."""
+        """Run until SIGINT or SIGTERM, passing the HTTP port to `ready` on each start. Exit if the bot fails."""
         for number in (signal.SIGINT, signal.SIGTERM):
             signal.signal(number, lambda *_signal: self._keeper.terminate())
         with suppress(EOFError, BrokenPipeError):
@@ -50,7 +50,7 @@ class BotProcess:
             sys.exit(1)
 
     def kill(self) -> None:
-        """As on a bad day, in the midst of whatever it does; it is started again."""
+        """Send SIGKILL to the bot. The supervisor restarts it."""
         bot, self._bot = self._bot, 0
         if bot:
             os.kill(bot, signal.SIGKILL)
@@ -62,7 +62,7 @@ class BotProcess:
 
 @dataclass
 class Supervisor:
-    """Starts the bot until it ends otherwise than by a kill. Ends with the demo, also if that is killed."""
+    """Restarts the bot after each SIGKILL. It exits with the demo, even if the demo is killed."""
 
     demo: Connection
     bot: ForkProcess | None = None
@@ -70,7 +70,7 @@ class Supervisor:
 
     def run(self) -> None:
         _end_with_parent()
-        signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C is for all; the demo passes it on
+        signal.signal(signal.SIGINT, signal.SIG_IGN)  # Ctrl-C reaches the whole group; the demo forwards it
         config = self.demo.recv()
         signal.signal(signal.SIGTERM, lambda *_signal: self._stop())
         code: int | None = -signal.SIGKILL
@@ -89,12 +89,12 @@ class Supervisor:
 
 def _serve(config: Path, demo: Connection) -> None:
     _end_with_parent()
-    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until it listens itself
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)  # until the bot installs its own handler
     try:
         read = partial(load, config)
         asyncio.run(server.serve(read(), lambda port: demo.send((os.getpid(), port)), again=read))
-    except UserError as refused:
-        sys.exit(str(refused))
+    except UserError as error:
+        sys.exit(str(error))
 
 
 def _end_with_parent() -> None:

@@ -1,4 +1,4 @@
-"""The simulated clusters as they stand on this machine: every node on its port, and switches to break it."""
+"""SSH endpoints for the simulated clusters, with controls for power and links."""
 
 from __future__ import annotations
 
@@ -21,10 +21,7 @@ SLOW, LAG_S = "slow", 3.0
 
 @dataclass(frozen=True)
 class SimulatedNodes:
-    """*folder* keeps the bot's key and the nodes' host keys and ports, so that a later demo has the same ones.
-
-    No two of *clusters* have a host of the same name. *outside*: the QDevice's host, which is no node.
-    """
+    """The running simulated hosts. Names are unique across `clusters`; `outside` holds the QDevice host."""
 
     clusters: tuple[SimulatedCluster, ...]
     endpoints: Mapping[str, Endpoint]
@@ -32,7 +29,10 @@ class SimulatedNodes:
 
     @classmethod
     def start(cls, folder: Path, *clusters: SimulatedCluster) -> Self:
-        """Write the key and known_hosts into *folder*; nodes that are off refuse connections from the start."""
+        """Start the endpoints. Nodes that are powered off refuse connections.
+
+        `folder` stores the client key, known_hosts, host keys and ports, so that a later demo reuses them.
+        """
         client_key = parse_private_key(_load_or_create_key(folder / KEY))
         owners = {host: cluster for cluster in clusters for host in cluster.hosts}
         keys = {node: parse_private_key(text) for node, text in _host_keys(folder / HOST_KEYS, owners).items()}
@@ -57,7 +57,7 @@ class SimulatedNodes:
             cluster.close()
 
     def power(self, host: str, power: str) -> None:
-        """Raise `ValueError` if there is no such host or power. What is slow is on, and takes its time over SSH."""
+        """Set a host's power state; "slow" means on, with SSH lag. Raise `ValueError` for an unknown host or state."""
         meant = Power.ON if power == SLOW else Power(power)
         self._cluster_of(host).power(host, meant)
         endpoint = self._sshd(host)
@@ -65,11 +65,11 @@ class SimulatedNodes:
         endpoint.lag_s = LAG_S if power == SLOW else 0.0
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
-        """Raise `ValueError` if there is no such link."""
+        """Bring a node's link up or down. Raise `ValueError` if there is no such link."""
         self._cluster_of(node).link(node, number, up)
 
     def state(self) -> dict[str, object]:
-        """For the page: each host with its power and links, and the cluster of the configuration that it is listed in."""
+        """Return each host's power state, links and configured cluster, for the demo page."""
         return {"nodes": [host for cluster in self.clusters for host in self._host_states(cluster)]}
 
     def _host_states(self, cluster: SimulatedCluster) -> Iterator[dict[str, object]]:
@@ -91,7 +91,7 @@ class SimulatedNodes:
 
 
 def _endpoint(run: CommandRunner, host_key: paramiko.PKey, client_key: paramiko.PKey, port: int) -> Endpoint:
-    """On *port* if it is free, for an approved plan names it."""
+    """Start an endpoint, reusing `port` if it is free, because approved plans refer to it."""
     try:
         return Endpoint(run, host_key, client_key, port)
     except OSError:
@@ -111,7 +111,7 @@ def _load_or_create_key(path: Path) -> str:
 
 
 def _host_keys(path: Path, nodes: Iterable[str]) -> dict[str, str]:
-    """Those that are kept, and new ones for hosts that were not there yet."""
+    """Load the stored host keys, generating any that are missing."""
     kept: dict[str, str] = json.loads(path.read_text()) if path.exists() else {}
     missing = {node: new_private_key() for node in nodes if node not in kept}
     if missing:

@@ -26,7 +26,7 @@ from bot.demo.suggestions import command_suggestions
 
 @dataclass(frozen=True)
 class DemoOptions:
-    """*folder* None: a temporary one, removed at the end. *port* 0: a free one."""
+    """The demo's options. Without `folder`, a temporary directory is used. Port 0 picks a free port."""
 
     port: int = 0
     language: str = "en"
@@ -37,7 +37,7 @@ class DemoOptions:
 
 @dataclass(frozen=True)
 class DemoEnvironment:
-    """What stands around the bot."""
+    """The directory and simulators that the demo's bot runs against."""
 
     wanted: DemoOptions
     folder: Path
@@ -45,7 +45,7 @@ class DemoEnvironment:
     nodes: SimulatedNodes
 
     def write(self) -> None:
-        """All that the bot reads."""
+        """Write the bot's configuration and secrets."""
         _write(self.folder / "config.toml", self._config())
         for name in ("bot_token", "app_token", "signing_secret"):
             _write(self.folder / name, getattr(self.slack, name))
@@ -57,7 +57,7 @@ class DemoEnvironment:
         return _config(self.wanted, self.slack, self.nodes) + _policy(self.folder / "policy.toml")
 
     def connect(self, port: int) -> None:
-        """Deliver to the bot, whose HTTP port is *port*, and say in demo.json where everything is."""
+        """Point the local Slack at the bot's HTTP `port`, and write all addresses to demo.json."""
         if self.wanted.http:
             self.slack.connect_http(f"http://127.0.0.1:{port}/slack/events")
         slack = self.slack
@@ -68,63 +68,65 @@ class DemoEnvironment:
 
 
 def demo(wanted: DemoOptions, say: Callable[[str], None]) -> None:
-    """Until SIGINT or SIGTERM."""
+    """Run the demo until SIGINT or SIGTERM."""
     with ExitStack() as stack:
         bot = BotProcess()
         stack.callback(bot.close)
         folder = stack.enter_context(_folder(wanted.folder))
-        (folder / "demo.json").unlink(missing_ok=True)  # of a demo that was killed
+        (folder / "demo.json").unlink(missing_ok=True)  # left behind by a killed demo
         nodes = SimulatedNodes.start(folder, *_clusters(folder))
         stack.callback(nodes.close)
         switches = NodeControls(nodes.state, nodes.power, nodes.link)
-        kept = folder / "slack.json"
+        state_file = folder / "slack.json"
         slack = stack.enter_context(
-            LocalSlack(port=wanted.port, nodes=switches, file=kept, commands=command_suggestions())
+            LocalSlack(port=wanted.port, nodes=switches, file=state_file, commands=command_suggestions())
         )
-        around = DemoEnvironment(wanted, folder, slack, nodes)
-        around.write()
+        environment = DemoEnvironment(wanted, folder, slack, nodes)
+        environment.write()
         base.upgrade(load(folder / "config.toml"))
         slack.faults.on_switch.append(lambda name, _on: bot.kill() if name == "bot_killed" else None)
-        bot.run(folder / "config.toml", lambda port: _on_ready(around, port, say))
+        bot.run(folder / "config.toml", lambda port: _on_ready(environment, port, say))
         (folder / "demo.json").unlink(missing_ok=True)
 
 
-def _on_ready(around: DemoEnvironment, port: int, say: Callable[[str], None]) -> None:
-    """After a kill the bot is ready again, which is no news for people."""
-    page, is_first = around.slack.page_url, not (around.folder / "demo.json").exists()
-    around.connect(port)
+def _on_ready(environment: DemoEnvironment, port: int, say: Callable[[str], None]) -> None:
+    """Connect the bot. Announce the page only on the first start, not after a restart."""
+    page, is_first = environment.slack.page_url, not (environment.folder / "demo.json").exists()
+    environment.connect(port)
     if not is_first:
         return
-    if around.wanted.browser:
+    if environment.wanted.browser:
         webbrowser.open(page)
-    say(READY.format(page=page, folder=around.folder).render("fr" if around.wanted.language == "fr" else "en"))
+    say(
+        READY.format(page=page, folder=environment.folder).render("fr" if environment.wanted.language == "fr" else "en")
+    )
 
 
 def _clusters(folder: Path) -> tuple[SimulatedCluster, ...]:
-    """One that runs, and hosts for another."""
+    """Create a running cluster, and standalone hosts for building another."""
     running, empty = SimulatedCluster(file=folder / "nodes.json"), folder / "nodes-new.json"
     return running, SimulatedCluster(pve_new(), file=empty)
 
 
 @contextmanager
-def _folder(wanted: Path | None) -> Iterator[Path]:
-    if wanted is None:
+def _folder(requested: Path | None) -> Iterator[Path]:
+    if requested is None:
         with tempfile.TemporaryDirectory(prefix="pve-cluster-bot-") as name:
             yield Path(name)
     else:
-        wanted.mkdir(mode=0o700, parents=True, exist_ok=True)
-        yield wanted.absolute()
+        requested.mkdir(mode=0o700, parents=True, exist_ok=True)
+        yield requested.absolute()
 
 
-def _config(wanted: DemoOptions, slack: LocalSlack, nodes: SimulatedNodes) -> str:
-    """The tokens open nothing but this demo's own Slack; the files hold them because a configuration never does."""
+def _config(requested: DemoOptions, slack: LocalSlack, nodes: SimulatedNodes) -> str:
+    """Build config.toml. The tokens work only with the local Slack, but the configuration never holds secrets inline."""
     return f"""# Written anew by each `pve-cluster-bot demo --dir` here; [[policy]] and the like from policy.toml stand at its end.
 [slack]
-transport = "{"http" if wanted.http else "socket"}"
+transport = "{"http" if requested.http else "socket"}"
 bot_token = "file:bot_token"
 app_token = "file:app_token"
 signing_secret = "file:signing_secret"
-language = "{wanted.language}"
+language = "{requested.language}"
 base_url = "{slack.url}/api/"
 
 [http]
@@ -140,7 +142,7 @@ key = "file:audit.key"
 
 
 def _cluster_tables(nodes: SimulatedNodes) -> str:
-    """One for each cluster; the first is meant wherever no channel says another."""
+    """Build a TOML table per cluster. The first cluster is the default."""
     text = ""
     for cluster, more in zip(nodes.clusters, CLUSTER_SETTINGS, strict=True):
         layout = cluster.situation.layout
@@ -157,12 +159,12 @@ def _cluster_tables(nodes: SimulatedNodes) -> str:
 
 
 def _policy(path: Path) -> str:
-    """What whoever tries it out wants to be asked for: [[policy]] and the like, kept where the demo does not write."""
+    """Read the user's extra configuration, such as [[policy]], from a file that the demo never overwrites."""
     return f"\n{path.read_text()}" if path.exists() else ""
 
 
 def _write(path: Path, text: str) -> None:
-    """For its owner only, from the first byte."""
+    """Write a file that only its owner can read from the moment it is created."""
     path.touch(mode=0o600)
     path.write_text(text)
 

@@ -1,4 +1,4 @@
-"""What can be typed after /pve-cluster, for the page to offer while somebody types."""
+"""Slash command completions for the demo page."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.demo.slack.people import Object
 
 
 def command_suggestions() -> Iterator[Object]:
-    """Each action by its name, then each thing that it can do."""
+    """Yield each action, followed by its subcommands."""
     for action in with_help(base.all_actions()).values():
         if len(action.verbs) > 1:
             yield _suggestion(action.name, action.summary)

@@ -1,4 +1,4 @@
-"""A real Chromium on the demo's page. Skipped by name where there is none."""
+"""Fixtures that drive the demo page in Chromium. The tests are skipped if it is not installed."""
 
 from __future__ import annotations
 
@@ -18,12 +18,12 @@ from tests.demo.demo_process import Demo, running_demo
 from tests.demo.request_cards import Card, cards
 from tests.demo.slack.helpers import running_slack
 
-expect.set_options(timeout=30_000)  # on a machine that does much else
+expect.set_options(timeout=30_000)  # allows for a busy machine
 Windows: TypeAlias = Callable[..., Page]
 Picture: TypeAlias = Callable[[Page | Locator, str], None]
 PICTURES = Path(__file__).parents[2] / "dist" / "pictures"  # `make pictures` takes the README's from there
 CHROMIUM = shutil.which("chromium") or shutil.which("google-chrome")
-# Without these Chromium looks for its maker's hosts at every start.
+# Without these, Chromium contacts Google's servers on every start.
 OPTIONS = (
     "--no-sandbox",
     "--disable-gpu",
@@ -45,20 +45,20 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @pytest.fixture(scope="package")
 def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
-    """One for all: who breaks something there mends it again."""
+    """Run a shared demo. Tests must undo the faults they inject."""
     with running_demo(tmp_path_factory.mktemp("demo")) as running:
         yield running
 
 
 @pytest.fixture(scope="package")
 def spent_demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
-    """For what cannot be taken back."""
+    """Run a separate demo for irreversible changes."""
     with running_demo(tmp_path_factory.mktemp("demo")) as running:
         yield running
 
 
 def withdraw(demo: Demo) -> None:
-    """What alice asked for and nobody decided, so that the next card is the only one with buttons."""
+    """Cancel alice's pending requests, so that the next card is the only one with buttons."""
     for card in (Card(demo, one["ts"]) for one in cards(demo)):
         if InteractionType.CANCEL in card.buttons:
             card.click("U0ALICE", InteractionType.CANCEL)
@@ -67,13 +67,13 @@ def withdraw(demo: Demo) -> None:
 
 @pytest.fixture
 def slack() -> Iterator[LocalSlack]:
-    """Without a bot, and without its limits."""
+    """Run a local Slack without a bot or rate limits."""
     with running_slack(tiers=False) as running:
         yield running
 
 
 def post(slack: LocalSlack, *blocks: dict[str, Any]) -> None:
-    """As a bot would."""
+    """Post blocks with the bot's token."""
     body = json.dumps({"channel": "C0OPS", "text": "x", "blocks": blocks}).encode()
     headers = {"Authorization": f"Bearer {slack.bot_token}", "Content-Type": "application/json"}
     with urllib.request.urlopen(urllib.request.Request(f"{slack.url}/api/chat.postMessage", body, headers)) as answer:
@@ -89,7 +89,7 @@ def browser() -> Iterator[Browser]:
 
 @pytest.fixture
 def windows(browser: Browser) -> Iterator[Windows]:
-    """Opens windows, each as on a computer of its own; whatever one complains of in its console fails the test."""
+    """Open pages in isolated browser contexts. Any console error fails the test."""
     complaints: list[str] = []
 
     def opened(url: str, *, toured: bool = True, **how: Any) -> Page:
@@ -110,13 +110,13 @@ def windows(browser: Browser) -> Iterator[Windows]:
 
 @pytest.fixture
 def page(demo: Demo, windows: Windows) -> Page:
-    """The page, opened anew."""
+    """Open a fresh demo page."""
     return windows(demo.about["page"])
 
 
 @pytest.fixture
 def picture() -> Picture:
-    """Keeps what a window, or a part of it, shows."""
+    """Save a screenshot of a page or element."""
 
     def taken(shown: Page | Locator, name: str) -> None:
         PICTURES.mkdir(parents=True, exist_ok=True)

@@ -1,4 +1,4 @@
-"""Every card that the bot hangs, in each of its states, the message of an incident, and every form that the bot opens."""
+"""Samples of every card state, incident message and modal."""
 
 from __future__ import annotations
 

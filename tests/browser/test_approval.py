@@ -1,4 +1,4 @@
-"""A second person, on the page: alice asks, bob approves, the card ends done."""
+"""Approval in the browser: alice requests, bob approves, and the card shows success."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""What axe, a checker that others wrote, finds that somebody could not read or reach."""
+"""Accessibility checks of the demo page with axe."""
 
 from collections.abc import Iterator
 from pathlib import Path

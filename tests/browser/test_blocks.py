@@ -1,4 +1,4 @@
-"""Block Kit on the page: whatever a bot may send to Slack can be read, pressed and filled in."""
+"""Rendering of and interaction with Block Kit on the demo page."""
 
 from __future__ import annotations
 

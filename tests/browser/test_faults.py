@@ -1,4 +1,4 @@
-"""What is switched on under Trouble happens, and the bot gets over it."""
+"""The page's fault switches take effect, and the bot recovers."""
 
 from __future__ import annotations
 

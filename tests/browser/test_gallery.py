@@ -1,4 +1,4 @@
-"""Each card and each form is seen whole on the page, and its picture is kept."""
+"""Every card and modal is fully visible on the page. Screenshots are saved."""
 
 from __future__ import annotations
 

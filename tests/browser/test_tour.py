@@ -1,4 +1,4 @@
-"""The tour of the first visit, as a newcomer takes it."""
+"""The guided tour for first-time visitors."""
 
 from playwright.sync_api import expect
 

@@ -1,4 +1,4 @@
-"""What the peers need: a local Slack, and emulate as another Web API."""
+"""Fixtures for the local Slack and for npm emulate, an independent Web API implementation."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ TOKEN = "xoxb-peer"
 
 @dataclass(frozen=True)
 class Emulate:
-    """npm emulate as the Web API: *url* + "/api/" is a client's base_url. Its people: alice, bob; its channel: ops."""
+    """A running npm emulate with users alice and bob and channel ops. Clients use `url + "/api/"`."""
 
     url: str
     token: str = TOKEN

@@ -1,4 +1,4 @@
-"""Programs for Node that others wrote, as processes of a test."""
+"""Helpers to run third-party Node.js programs in tests."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ START_S = 30
 
 
 def require_package(package: str) -> None:
-    """Skip the test unless Node and *package* are there, and this Node is one on which it runs: Debian 12's is 18."""
+    """Skip the test unless the package and a Node.js it supports are installed. Debian 12 ships version 18."""
     if shutil.which("node") is None:
         pytest.skip("node is not installed")
     about = FOLDER / "node_modules" / package / "package.json"
@@ -41,7 +41,7 @@ def _first_number(text: str) -> int:
 
 @contextmanager
 def node(script: str, *words: str, env: Mapping[str, str] | None = None) -> Iterator[subprocess.Popen[str]]:
-    """Run *script* until the block ends; its stdout is a pipe."""
+    """Run `script` until the block ends; its stdout is a pipe."""
     argv = ["node", str(FOLDER / script), *words]
     environ = {"PATH": os.environ["PATH"], "HOME": str(FOLDER), **(env or {})}
     with subprocess.Popen(argv, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True, env=environ) as process:
@@ -56,7 +56,7 @@ def node(script: str, *words: str, env: Mapping[str, str] | None = None) -> Iter
 
 
 def first_line(process: subprocess.Popen[str]) -> str:
-    """What the program says when it is ready. Raise `AssertionError` if it ends without a word."""
+    """Read the program's readiness line. Raise `AssertionError` if it exits without one."""
     assert process.stdout is not None
     line = process.stdout.readline().strip()
     assert line, f"it ended with {process.wait(60)}"
@@ -64,14 +64,14 @@ def first_line(process: subprocess.Popen[str]) -> str:
 
 
 def free_port() -> int:
-    """For a program that cannot choose its port itself."""
+    """Find a free port for a program that cannot pick its own."""
     with socket.create_server(("127.0.0.1", 0)) as listening:
         port: int = listening.getsockname()[1]
         return port
 
 
 def wait_for_server(url: str) -> None:
-    """Wait until somebody answers at *url*. Raise `TimeoutError` if nobody does."""
+    """Wait for any HTTP response from `url`, or raise `TimeoutError`."""
     deadline = time.monotonic() + START_S
     while time.monotonic() < deadline:
         try:
@@ -81,5 +81,5 @@ def wait_for_server(url: str) -> None:
             error.close()
             return
         except OSError:
-            time.sleep(0.05)  # between two looks, not instead of one
+            time.sleep(0.05)  # polling interval
     raise TimeoutError(url)

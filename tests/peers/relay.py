@@ -1,4 +1,4 @@
-"""In front of npm emulate: the SDK puts into the query what emulate reads from the body of a POST only."""
+"""A proxy for npm emulate, which reads only POST bodies while the SDK also sends query parameters."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from threading import Thread
 
 @contextmanager
 def relaying(to: str) -> Iterator[str]:
-    """Pass every request on to *to* as a POST, until the block ends; yields the URL to use instead."""
+    """Pass every request on to `to` as a POST, until the block ends; yields the URL to use instead."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), type("Relay", (_Relay,), {"to": to}))
     thread = Thread(target=server.serve_forever)
     thread.start()
@@ -38,7 +38,7 @@ class _Relay(BaseHTTPRequestHandler):
         return self._pass(self.path, body, self.headers.get("Content-Type") or "application/x-www-form-urlencoded")
 
     def log_message(self, *_words: object) -> None:
-        """Say nothing on stderr."""
+        """Suppress request logging."""
 
     def _pass(self, path: str, body: bytes, kind: str) -> None:
         headers = {"Content-Type": kind, "Authorization": self.headers.get("Authorization") or ""}

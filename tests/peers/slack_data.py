@@ -1,4 +1,4 @@
-"""Slack's own data, read where it lies; it is not ours to copy."""
+"""Access to Slack's API data, which is not ours to redistribute and stays outside the repository."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ ROOT = Path(__file__).parents[2]
 
 
 def methods() -> dict[str, dict[str, Any]]:
-    """Each Web API method as documented: args, required, errors, scopes. Skips the test where there is no data."""
+    """Load each Web API method's documented arguments, errors and scopes, or skip the test."""
     found: dict[str, dict[str, Any]] = json.loads(_file("methods.json").read_text())
     return found
 
 
 def manifest_schema() -> dict[str, Any]:
-    """The JSON schema of app manifests. Skips the test where there is no data."""
+    """Load the JSON schema of app manifests, or skip the test."""
     found: dict[str, Any] = json.loads(_file("manifest.schema.1.0.0.json").read_text())
     return found
 

@@ -1,4 +1,4 @@
-"""Everything we show, held by the compiler against the types that Slack's own people publish."""
+"""The bot's blocks, compiled against Slack's official TypeScript types."""
 
 from __future__ import annotations
 

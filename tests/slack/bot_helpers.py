@@ -1,4 +1,4 @@
-"""The bot's own Slack side, or the whole bot, on a local Slack and over either transport."""
+"""Helpers to run the listeners, or the whole bot, on a local Slack over either transport."""
 
 from __future__ import annotations
 
@@ -60,7 +60,7 @@ def app_on(slack: LocalSlack, transport: str = "socket") -> AsyncApp:
 
 @asynccontextmanager
 async def over_socket(slack: LocalSlack, app: AsyncApp, **limits: float) -> AsyncIterator[SocketConnection]:
-    """*limits* are those of `Socket`. Not waited for: `connected` says when it is."""
+    """Start a `SocketConnection` with the given limits, without waiting for it to connect."""
     one = SocketConnection(app, Secret(slack.app_token), **{"watch_s": 0.05, **limits})  # type: ignore[arg-type] # all are floats
     running = asyncio.create_task(one.run())
     try:
@@ -101,7 +101,7 @@ async def attached(slack: LocalSlack, app: AsyncApp, transport: str) -> AsyncIte
 async def receiving(
     slack: LocalSlack, reception: CommandReceiver, transport: str = "socket"
 ) -> AsyncIterator[AsyncApp]:
-    """The bot's listeners, writing down where *reception* says."""
+    """Connect the command listeners, recording through `reception`."""
     app = app_on(slack, transport)
     register_command_handlers(app, reception)
     async with attached(slack, app, transport):
@@ -109,12 +109,12 @@ async def receiving(
 
 
 async def delivered(slack: LocalSlack, kind: Any, payload: dict[str, Any]) -> Ack:
-    """What the local Slack gets for an acknowledgement when it sends *payload*, whatever that is."""
+    """Send an arbitrary payload to the bot and return its ack."""
     return await asyncio.to_thread(slack.run, slack._post.send(Delivery(kind, payload)))
 
 
 async def send_concurrently(slack: LocalSlack, count: int, line: str = "help") -> list[dict[str, Any]]:
-    """The acks of *count* commands that people send in the same moment."""
+    """Send `count` commands at once and return their acks."""
 
     async def all_of_them() -> list[dict[str, Any]]:
         typed = (slack.acts.slash("U0ALICE", "C0OPS", line, 0.0) for _ in range(count))
@@ -125,7 +125,7 @@ async def send_concurrently(slack: LocalSlack, count: int, line: str = "help") -
 
 @dataclass(frozen=True)
 class BrokenInbox:
-    """An inbox with a mistake in it."""
+    """An inbox whose `put` raises an unexpected exception."""
 
     def put(self, *asked: InboundCommand) -> int:
         raise KeyError(asked[0].key)
@@ -144,7 +144,7 @@ class BrokenInbox:
 
 @dataclass(frozen=True)
 class BlockingInbox:
-    """An inbox that writes when *gate* opens; *reached* says that a command came so far."""
+    """An inbox whose `put` sets `reached`, then blocks until `gate` is set."""
 
     inbox: Inbox
     gate: threading.Event = field(default_factory=threading.Event)
@@ -169,7 +169,7 @@ class BlockingInbox:
 
 @dataclass(frozen=True)
 class AliceDirectory:
-    """Everybody is Alice, as soon as *gate* is open."""
+    """A directory that resolves every account to Alice, once `gate` is set."""
 
     gate: threading.Event | None = None
 
@@ -181,7 +181,7 @@ class AliceDirectory:
 def make_inbox_worker(
     engine: Engine, pool: Executor, answered: Callable[[Event], None], directory: AliceDirectory | None = None
 ) -> InboxWorker:
-    """The real desk, without clusters: help can be had."""
+    """Create a real inbox worker without clusters, which is enough for `help`."""
     flow = CommandProcessor({}, with_help(load_actions()), ())
     clerk = read_only_handler(flow, directory or AliceDirectory(), now_us)
     return InboxWorker(clerk, SqlInbox(engine, now_us), build_replies, answered, pool, 32)
@@ -192,7 +192,7 @@ def make_receiver(inbox: Inbox, threads: ThreadPoolExecutor, **more: Any) -> Com
 
 
 def config_file(folder: Path, slack: LocalSlack, transport: str = "socket") -> Path:
-    """A bot on *slack* with one node that is not there."""
+    """Write a configuration for the local Slack with one unreachable node."""
     for name in ("bot_token", "app_token", "signing_secret"):
         (folder / name).write_text(getattr(slack, name))
     path = folder / "config.toml"
@@ -209,7 +209,7 @@ def config_file(folder: Path, slack: LocalSlack, transport: str = "socket") -> P
 async def running_bot(
     folder: Path, slack: LocalSlack, transport: str = "socket", again: Callable[[], Config] | None = None
 ) -> AsyncIterator[None]:
-    """All that `serve` starts, in this process. *again*: what it reads on SIGHUP."""
+    """Run `serve` in this process. `again` loads the configuration on SIGHUP."""
     config = load(config_file(folder, slack, transport))
     base.upgrade(config)
     port: asyncio.Future[int] = asyncio.get_running_loop().create_future()

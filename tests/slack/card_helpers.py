@@ -1,4 +1,4 @@
-"""What hangs in the channels of an office, and what may befall it."""
+"""Helpers to inspect, suppress and delete posted cards."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A local Slack, and threads that end with the test."""
+"""Fixtures for a local Slack, a thread pool and the Slack harness."""
 
 from __future__ import annotations
 

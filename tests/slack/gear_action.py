@@ -1,4 +1,4 @@
-"""An action for tests that changes something: plainly, with something to type, with a plan too long for a message."""
+"""A fake change action, with variants that need a confirmation or have oversized plans."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ LONG, HUGE = 40, 2_000
 
 @dataclass
 class GearNodes:
-    """One node that says its number, and is logged in to; nothing is ever run on it."""
+    """A fake node that reports a number and a login. It cannot execute steps."""
 
     number: int = 7
     names: tuple[NodeName, ...] = (PVE01,)

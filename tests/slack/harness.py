@@ -1,4 +1,4 @@
-"""People asking and deciding on a local Slack: the real app, judge, desk and database; nothing happens but by `settle`."""
+"""The real listeners, services and database on a local Slack. Background work runs only in `settle`."""
 
 from __future__ import annotations
 
@@ -59,7 +59,13 @@ JsonObject = dict[str, Any]
 
 @dataclass
 class SlackHarness:
-    """*clock_us*: a moment passes at each look, however long the test takes; *later_us*: and as much more. *glass*: the group that may break glass."""
+    """Drives the bot as Slack users would.
+
+    Attributes:
+        clock_us: Advances by one microsecond per reading, however long the test takes.
+        later_us: An offset that tests increase to skip ahead.
+        glass: The group allowed to use break-glass.
+    """
 
     slack: LocalSlack
     engine: Engine
@@ -98,7 +104,7 @@ class SlackHarness:
         self.delivery = OutboxSender(store.SqlOutbox(engine), client, now, self.cards.hung, self.made.make)
 
     def new_card_sync(self) -> CardSync:
-        """What a new process has."""
+        """Create a `CardSync` with empty caches, as after a restart."""
         client = async_client(self.settings)
         glass, of = bool(self.glass), self.directory.language_of
         today = CurrentPolicyView(self.made.people.who, self.made.clerk.workflow).of
@@ -114,7 +120,7 @@ class SlackHarness:
     async def open(
         self, transport: str = "socket", plant: Callable[[AsyncApp], object] = id
     ) -> AsyncIterator[AsyncApp]:
-        """Slack reaches the bot, and the bot writes down what it hears. *plant*: a listener before all others."""
+        """Connect the listeners to Slack. `plant` may register a listener ahead of the others."""
         app = app_on(self.slack, transport)
         plant(app)
         reception = CommandReceiver(
@@ -133,21 +139,21 @@ class SlackHarness:
             yield app
 
     async def settle(self) -> None:
-        """All that was written down is done, drawn and sent."""
+        """Process the inbox, sync the cards and drain the outbox."""
         await self.work()
         self.later_us += MIN_UPDATE_INTERVAL_US
         await self.hanging.sync_due()
         await self.delivery.send_due()
 
     async def runs(self, id_: str = "req1") -> None:
-        """As a dispatcher has an approved request run."""
+        """Execute an approved request as the dispatcher would."""
         dispatcher = self.made.dispatcher
         assert isinstance(dispatcher, LocalDispatcher)
         await asyncio.to_thread(dispatcher.attempts.attempt, id_)
         await self.settle()
 
     async def work(self) -> None:
-        """All that was written down is done."""
+        """Process every command in the inbox."""
         while True:
             await asyncio.to_thread(self.desk.wake)
             working = set(self.desk._under_way)
@@ -156,12 +162,12 @@ class SlackHarness:
             await asyncio.to_thread(wait, working)
 
     async def asks(self, line: str = "gear turn", user: str = "U0ALICE", channel: str = OPS) -> str:
-        """Type it; the number of the request that is there now, or ""."""
+        """Type a command and return the ID of a pending request, or ""."""
         await self.types(line, user, channel)
         return next((one.id for one in self.docket.find({State.PENDING})), "")
 
     async def types(self, line: str, user: str = "U0ALICE", channel: str = OPS) -> str:
-        """What that person alone is told."""
+        """Type a command and return the private reply."""
         before = len(self.private_messages(user))
         asked = {"user": user, "channel": channel, "text": line, "wait_s": 0}
         await asyncio.to_thread(sim, self.slack, "slash", asked)
@@ -174,14 +180,14 @@ class SlackHarness:
         return dict(await asyncio.to_thread(sim, self.slack, "click", asked))
 
     async def told(self, user: str, action: str, card: JsonObject | None = None) -> str:
-        """What that person alone is told when they press *action*."""
+        """Click a button and return the private reply."""
         before = len(self.private_messages(user))
         await self.clicks(user, action, card)
         await self.settle()
         return "\n".join(self.private_messages(user)[before:])
 
     async def hears(self, user: str, action: str) -> str:
-        """The same of what is said at once, beside the desk."""
+        """Click a button and return the listener's immediate reply, without processing the inbox."""
         before = len(self.private_messages(user))
         await self.clicks(user, action)
         await until(lambda: len(self.private_messages(user)) > before)
@@ -196,7 +202,7 @@ class SlackHarness:
         return answer
 
     async def view(self, user: str) -> JsonObject:
-        """The form in front of that person, as soon as it is there."""
+        """Wait for the user's topmost modal and return it."""
         changes = self.slack.workspace.changes
 
         def open_for() -> list[JsonObject]:
@@ -216,7 +222,7 @@ class SlackHarness:
         return [one for one in self.state()["messages"] if one["channel"] == channel]
 
     def card(self, channel: str = OPS) -> JsonObject:
-        """The newest that hangs there."""
+        """Return the newest card in the channel."""
         return [one for one in self.messages(channel) if not one.get("thread_ts") and not one.get("ephemeral_to")][-1]
 
     def buttons(self, card: JsonObject | None = None) -> list[str]:
@@ -224,7 +230,7 @@ class SlackHarness:
         return [one["action_id"] for block in blocks if block["type"] == "actions" for one in block["elements"]]
 
     def ephemerals_on_loop(self, user: str) -> list[str]:
-        """The same, on the local Slack's own loop."""
+        """Return the user's ephemeral messages. Call this on the local Slack's loop."""
         return [one.text for one in self.slack.workspace.messages if one.ephemeral_to == user]
 
     def private_messages(self, user: str) -> list[str]:
@@ -243,7 +249,7 @@ class SlackHarness:
         return [json.loads(row.body) for row in rows if not kinds or row.kind in kinds]
 
     def knows(self, user: str, **about: Any) -> None:
-        """From now on Slack says that of them."""
+        """Change a user's attributes in Slack."""
         people = self.slack.workspace.people
         self.slack.on_loop(lambda: people.update({user: replace(people[user], **about)}))
 
@@ -255,11 +261,11 @@ class SlackHarness:
         self.slack.on_loop(lambda: self.slack.faults.switch(name, on=on, times=times))
 
     def end(self, state: str, id_: str = "req1") -> None:
-        """What time or the cluster does to it."""
+        """Expire or supersede a request."""
         self.moves({"expired": Trigger.EXPIRE, "superseded": Trigger.SUPERSEDE}[state], id_)
 
     def lose(self, id_: str = "req1") -> None:
-        """It ran, and nobody knows what became of it."""
+        """Move a request to the indeterminate state."""
         for move in (Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE):
             self.moves(move, id_)
 
@@ -268,7 +274,7 @@ class SlackHarness:
 
 
 def _config(glass: str, reading: ReadingTable, key: str | None) -> Config:
-    """As much of one as those who decide read; nothing in it is looked for on the disk but *key*."""
+    """Build the minimal configuration for approvals. Only `key` refers to a file."""
     broken = BreakGlassTable(group=glass, channel="C0GENERAL") if glass else None
     return Config.model_construct(
         slack=SlackTable(bot_token="env:NONE"),

@@ -1,4 +1,4 @@
-"""People who open App Home in the office: the real parts, and clusters that are simulated."""
+"""The real Home tab components on the Slack harness, with simulated clusters."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 @dataclass
 class CountingHomePublisher(HomePublisher):
-    """*came*: how many have been shown theirs, and their looks begun."""
+    """A publisher that counts its completed `opened` calls in `came`."""
 
     came: int = 0
 
@@ -65,14 +65,14 @@ class HomeHarness:
             yield app
 
     async def comes(self, user: str) -> str:
-        """What they see when they open it."""
+        """Open the user's Home tab and return its text."""
         before = self.homes.came
         await asyncio.to_thread(sim, self.office.slack, "open_home", {"user": user})
         await until(lambda: self.homes.came > before)
         return self.sees(user)
 
     async def happens(self) -> None:
-        """All that was begun is done, and whoever looks is shown it."""
+        """Wait for running health checks, then republish stale tabs."""
         await asyncio.to_thread(wait, list(self.homes._looking.values()))
         self.office.later_us += REFRESH_INTERVAL_US
         await self.homes.catch_up()
@@ -85,7 +85,7 @@ class HomeHarness:
         return "\n".join(_words(block) for block in self.view(user)["blocks"])
 
     async def form(self, user: str) -> dict[str, Any]:
-        """The one that opens in front of them."""
+        """Wait for the user's topmost modal and return it."""
 
         def open_for() -> list[dict[str, Any]]:
             return [
@@ -101,13 +101,13 @@ class HomeHarness:
         return [button["action_id"] for row in rows for button in row]
 
     async def presses(self, user: str, action: str) -> dict[str, Any]:
-        """On their home, the first button that is called so."""
+        """Click the first Home tab button with this action ID."""
         asked = {"user": user, "view_id": self.view(user)["id"], "action_id": action, "wait_s": 0}
         return dict(await asyncio.to_thread(sim, self.office.slack, "click", asked))
 
 
 def _words(value: Any) -> str:
-    """All texts below *value*, in order."""
+    """Concatenate all text nested in `value`."""
     if isinstance(value, dict):
         own = value["text"] if isinstance(value.get("text"), str) else ""
         return own + "".join(_words(one) for one in value.values() if isinstance(one, (dict, list)))

@@ -1,4 +1,4 @@
-"""One of each message, window and home that the bot makes, about the largest cluster: 50 nodes, each with the longest name."""
+"""A sample of each message and view for the largest cluster: 50 nodes with names of maximum length."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ SCRIPT = "\n".join(f"""[ "$(systemctl is-active unit-{line})" = active ] || exit
 
 
 def long_plan() -> Plan:
-    """A long script on every node, as `corosync restart` has it."""
+    """Build a plan with a long script on every node, like that of `corosync restart`."""
     return replace(
         make_plan(confirm="pve-prod", statement=verbatim("How do you know?")),
         words=verbatim(f"Restart corosync on {', '.join(NODES)}"),
@@ -70,7 +70,7 @@ def long_report(level: Severity = Severity.BAD) -> Report:
 
 @cache
 def messages(language: Language) -> dict[str, Object]:
-    """By what they are: their text and their blocks."""
+    """Return the text and blocks of each sample message, by name."""
     return {
         name: {"text": one["text"], "blocks": one["blocks"]}
         for made in (_answers(language), _cards(language), _notices(language), _incidents(language))
@@ -126,7 +126,7 @@ def _incidents(language: Language) -> Iterator[tuple[str, Any]]:
 
 @cache
 def views(language: Language) -> dict[str, Object]:
-    """Windows and homes. Those of the wizard, of commands and of corosync.conf have tests of their own."""
+    """Return the sample views. The wizard, command forms and the editor have their own tests."""
     about = make_request(made=long_plan())
     windows = {kind: render_request_modal(kind, about, "C0OPS", language) for kind in KINDS}
     return {**windows, "problem": render_error_modal(verbatim(ADDRESSES), language), "home": _home(about, language)}

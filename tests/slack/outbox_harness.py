@@ -1,4 +1,4 @@
-"""An outbox and what works it off, on a local Slack whose clock is moved by hand."""
+"""An outbox and its sender on a local Slack with a manual clock."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ SECOND_US = 1_000_000
 
 @dataclass
 class OutboxHarness:
-    """An outbox and the delivery that works it off, on a local Slack; time stands still but for `passes`."""
+    """Drives outbox delivery. Time advances only through `passes`."""
 
     slack: LocalSlack
     clock: ManualClock
@@ -35,7 +35,7 @@ class OutboxHarness:
         return round(self.clock.now() * SECOND_US)
 
     def delivery(self) -> OutboxSender:
-        """A new one is what a new process has."""
+        """Create a new sender, as after a restart."""
         return OutboxSender(self.outbox, async_client(settings_of(self.slack)), self.now_us)
 
     def letter(self, text: str, to: str = "", user: str = "U0ALICE", channel: str = "C0OPS") -> OutboundMessage:
@@ -58,12 +58,12 @@ class OutboxHarness:
 
     @property
     def seen_by(self) -> list[tuple[str, str | None]]:
-        """Where each message is, and who alone sees it."""
+        """The channel and ephemeral recipient of each message."""
         return self.slack.on_loop(lambda: [(one.channel, one.ephemeral_to) for one in self.slack.workspace.messages])
 
     @property
     def left(self) -> list[Any]:
-        """What the outbox still has to send."""
+        """The unsent outbox rows."""
         with self.outbox.engine.connect() as connection:
             return list(connection.execute(select(outbox).where(outbox.c.done_us.is_(None))).all())
 
@@ -80,7 +80,7 @@ def sender_for(post: OutboxHarness, url: str) -> OutboxSender:
 
 @asynccontextmanager
 async def stub_server(answer: Callable[[], web.Response]) -> AsyncIterator[tuple[str, list[str]]]:
-    """Another server on this machine that always answers that, and the paths it was asked for."""
+    """Serve `answer` on loopback. Yield the URL and the list of requested paths."""
     paths: list[str] = []
 
     async def take(request: web.Request) -> web.Response:

@@ -1,4 +1,4 @@
-"""Reports of any content and size, and the messages that they become."""
+"""Hypothesis strategies for reports of any content and size, and helpers to render them."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ LEVELS = st.sampled_from(Severity)
 
 
 def some(what: st.SearchStrategy[Any], most: int = 60) -> st.SearchStrategy[tuple[Any, ...]]:
-    """A few different ones, or one very often: lengths matter more than variety."""
+    """Generate a few distinct values or many repeats of one: length matters more than variety."""
     return st.lists(what, max_size=2).map(tuple) | st.tuples(what, st.integers(0, most)).map(
         lambda one: one[:1] * one[1]
     )

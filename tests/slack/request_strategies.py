@@ -1,4 +1,4 @@
-"""Requests of any kind, with values that might turn into markup, and the bare words of what is drawn of them."""
+"""Hypothesis strategies for requests with markup-like values, and helpers to inspect rendered cards."""
 
 from __future__ import annotations
 
@@ -132,7 +132,7 @@ def requests(draws: st.DrawFn) -> Request:
 
 
 def all_text(value: Any) -> str:
-    """All words of some blocks."""
+    """Concatenate all text in the blocks."""
     if isinstance(value, dict):
         own = value.get("text") if isinstance(value.get("text"), str) else value.get("fallback")
         return (own or "") + "".join(all_text(one) for key, one in value.items() if key != "text" or not own)
@@ -140,18 +140,18 @@ def all_text(value: Any) -> str:
 
 
 def normalize(words: str) -> str:
-    """Without what laying it out may change: white space, and what cannot be shown at all."""
+    """Remove what rendering may change: whitespace, backticks and unsafe characters."""
     return re.sub(r"[\s`]", "", clean(words))
 
 
 def missing_scripts(made: Plan, shown: str) -> list[str]:
-    """The commands and guards of which something is not in the bare words *shown*."""
+    """Return the commands and guards that are not fully present in the normalized text `shown`."""
     commands, guards = [shlex.join(step.argv) for step in made.steps], [step.guard.strip("\n") for step in made.steps]
     return [*_missing(commands, shown), *_missing(guards, shown)]
 
 
 def _missing(scripts: list[str], shown: str) -> Iterator[str]:
-    """Neither whole, nor as an earlier one that is, with each line that differs from it."""
+    """Yield the scripts that appear neither in full nor as differences from an earlier, complete one."""
     whole: list[list[str]] = []
     for script in scripts:
         lines = script.split("\n")

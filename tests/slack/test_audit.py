@@ -1,4 +1,4 @@
-"""/pve-cluster audit on a local Slack: asked, turned over, told as minutes, and never beyond what the person may read."""
+"""`audit` in Slack: queries, paging, request histories and read permissions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Each filter of /pve-cluster audit, in both languages, and the one event that it leads to."""
+"""Each `audit` filter selects the expected event, in both languages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whoever changes a request for a person goes through the one decision: each listener and verb is tried with all that may come."""
+"""Every listener and subcommand that changes a request goes through the same authorization."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A machine whose clock went back: what is asked for then lives as long as it says, and can be approved."""
+"""Requests keep their lifetime and can be approved after the system clock moves back."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Each person reads their own language, also where Slack is asked in passing."""
+"""Users get their own language, including in immediate replies from listeners."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster requests: what the bot keeps is listed, opened again, cancelled, denied and stopped by word."""
+"""The `requests` command lists, reposts, cancels, denies and stops requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A cluster with owners, in Slack: nobody else is offered its requests, and nobody else decides on them by button, form or word."""
+"""Only a restricted cluster's owners can see its requests or decide by button, modal or command."""
 
 from __future__ import annotations
 

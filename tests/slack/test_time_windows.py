@@ -1,4 +1,4 @@
-"""Outside of the hours of a rule nothing is put up that could only expire; who may break the glass still gets their card."""
+"""Outside a rule's hours, requests that could only expire are refused, except for break-glass users."""
 
 from __future__ import annotations
 

@@ -1,9 +1,4 @@
-"""MERGED
-
-What is typed after `build NAME`: a host and its address on each link.
-
-What is typed after `links add` and `links priority`: a node's address, and a link's priority.
-"""
+"""Argument types for per-node link addresses and link priorities. Invalid input raises `UserError`."""
 
 from __future__ import annotations
 
@@ -18,7 +13,7 @@ from bot.core.names import NodeName, truncate
 
 
 class NodeLinks(str):
-    """`pve01=10.0.1.11,10.0.2.11`: link 0, then link 1. Raise `Refused` if *word* is nothing of the kind."""
+    """A node and its address on each link, starting with link 0: `pve01=10.0.1.11,10.0.2.11`."""
 
     SHOWN: ClassVar = "NODE=ADDRESS,ADDRESS"
     node: NodeName
@@ -43,7 +38,7 @@ NO_NODE_LINKS = Text(
 
 
 class NodeAddress(str):
-    """`pve01=10.0.2.11`. Raise `Refused` if *word* is nothing of the kind; a host name is no address here."""
+    """A node and one IP address: `pve01=10.0.2.11`. Host names are rejected."""
 
     SHOWN: ClassVar = "NODE=ADDRESS"
     node: NodeName
@@ -59,7 +54,7 @@ class NodeAddress(str):
 
 
 class LinkPriority(str):
-    """`1=10`: link 1 gets priority 10. Raise `Refused` if *word* is nothing of the kind."""
+    """A link and its priority: `1=10` gives link 1 priority 10."""
 
     SHOWN: ClassVar = "N=P"
     link: LinkNumber

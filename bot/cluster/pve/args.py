@@ -1,4 +1,4 @@
-"""What is typed after `evacuate NODE`: where its guests may go, and which of them stay."""
+"""Argument types for lists of nodes and guests. Invalid input raises `UserError`."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ _MAX_DIGITS = 9  # digits of a guest's number (JSONSchema.pm, pve-vmid)
 
 
 class NodeNames(str):
-    """`pve02,pve03`. Raise `Refused` if one of them is no node's name."""
+    """Comma-separated node names: `pve02,pve03`."""
 
     SHOWN: ClassVar = "NODE,NODE…"
     names: tuple[NodeName, ...]
@@ -23,7 +23,7 @@ class NodeNames(str):
 
 
 class GuestIds(str):
-    """`101,105`. Raise `Refused` if one of them is no guest's number."""
+    """Comma-separated guest IDs: `101,105`."""
 
     SHOWN: ClassVar = "ID,ID…"
     ids: tuple[int, ...]

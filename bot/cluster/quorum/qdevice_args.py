@@ -1,4 +1,4 @@
-"""What is typed after `qdevice setup`: the address of the host where qnetd runs, and the network it is reached in."""
+"""Argument types for a QDevice's address and network. Invalid input raises `UserError`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.core.names import truncate
 
 
 class DeviceAddress(str):
-    """As the library writes it. Raise `Refused` if *word* is none that all nodes can reach one host by: pvecm takes no host name here."""
+    """The normalized IP address of a qnetd host, usable from every node. pvecm does not accept a host name."""
 
     SHOWN = "IP"
 
@@ -28,7 +28,7 @@ class DeviceAddress(str):
 
 
 class Cidr(str):
-    """As the library writes it. Raise `Refused` if *word* is no network."""
+    """A normalized network in CIDR notation."""
 
     SHOWN = "CIDR"
 

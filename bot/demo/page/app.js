@@ -1,4 +1,4 @@
-// The page: each part draws itself whenever the local Slack says that something happened.
+// Entry point: re-render the page whenever the local Slack reports a change.
 
 import "./people.js";
 import "./nodes.js";
@@ -12,5 +12,5 @@ import { refresh, withToken } from "./sim.js";
 
 const events = new EventSource(withToken("/sim/events"));
 events.addEventListener("message", refresh);
-events.addEventListener("error", refresh); // says that nobody answers
+events.addEventListener("error", refresh); // displays the connection error
 refresh();

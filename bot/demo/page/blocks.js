@@ -1,4 +1,4 @@
-// Block Kit as DOM nodes. What is not known is shown by its name, never dropped in silence.
+// Block Kit as DOM nodes. Unknown types are shown by name, never silently dropped.
 
 import { element } from "./dom.js";
 import { control } from "./elements.js";
@@ -7,7 +7,7 @@ import { mrkdwn } from "./mrkdwn.js";
 import { picture, pictureBlock } from "./picture.js";
 import { rich } from "./rich.js";
 
-// *context*: {names(id) → string, act(action_id, value), confirm(object) → whether it was confirmed}
+// `context`: {names(id) → string, act(action_id, value), confirm(object) → whether it was confirmed}
 export function blocks(list, context) {
   return (list ?? []).map((block) => {
     const draw = BLOCKS[block.type] ?? unknown;
@@ -46,7 +46,7 @@ function section(block, context) {
   );
 }
 
-// Ticks have a label each, so theirs together is a legend.
+// Checkboxes and radio buttons have their own labels, so the group gets a legend.
 function input(block, context) {
   const isGroup = ["checkboxes", "radio_buttons"].includes(block.element.type);
   const field = control(block.element, block.block_id, block.dispatch_action ? context : { ...context, act: undefined });

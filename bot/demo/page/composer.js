@@ -1,4 +1,4 @@
-// Where commands are typed: what was typed before comes back with ↑, and what can be typed is offered.
+// The command input, with history (↑) and completion.
 
 import { element } from "./dom.js";
 import { language, say } from "./language.js";
@@ -28,7 +28,7 @@ document.getElementById("composer").addEventListener("submit", (event) => {
   return send(typed);
 });
 
-// For what was typed so far: actions, then what they can do, then the nodes and options that may follow.
+// Complete actions, then subcommands, then nodes and options.
 function offers(typed) {
   if (!typed) return [];
   const text = SLASH.startsWith(typed) ? "" : typed.replace(/^\/\S*\s*/, "").toLowerCase();
@@ -109,8 +109,8 @@ document.addEventListener("keydown", (event) => {
   line.focus();
 });
 
-// The fixed words of a usage: before what stands for something, or may be left out.
+// The literal words of a usage line, up to the first placeholder or optional part.
 const fixed = (usage) => usage.match(/^[a-z-]+( [a-z][a-z-]*)*(?= |$)/)?.[0] ?? usage;
 onChange(() => (line.placeholder = say("/pve-cluster status", "/pve-cluster status")));
 const learn = (answer) => (commands = answer.commands.map((one) => ({ ...one, words: fixed(one.usage) })));
-ask("/sim/commands").then(learn, () => undefined); // why nobody answers, sim.js says
+ask("/sim/commands").then(learn, () => undefined); // sim.js reports connection errors

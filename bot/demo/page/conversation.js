@@ -1,4 +1,4 @@
-// What is said in a channel, with its threads and files; or the App Home.
+// The main pane: a channel's messages, threads and files, or the Home tab.
 
 import { blocks } from "./blocks.js";
 import { element, keep } from "./dom.js";
@@ -11,7 +11,7 @@ import { HOME, doing, fileAddress, here, names, onChange, state } from "./sim.js
 const list = document.getElementById("messages");
 const IS_PICTURE = /\.(png|jpe?g|gif|webp)$/i;
 const CLOCK = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" };
-let shown = ""; // whose screen, and which channel
+let shown = ""; // the user and channel currently displayed
 
 function drawConversation() {
   const place = `${here.user} ${here.channel}`;
@@ -20,11 +20,11 @@ function drawConversation() {
   keep(list, here.channel === HOME ? [home()] : rows());
   const fresh = [...list.children].filter((node) => !known.has(node.dataset.key));
   if (place !== shown) show([list.lastElementChild]);
-  else if (fresh.length && (wasAtEnd || here.acts)) show(fresh); // who reads further up is left there
+  else if (fresh.length && (wasAtEnd || here.acts)) show(fresh); // keep the position of a user who scrolled up
   shown = place;
 }
 
-// What is longer than the screen is read from its beginning.
+// Scroll to the start of content that is taller than the screen.
 function show(fresh) {
   const isLong = fresh.at(-1).getBoundingClientRect().bottom - fresh[0].getBoundingClientRect().top > list.clientHeight;
   if (isLong) fresh[0].scrollIntoView({ block: "start" });
@@ -48,7 +48,7 @@ function empty() {
   return { key: "empty", what: words, draw: () => element("li", { className: "empty", textContent: words }) };
 }
 
-// Replies stand under the message they answer, as in an open thread.
+// Replies appear under their parent message, as in an open thread.
 function threaded(seen) {
   const isReply = (one) => one.thread_ts && one.thread_ts !== one.ts && seen.some((other) => other.ts === one.thread_ts);
   const answers = (one) => seen.filter((other) => isReply(other) && other.thread_ts === one.ts);

@@ -1,4 +1,4 @@
-// What everything on the page is made with. Text only ever becomes textContent, so nothing typed can become markup.
+// DOM helpers. Text is only ever assigned to textContent, so input cannot become markup.
 
 export const element = (name, properties = {}, ...children) => {
   const node = Object.assign(document.createElement(name), properties);
@@ -6,8 +6,8 @@ export const element = (name, properties = {}, ...children) => {
   return node;
 };
 
-// Draw *rows* ({key, what, draw}) into *parent*. Where *what* is as it was, the node stays: an open menu, a selection
-// and the focus survive what others do.
+// Render `rows` ({key, what, draw}) into `parent`. Nodes whose `what` is unchanged are kept, so open menus, the selection
+// and the focus survive updates.
 export function keep(parent, rows) {
   const keys = new Set(rows.map((row) => row.key));
   for (const old of [...parent.children]) if (!keys.has(old.dataset.key)) old.remove();
@@ -27,7 +27,7 @@ function current(old, { key, what, draw }) {
   return node;
 }
 
-// Who was on a button stays on it, or at least in its message.
+// Restore focus to the same button, or at least to its message.
 function exchange(old, node) {
   const focused = old.contains(document.activeElement) ? document.activeElement : null;
   old.replaceWith(node);

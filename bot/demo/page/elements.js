@@ -26,7 +26,7 @@ function button(one, context) {
   return drawn;
 }
 
-// A menu, where what was chosen before comes back if the person says no.
+// A menu that reverts to its previous value if the user declines the confirmation.
 function menu(one, context, options, initial) {
   const isMulti = one.type.startsWith("multi_");
   const empty = isMulti ? [] : [element("option", { value: "", textContent: one.placeholder?.text ?? (one.type === "overflow" ? "⋯" : "—") })];

@@ -1,11 +1,11 @@
-// The page speaks as Slack does to whom it is used by. Its words stand where they are used, in both languages.
+// The page uses the current user's Slack language. Both translations are written inline.
 
 let french = false;
 
 export const say = (en, fr) => (french ? fr : en);
 export const language = () => document.documentElement.lang;
 
-// In the page itself the English is the text, and the French its data-fr.
+// In index.html, the element's text is English and data-fr holds the French.
 export function speak(locale = "en") {
   french = locale.startsWith("fr");
   document.documentElement.lang = french ? "fr" : "en";

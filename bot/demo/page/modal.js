@@ -1,4 +1,4 @@
-// The modal in front of this person, and the question before a dangerous button.
+// The user's topmost modal, and the confirmation dialog for dangerous buttons.
 
 import { blocks } from "./blocks.js";
 import { element } from "./dom.js";
@@ -21,7 +21,7 @@ export function confirmed({ title, text, confirm, deny, style }) {
 
 function drawModal() {
   const view = state.views.filter((one) => one.type === "modal" && one.user === here.user).at(-1);
-  const print = JSON.stringify(view ? { ...view, state: null } : null); // what is being filled in is only in the form
+  const print = JSON.stringify(view ? { ...view, state: null } : null); // unsubmitted input lives only in the form
   if (modal.dataset.drawn === print) return;
   modal.dataset.drawn = print;
   if (!view) return modal.close();
@@ -37,7 +37,7 @@ function formOf(view) {
   const form = element(
     "form",
     { noValidate: true },
-    element("h2", { id: "modal-title", textContent: view.title.text, tabIndex: -1, autofocus: true }), // what is to be read comes before what is to be pressed
+    element("h2", { id: "modal-title", textContent: view.title.text, tabIndex: -1, autofocus: true }), // focus the title, so that the content is read before the buttons
     element("div", { className: "body", tabIndex: 0 }, ...blocks(view.blocks, { names, act, confirm: confirmed })),
     element("p", { className: "error", role: "alert" }),
     element("footer", {}, closing(view), view.submit && element("button", { className: "primary", textContent: view.submit.text })),
@@ -73,7 +73,7 @@ function tell(block, wrong) {
   (field.matches(".ticks") ? field.querySelector("input") : field).ariaInvalid = Boolean(wrong);
 }
 
-// Escape presses the form's own button, so that Slack and the bot hear of it.
+// Escape clicks the form's close button, so that Slack and the bot are notified.
 modal.addEventListener("cancel", (event) => {
   event.preventDefault();
   modal.querySelector("footer button").click();

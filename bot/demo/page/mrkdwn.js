@@ -8,7 +8,7 @@ const ENTITIES = { "&lt;": "<", "&gt;": ">", "&amp;": "&" };
 
 export const unescaped = (text) => text.replace(/&(lt|gt|amp);/g, (entity) => ENTITIES[entity]);
 
-// *names* says how a user or channel id reads.
+// `names` maps a user or channel ID to its display name.
 export function mrkdwn(text, names) {
   const out = [];
   let end = 0;

@@ -37,7 +37,7 @@ function link(node, number, isUp) {
 
 const switchLink = (node, number, up) => doing(say(`link ${number} of ${node}`, `lien ${number} de ${node}`), "/sim/link", { node, link: number, up });
 
-// A partition: all cables of one node are out.
+// A partition cuts all links of one node.
 function heading(name, nodes) {
   const wired = nodes.filter((node) => Object.keys(node.links).length);
   const isAlone = (node) => Object.values(node.links).every((isUp) => !isUp);
@@ -60,5 +60,5 @@ function choice(ariaLabel, value, words) {
   return drawn;
 }
 
-document.getElementById("clusters").open = matchMedia("(min-width: 641px)").matches; // else they would be all that is seen
+document.getElementById("clusters").open = matchMedia("(min-width: 641px)").matches; // collapsed on small screens, which it would fill
 onChange(drawNodes);

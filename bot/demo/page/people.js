@@ -1,4 +1,4 @@
-// Who you are, and the places that this person has in Slack.
+// The user selector and the current user's channel list.
 
 import { element, keep } from "./dom.js";
 import { say } from "./language.js";

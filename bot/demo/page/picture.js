@@ -1,4 +1,4 @@
-// Pictures in messages: by their address on this machine, or as a file of the local Slack. Nothing is fetched from elsewhere.
+// Images, from a loopback URL or a local Slack file. Nothing is fetched from other hosts.
 
 import { element } from "./dom.js";
 import { fileAddress } from "./sim.js";

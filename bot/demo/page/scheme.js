@@ -1,4 +1,4 @@
-// Dark or light: as the system has it, until somebody wants the other. Loaded before the page is drawn, which then never flashes.
+// The colour scheme follows the system until the user overrides it. Loaded before the first paint to avoid a flash.
 
 const page = document.documentElement.style;
 page.colorScheme = localStorage.scheme ?? "";

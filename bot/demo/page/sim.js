@@ -1,4 +1,4 @@
-// The local Slack as the page knows it: who you are, where you are, and what /sim/state says; see bot/demo/slack/control_api.py.
+// Client state: the current user, the channel and /sim/state. See bot/demo/slack/control_api.py.
 
 import { say, speak } from "./language.js";
 
@@ -29,7 +29,7 @@ export async function ask(path, body) {
   return answer;
 }
 
-// Whatever a person does: say that it is under way, then what went wrong or how long it took.
+// Run a user action, showing its progress and then its error or duration.
 export async function doing(what, path, body) {
   const begun = performance.now();
   here.acts = true;
@@ -47,7 +47,7 @@ export async function doing(what, path, body) {
   return answer;
 }
 
-// Done once what happened before the call is drawn. Changes that come together are fetched together.
+// Resolves once all earlier changes are rendered. Concurrent calls share a fetch.
 export function refresh() {
   isStale = true;
   loading ??= load().finally(() => (loading = undefined));

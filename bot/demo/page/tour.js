@@ -1,4 +1,4 @@
-// Five steps for the first visit: each says what it is about, and does it when asked to.
+// A five-step tour for the first visit. Each step explains an action and can perform it.
 
 import { send } from "./composer.js";
 import { element } from "./dom.js";

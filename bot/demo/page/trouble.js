@@ -1,4 +1,4 @@
-// What can go wrong between Slack and the bot, switched on by hand; see bot/demo/slack/faults.py.
+// Fault injection switches. See bot/demo/slack/faults.py.
 
 import { element, keep } from "./dom.js";
 import { language, say } from "./language.js";

@@ -1,4 +1,4 @@
-// What is filled in in a modal, as Slack sends it in view.state.values; and put back into a form that was drawn anew.
+// Read a modal's inputs in the format of view.state.values, and restore them after re-rendering.
 
 const ticked = (node) => [...node.querySelectorAll("input:checked")].map((input) => input.value);
 const selected = (node) => [...node.selectedOptions].map((option) => option.value);
@@ -31,7 +31,7 @@ export function values(form) {
   return found;
 }
 
-// Slack keeps what was typed where block_id and action_id stay.
+// Slack keeps the values of inputs whose block_id and action_id are unchanged.
 export function carryOver(old, form) {
   const before = new Map(filled(old).map((node) => [`${node.dataset.block} ${node.dataset.action}`, node]));
   for (const node of filled(form)) {

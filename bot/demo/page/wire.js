@@ -1,4 +1,4 @@
-// What went over the wire between this Slack and the bot, the newest first; asked for only while it is looked at.
+// The traffic log, newest first. It is fetched only while visible.
 
 import { element, keep } from "./dom.js";
 import { language, say } from "./language.js";

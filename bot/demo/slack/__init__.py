@@ -1,1 +1,1 @@
-"""A local Slack, for the demo and the tests: Web API, signed HTTP, Socket Mode, and people who click."""
+"""A Slack simulator for the demo and tests: Web API, signed HTTP, Socket Mode and user actions."""

@@ -1,4 +1,4 @@
-"""A press or a choice as block_actions describes it."""
+"""Construction of the block_actions entry for a click or selection."""
 
 from __future__ import annotations
 
@@ -11,11 +11,11 @@ from bot.demo.slack.workspace import View, elements_of
 
 
 class NoSuchElementError(BotError):
-    """The person sees no such button."""
+    """The requested element or option does not exist."""
 
 
 def build_action(blocks: list[Object], action_id: str, value: Any, ts: str) -> Object:
-    """The one entry of `actions`. Raise `NoSuchElement` if there is nothing to press, or no such option."""
+    """Build the single entry of `actions`. Raise `NoSuchElementError` for an unknown element or option."""
     for block in blocks:
         for element in elements_of(block):
             if element.get("action_id") == action_id and _matches(element, value):
@@ -30,7 +30,7 @@ def build_action(blocks: list[Object], action_id: str, value: Any, ts: str) -> O
 
 
 def store_state(view: View, entry: Object) -> None:
-    """The state of the view after this choice."""
+    """Store a selection in the view's state."""
     kept = view.values.get(entry["block_id"], {})
     if entry["action_id"] in kept:
         key, _ = modals.STATE_KEYS[entry["type"]]
@@ -38,7 +38,7 @@ def store_state(view: View, entry: Object) -> None:
 
 
 def _matches(element: Object, value: Any) -> bool:
-    """Several buttons of different blocks may share an action_id; their value tells them apart."""
+    """Match a button by value, because buttons in different blocks may share an action_id."""
     return element["type"] != "button" or value in (None, element.get("value"))
 
 
@@ -57,7 +57,7 @@ def _selection(element: Object, value: Any) -> Object:
 
 
 def state_value(element: Object, value: Any) -> Any:
-    """What is kept for *value*, which may be a plain word for an option."""
+    """Convert a value to Slack's state format, expanding option values to option objects."""
     key, _ = modals.STATE_KEYS.get(element["type"], ("", ""))
     if key == "selected_options":
         return [option(element, one) for one in value or []]
@@ -67,7 +67,7 @@ def state_value(element: Object, value: Any) -> Any:
 
 
 def option(element: Object, value: Any) -> Object:
-    """The option of *element* with *value*. Raise `NoSuchElement` if it has none such."""
+    """Return the element's option with this value, or raise `NoSuchElementError`."""
     wanted = value.get("value") if isinstance(value, dict) else value
     groups = element.get("option_groups") or [{"options": element.get("options", [])}]
     for group in groups:

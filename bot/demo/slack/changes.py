@@ -1,4 +1,4 @@
-"""Tells those who wait that something in the local Slack changed."""
+"""Change notification for the local Slack."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 @dataclass
 class ChangeNotifier:
-    """Counts what happened. Used on one loop only. *also*: called each time, before anybody is told."""
+    """A change counter for a single event loop. `also` runs on each change, before waiters are woken."""
 
     count: int = 0
     also: Callable[[], None] = lambda: None
@@ -29,7 +29,7 @@ class ChangeNotifier:
         self.notify()
 
     async def since(self, count: int) -> int:
-        """Wait until more than *count* things happened, or this is closed."""
+        """Wait until the counter exceeds `count` or the notifier is closed, and return the counter."""
         while self.count <= count and not self.closed:
             future = asyncio.get_running_loop().create_future()
             self._waiting.add(future)
@@ -37,7 +37,7 @@ class ChangeNotifier:
         return self.count
 
     async def until(self, true: Callable[[], bool], timeout_s: float) -> bool:
-        """Wait until *true* after some change, *timeout_s* at most; tell whether it is."""
+        """Wait up to `timeout_s` for a change to satisfy the predicate, and return its final value."""
         try:
             async with asyncio.timeout(timeout_s):
                 while not true() and not self.closed:

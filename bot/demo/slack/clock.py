@@ -1,4 +1,4 @@
-"""Time for the local Slack: tests have one that they move by hand."""
+"""The local Slack's clock, which tests can replace."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from typing import Protocol
 
 class Clock(Protocol):
     def now(self) -> float:
-        """Unix time in seconds."""
+        """Return Unix time in seconds."""
 
     async def sleep(self, seconds: float) -> None: ...
 
 
 class WallClock:
-    """The time it is."""
+    """The real clock."""
 
     def now(self) -> float:
         return time.time()

@@ -1,4 +1,4 @@
-"""Whether what the bot sends is a message or a view that Slack would take."""
+"""Validation of messages and views against Slack's limits."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ METADATA_MAX_BYTES = 16_000
 
 
 def validate_message(call: MethodCall) -> Object:
-    """The text, blocks and metadata of *call*, checked. Raise `Failed` if Slack would not take them."""
+    """Return a call's text, blocks and metadata. Raise `MethodError` if Slack would reject them."""
     body: Object = {"text": call.text("text")[:TRUNCATED_AT], "thread_ts": call.text("thread_ts") or None}
     body["blocks"] = _blocks(call)
     body["metadata"] = _metadata(call.json("metadata", "invalid_metadata_format"))
@@ -33,7 +33,7 @@ def _blocks(call: MethodCall) -> list[Object]:
 
 
 def check_blocks(blocks: Any, surface: Surface) -> None:
-    """Raise `Failed` with Slack's kind of messages if *blocks* break a rule."""
+    """Raise `MethodError`, with details in Slack's format, if the blocks are invalid."""
     if not isinstance(blocks, list):
         raise MethodError("invalid_blocks_format")
     found = [f"[ERROR] {one}" for one in lint_blocks(blocks, surface)]
@@ -54,7 +54,7 @@ def _metadata(metadata: Any) -> Object | None:
 
 
 def validate_view(view: Any, kind: str) -> Object:
-    """*view*, checked, all its blocks named. Raise `Failed` if Slack would not take it."""
+    """Return the view. Raise `MethodError` if Slack would reject it."""
     if not isinstance(view, dict) or view.get("type") != kind:
         raise invalid_arguments(f"a view of type {kind} is needed [json-pointer:/view/type]")
     if size(view) > VIEW_MAX_BYTES:
@@ -69,7 +69,7 @@ def validate_view(view: Any, kind: str) -> Object:
 
 
 def _view_field_errors(view: Object, kind: str) -> list[str]:
-    """What is wrong around the blocks: titles, buttons, the fields that travel."""
+    """Return the errors in a view's fields other than its blocks."""
     found = [
         f"must be at most {most} characters [json-pointer:/view/{name}]"
         for name, most in _MAX_LENGTHS

@@ -1,4 +1,4 @@
-"""/sim/*: the page and scripts act as people here, with the page's token, from this machine only."""
+"""The /sim/* endpoints through which the page and scripts act as users. They need the token and a loopback host."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Endpoint: TypeAlias = Callable[[Request], Awaitable[Response]]
 
 @dataclass(frozen=True)
 class NodeControls:
-    """The simulated nodes, from outside. *state* is shown as `cluster`; the others raise `ValueError` for nonsense."""
+    """Callbacks into the simulated nodes. `state` is served as `cluster`; the others raise `ValueError` on bad input."""
 
     state: Callable[[], Object] = dict
     power: Callable[[str, str], None] | None = None
@@ -52,18 +52,18 @@ class ControlApi:
         posts: dict[str, Callable[[Object], Awaitable[Object]]] = {
             "slash": self._slash,
             "click": self._click,
-            "submit": lambda asked: self.acts.submit(asked["user"], asked["view_id"], asked.get("values") or {}),
-            "close": lambda asked: self.acts.close(asked["user"], asked["view_id"]),
-            "open_home": lambda asked: self.acts.open_home(asked["user"], **_wait(asked)),
+            "submit": lambda body: self.acts.submit(body["user"], body["view_id"], body.get("values") or {}),
+            "close": lambda body: self.acts.close(body["user"], body["view_id"]),
+            "open_home": lambda body: self.acts.open_home(body["user"], **_wait(body)),
             "fault": self._fault,
             "node": self._node,
             "link": self._link,
         }
-        made: list[BaseRoute] = [
+        routes: list[BaseRoute] = [
             Route(f"/sim/{name}", self._guarded(_json_endpoint(act)), methods=["POST"]) for name, act in posts.items()
         ]
         return [
-            *made,
+            *routes,
             Route("/sim/state", self._guarded(self._state), methods=["GET"]),
             Route("/sim/wire", self._guarded(self._wire), methods=["GET"]),
             Route("/sim/commands", self._guarded(self._commands), methods=["GET"]),
@@ -72,19 +72,20 @@ class ControlApi:
         ]
 
     def state(self) -> Object:
-        kept = self.workspace
+        workspace = self.workspace
         return {
-            "users": [one.to_json(locale=True) | {"about": one.about} for one in kept.people.values()],
+            "users": [one.to_json(locale=True) | {"about": one.about} for one in workspace.people.values()],
             "channels": [
-                one.to_json() | {"name": one.name, "members": sorted(one.members)} for one in kept.channels.values()
+                one.to_json() | {"name": one.name, "members": sorted(one.members)}
+                for one in workspace.channels.values()
             ],
             "usergroups": [
-                {"id": one.id, "handle": one.handle, "users": list(one.users)} for one in kept.groups.values()
+                {"id": one.id, "handle": one.handle, "users": list(one.users)} for one in workspace.groups.values()
             ],
-            "messages": [message_json(one) for one in kept.messages],
-            "views": [view_json(one) for one in kept.views.values()],
+            "messages": [message_json(one) for one in workspace.messages],
+            "views": [view_json(one) for one in workspace.views.values()],
             "files": [
-                file_json(one) | {"channel": one.channel} for one in kept.files.values() if one.content is not None
+                file_json(one) | {"channel": one.channel} for one in workspace.files.values() if one.content is not None
             ],
             "faults": self.faults.to_json(),
             "cluster": self.nodes.state(),
@@ -98,7 +99,7 @@ class ControlApi:
         return guarded
 
     def _refusal(self, request: Request) -> str:
-        """Why this request is not from the page or a script of this machine; a web site elsewhere must not reach it."""
+        """Return why a request is rejected, or "". The Host and Origin checks keep other websites out."""
         host = request.headers.get("host", "")
         if host.rpartition(":")[0] not in LOOPBACK:
             return "wrong Host"
@@ -110,7 +111,7 @@ class ControlApi:
         return JSONResponse(self.state())
 
     async def _wire(self, request: Request) -> Response:
-        """What went over it after the entry number *since*."""
+        """Serve the traffic log entries after number `since`."""
         since = request.query_params.get("since", "")
         return JSONResponse({"wire": self.wire.since(int(since) if since.isdecimal() else 0)})
 
@@ -118,7 +119,7 @@ class ControlApi:
         return JSONResponse({"commands": self.commands})
 
     async def _file(self, request: Request) -> Response:
-        """What was uploaded: a picture as one, all else as text."""
+        """Serve an uploaded file as an image or as plain text."""
         found = self.workspace.files.get(request.path_params["id"])
         if found is None or found.content is None:
             return JSONResponse({"error": "no such file"}, 404)
@@ -136,27 +137,27 @@ class ControlApi:
             count = await changes.since(count)
             yield f"data: {count}\n\n"
 
-    async def _slash(self, asked: Object) -> Object:
-        return await self.acts.slash(asked["user"], asked["channel"], asked.get("text", ""), **_wait(asked))
+    async def _slash(self, body: Object) -> Object:
+        return await self.acts.slash(body["user"], body["channel"], body.get("text", ""), **_wait(body))
 
-    async def _click(self, asked: Object) -> Object:
-        return await self.acts.click(asked["user"], asked, asked["action_id"], asked.get("value"), **_wait(asked))
+    async def _click(self, body: Object) -> Object:
+        return await self.acts.click(body["user"], body, body["action_id"], body.get("value"), **_wait(body))
 
-    async def _fault(self, asked: Object) -> Object:
-        self.faults.switch(asked["name"], on=bool(asked["on"]), times=int(asked.get("times", -1)))
+    async def _fault(self, body: Object) -> Object:
+        self.faults.switch(body["name"], on=bool(body["on"]), times=int(body.get("times", -1)))
         self.workspace.changes.notify()
         return {"faults": self.faults.to_json()}
 
-    async def _node(self, asked: Object) -> Object:
+    async def _node(self, body: Object) -> Object:
         if self.nodes.power is None:
             raise ImpossibleActionError("there are no simulated nodes here")
-        await asyncio.to_thread(self.nodes.power, asked["node"], asked["power"])
+        await asyncio.to_thread(self.nodes.power, body["node"], body["power"])
         return self._cluster()
 
-    async def _link(self, asked: Object) -> Object:
+    async def _link(self, body: Object) -> Object:
         if self.nodes.link is None:
             raise ImpossibleActionError("there are no simulated nodes here")
-        await asyncio.to_thread(self.nodes.link, asked["node"], int(asked["link"]), bool(asked["up"]))
+        await asyncio.to_thread(self.nodes.link, body["node"], int(body["link"]), bool(body["up"]))
         return self._cluster()
 
     def _cluster(self) -> Object:
@@ -165,30 +166,30 @@ class ControlApi:
 
 
 def _media_type(content: bytes) -> str:
-    """By how it begins, for a name proves nothing; what is not one of these cannot be run as a page."""
+    """Detect images by signature, since names can lie. Anything else is plain text, so it cannot run as a page."""
     return next(
         (kind for start, kind in IMAGE_SIGNATURES.items() if content.startswith(start)), "text/plain; charset=utf-8"
     )
 
 
-def _wait(asked: Object) -> dict[str, Any]:
-    return {"wait_s": float(asked["wait_s"])} if "wait_s" in asked else {}
+def _wait(body: Object) -> dict[str, Any]:
+    return {"wait_s": float(body["wait_s"])} if "wait_s" in body else {}
 
 
 def _json_endpoint(act: Callable[[Object], Awaitable[Object]]) -> Endpoint:
     async def posted(request: Request) -> Response:
         try:
-            asked = json.loads(await request.body())
-            return JSONResponse(await act(asked))
-        except (ImpossibleActionError, NoSuchElementError) as impossible:
-            return JSONResponse({"error": str(impossible)}, 404)
-        except (KeyError, TypeError, ValueError) as wrong:
-            return JSONResponse({"error": f"not understood: {wrong}"}, 400)
+            body = json.loads(await request.body())
+            return JSONResponse(await act(body))
+        except (ImpossibleActionError, NoSuchElementError) as error:
+            return JSONResponse({"error": str(error)}, 404)
+        except (KeyError, TypeError, ValueError) as error:
+            return JSONResponse({"error": f"not understood: {error}"}, 400)
 
     return posted
 
 
 def _token(request: Request) -> str:
-    """The token that came: as a script would send it to Slack, in a header of its own, or in the address."""
+    """Read the token from X-Sim-Token, a bearer header or the query string."""
     bearer = request.headers.get("authorization", "").removeprefix("Bearer ")
     return request.headers.get("x-sim-token") or bearer or request.query_params.get("token") or ""

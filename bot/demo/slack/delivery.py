@@ -1,4 +1,4 @@
-"""What Slack sends to the bot, and what comes back; over HTTP or sockets alike."""
+"""Delivery and acknowledgement types shared by HTTP and Socket Mode."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ NOT_DELIVERED = "dispatch_failed"
 
 @dataclass(frozen=True)
 class Delivery:
-    """One thing to deliver. *retry*, *reason*: only events are sent again."""
+    """A payload for the bot. `retry` and `reason` apply only to events, as nothing else is resent."""
 
     kind: Literal["slash_commands", "interactive", "events_api"]
     payload: Object
@@ -23,7 +23,7 @@ class Delivery:
 
     @property
     def name(self) -> str:
-        """As people call it: what was typed, or the kind of the click or event."""
+        """A label for the traffic log: the command line, or the type of interaction or event."""
         if self.kind == "slash_commands":
             return f"{self.payload['command']} {self.payload.get('text', '')}"
         return str(self.payload.get("event", self.payload)["type"])
@@ -31,7 +31,7 @@ class Delivery:
 
 @dataclass(frozen=True)
 class Ack:
-    """How the bot took it: *body* is what it answered, *error* why the person sees a failure instead."""
+    """The result of a delivery: the bot's response `body`, or the `error` that the user sees."""
 
     body: Object | None = None
     error: str | None = None

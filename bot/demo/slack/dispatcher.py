@@ -1,4 +1,4 @@
-"""Delivery with its rules: faults on the way, and events sent again when they were not taken."""
+"""Delivery to the bot, with fault injection and Slack's event retries."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ RETRIES_AFTER_S = (0, 60, 300)
 
 @dataclass
 class DeliveryDispatcher:
-    """The way to the bot: *transport* is changed when the bot chooses HTTP."""
+    """Sends payloads to the bot. `transport` is replaced when the bot uses HTTP."""
 
     transport: Transport
     faults: Faults
@@ -25,14 +25,14 @@ class DeliveryDispatcher:
     _tasks: set[asyncio.Task[None]] = field(default_factory=set)
 
     async def send(self, delivery: Delivery) -> Ack:
-        """Deliver once; a command or a click is never sent again by itself."""
+        """Deliver once. Slack never retries commands or clicks."""
         if self.faults.consume("duplicate_delivery"):
             self._start(self._deliver_duplicate(delivery))
         ack = await self._deliver(delivery)
         return Ack(error=TIMEOUT, took_s=ACK_S) if self.faults.consume("lost_ack") else ack
 
     def send_event(self, delivery: Delivery) -> None:
-        """Deliver in the background, and again at once, after a minute and after five, until it is taken."""
+        """Deliver in the background. Until acknowledged, retry at once, after one minute and after five."""
         self._start(self._send_with_retries(delivery))
 
     async def close(self) -> None:

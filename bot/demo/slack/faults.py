@@ -1,4 +1,4 @@
-"""What can go wrong with Slack, switched on by hand."""
+"""Fault injection for the local Slack."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ PERSISTENT = (
 )
 # These happen once, when they are switched on.
 ONE_SHOT = (
-    "bot_killed",  # kill -9, in the midst of whatever it does; the demo starts it again
+    "bot_killed",  # SIGKILL; the demo restarts the bot
     "cut_sockets",
     "disconnect_warning",
     "disconnect_refresh_requested",
@@ -30,13 +30,13 @@ RETRY_AFTER_S = 1
 
 @dataclass
 class Faults:
-    """*left*: how many more times each fault strikes; -1 without end."""
+    """The active faults. `left` counts the remaining occurrences of each; -1 means unlimited."""
 
     left: dict[str, int] = field(default_factory=dict)
     on_switch: list[Callable[[str, bool], None]] = field(default_factory=list)
 
     def switch(self, name: str, *, on: bool, times: int = -1) -> None:
-        """Raise `ValueError` if there is no fault *name*."""
+        """Turn a fault on or off. Raise `ValueError` for an unknown name."""
         if name not in PERSISTENT + ONE_SHOT:
             raise ValueError(f"no fault {name!r}: {', '.join(PERSISTENT + ONE_SHOT)}")
         if name in PERSISTENT:
@@ -48,7 +48,7 @@ class Faults:
         return self.left.get(name, 0) != 0
 
     def consume(self, name: str) -> bool:
-        """Whether it happens now; counts down."""
+        """Return whether the fault occurs now, using up one occurrence."""
         if not self.is_on(name):
             return False
         if self.left[name] > 0:

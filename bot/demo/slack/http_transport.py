@@ -20,7 +20,7 @@ FORM = "application/x-www-form-urlencoded"
 
 @dataclass
 class HttpTransport:
-    """*session* is made on the loop that uses it."""
+    """Delivers signed HTTP requests. Create `session` on the event loop that uses it."""
 
     url: str
     secret: str
@@ -67,13 +67,13 @@ def encode_delivery(delivery: Delivery) -> tuple[bytes, str]:
 
 
 def signature_headers(body: bytes, secret: str, at: int) -> dict[str, str]:
-    """The headers that prove a request comes from Slack."""
+    """Return the headers that authenticate a request as coming from Slack."""
     digest = hmac.new(secret.encode(), f"v0:{at}:".encode() + body, hashlib.sha256).hexdigest()
     return {"X-Slack-Request-Timestamp": str(at), "X-Slack-Signature": f"v0={digest}"}
 
 
 def _body(text: str) -> Object | None:
-    """A message as JSON, or plain words."""
+    """Parse an ack's body as a JSON message or as plain text."""
     if not text:
         return None
     try:

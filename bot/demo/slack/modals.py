@@ -1,4 +1,4 @@
-"""The views a person has open: at most three modals, one on the other, and one Home tab."""
+"""Each user's open views: a stack of up to three modals, and a Home tab."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ MAX_DEPTH = 3
 
 
 def stack(workspace: Workspace, user: str) -> list[View]:
-    """The modals of *user*, the one in front last."""
+    """Return the user's modals, topmost last."""
     return [one for one in workspace.views.values() if one.user == user and one.type == "modal"]
 
 
@@ -22,7 +22,7 @@ def home(workspace: Workspace, user: str) -> View | None:
 
 
 def open_(workspace: Workspace, user: str, body: Object) -> View:
-    """A view on its own: a modal closes those that were open."""
+    """Open a root view. A modal replaces the user's modal stack."""
     if body["type"] == "modal":
         clear(workspace, user)
     return _add(workspace, user, body, None)
@@ -33,7 +33,7 @@ def push(workspace: Workspace, under: View, body: Object) -> View:
 
 
 def replace(workspace: Workspace, view: View, body: Object) -> View:
-    """What was filled in stays where block_id and action_id stay."""
+    """Update a view, keeping the values of inputs whose block_id and action_id are unchanged."""
     kept = view.values
     view.body, view.hash = _with_ids(workspace, body), _hash(workspace)
     view.values = _initial(view.body)
@@ -54,7 +54,7 @@ def clear(workspace: Workspace, user: str) -> None:
 
 
 def to_json(view: View) -> Object:
-    """The view object of the Web API and the payloads."""
+    """Return the view object used by the Web API and in payloads."""
     modal: Object = {
         "title": None,
         "submit": None,
@@ -99,7 +99,7 @@ def _with_ids(workspace: Workspace, body: Object) -> Object:
 
 
 def _initial(body: Object) -> Object:
-    """What the person sees filled in when the view opens."""
+    """Return a view's initial input state."""
     values: Object = {}
     for block in body["blocks"]:
         for element in elements_of(block):
@@ -109,7 +109,7 @@ def _initial(body: Object) -> Object:
 
 
 def initial(element: Object) -> Object:
-    """The state of an element that nobody touched."""
+    """Return an element's initial state."""
     key, from_ = STATE_KEYS[element["type"]]
     return {"type": element["type"], key: element.get(from_, [] if key.endswith("s") else None)}
 

@@ -11,8 +11,9 @@ PARTNER_DOMAIN = "partner"
 
 
 def slash(person: Person, channel: Channel, words: tuple[str, str], response_url: str, trigger: str) -> Object:
-    """*words*: the command and its text. The team is the person's own; on Enterprise Grid, it is the workspace
-    where the command was typed (slackapi/bolt-js#1875).
+    """Build a slash command payload. `words` holds the command and its text.
+
+    The team is the user's own, or on Enterprise Grid the workspace where it was typed (slackapi/bolt-js#1875).
     """
     return {
         "token": VERIFICATION_TOKEN,

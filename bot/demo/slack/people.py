@@ -1,11 +1,11 @@
-"""Who and what is in the local workspace when it opens: people of every standing, groups, channels."""
+"""The local workspace's initial users, user groups and channels."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 from typing import Any, TypeAlias
 
-Object: TypeAlias = dict[str, Any]  # what JSON gives
+Object: TypeAlias = dict[str, Any]  # a decoded JSON object
 TEAM = "T0LOCAL"
 TEAM_DOMAIN = "local"
 PARTNER = "T0PARTNER"
@@ -18,7 +18,7 @@ SLACKBOT = "USLACKBOT"
 
 @dataclass(frozen=True)
 class Person:
-    """One account. *about*: what makes it special, for the page's list."""
+    """A user account. `about` is its description on the demo page."""
 
     id: str
     name: str
@@ -36,7 +36,7 @@ class Person:
     grid_teams: tuple[str, ...] = ()  # the workspaces of an Enterprise Grid user
 
     def to_json(self, *, locale: bool = False) -> Object:
-        """The user object of users.info; a deactivated one has no time zone and no guest flags, as in Slack."""
+        """Return the users.info object. As in Slack, a deactivated user has no time zone or guest flags."""
         common: Object = {
             "id": self.id,
             "team_id": self.team_id,
@@ -78,7 +78,7 @@ class Group:
 
 @dataclass(frozen=True)
 class Channel:
-    """A conversation. *user*: whose direct messages with the bot these are."""
+    """A conversation. For direct messages with the bot, `user` is the other participant."""
 
     id: str
     name: str
@@ -93,7 +93,7 @@ class Channel:
         return self.user is not None
 
     def to_json(self) -> Object:
-        """The conversation object of conversations.info."""
+        """Return the conversations.info object."""
         if self.is_im:
             return {"id": self.id, "is_im": True, "user": self.user, "created": 1_700_000_000, "is_archived": False}
         return {

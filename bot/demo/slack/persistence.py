@@ -1,4 +1,4 @@
-"""What the local Slack keeps in a file: messages and files, so that a later demo in the same directory has them still."""
+"""Storage of the local Slack's messages and uploads between demo runs."""
 
 from __future__ import annotations
 
@@ -13,26 +13,26 @@ from bot.demo.slack.workspace import Message, Upload, Workspace
 
 
 def write(path: Path, workspace: Workspace) -> None:
-    """All or nothing, also when the process is killed."""
-    kept = {
+    """Save the workspace atomically."""
+    state = {
         "messages": [asdict(one) for one in workspace.messages],
         "files": [_file(one) for one in workspace.files.values() if one.content is not None],
         "counted": workspace.counted,
     }
     new = path.with_suffix(".new")
     new.touch(mode=0o600)
-    new.write_text(json.dumps(kept))
+    new.write_text(json.dumps(state))
     new.replace(path)
 
 
 def read(path: Path, workspace: Workspace) -> None:
-    """Put what was kept into a new *workspace*; nothing, where nothing was."""
+    """Load the saved state into a new workspace, if the file exists."""
     if not path.exists():
         return
-    kept: dict[str, Any] = json.loads(path.read_text())
-    workspace.messages += [Message(**one) for one in kept["messages"]]
-    workspace.files |= {one["id"]: _upload(one) for one in kept["files"]}
-    workspace.counted = Counter(kept["counted"])
+    state: dict[str, Any] = json.loads(path.read_text())
+    workspace.messages += [Message(**one) for one in state["messages"]]
+    workspace.files |= {one["id"]: _upload(one) for one in state["files"]}
+    workspace.counted = Counter(state["counted"])
     for person in workspace.people:
         if f"D0{person[2:]}" in {one.channel for one in workspace.messages}:
             workspace.direct(person)
@@ -42,5 +42,5 @@ def _file(upload: Upload) -> dict[str, Any]:
     return asdict(replace(upload, content=None)) | {"content": b64encode(upload.content or b"").decode()}
 
 
-def _upload(kept: dict[str, Any]) -> Upload:
-    return Upload(**(kept | {"content": b64decode(kept["content"])}))
+def _upload(state: dict[str, Any]) -> Upload:
+    return Upload(**(state | {"content": b64decode(state["content"])}))

@@ -1,4 +1,4 @@
-"""response_url: an address for answers, five times within thirty minutes, without a token."""
+"""Simulated response URLs, which accept five messages within thirty minutes without a token."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ LIFETIME_S = 30 * 60
 
 @dataclass
 class ResponseUrl:
-    """*source*: the message that was clicked, None for a command."""
+    """An issued URL. `source` is the clicked message, or None for a slash command."""
 
     user: str
     channel: str
@@ -93,13 +93,13 @@ class ResponseUrls:
 
 
 def check_message(body: Object) -> None:
-    """Raise `Failed` if *body* is no message."""
+    """Raise `MethodError` if the body is not a valid message."""
     check_blocks(body.get("blocks") or [], "message")
     if not body.get("text") and not body.get("blocks"):
         raise MethodError("no_text")
 
 
 def post_reply(workspace: Workspace, user: str, channel: str, body: Object) -> Message:
-    """Post an answer: for its person alone unless it says `in_channel`."""
+    """Post a reply, which is ephemeral unless its response_type is `in_channel`."""
     ephemeral_to = None if body.get("response_type") == "in_channel" else user
     return workspace.post_as_bot(channel, body, ephemeral_to=ephemeral_to)

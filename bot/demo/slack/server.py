@@ -1,4 +1,4 @@
-"""The local Slack as a server on the loopback, in a thread with a loop of its own."""
+"""The local Slack's loopback server, which runs its own event loop in a thread."""
 
 from __future__ import annotations
 
@@ -43,14 +43,17 @@ CLOSE_S = 10
 # Pictures may also be served by the bot itself, on a port of its own.
 POLICY = (
     "default-src 'self'; img-src 'self' http://127.0.0.1:*; frame-ancestors 'none'; base-uri 'none'; "
-    "require-trusted-types-for 'script'; trusted-types 'none'"  # the browser itself refuses to make markup of words
+    "require-trusted-types-for 'script'; trusted-types 'none'"  # the browser refuses to parse strings as HTML
 )
 
 
 class LocalSlack:
-    """A whole Slack for one app; the bot's client gets `url + "/api/"` as its base_url. *file*: where it is kept.
+    """A simulated Slack for one app. Clients use `url + "/api/"` as their base URL.
 
-    *commands*: what the page offers to type, {usage, about: {en, fr}} each.
+    Args:
+        tiers: Whether to enforce Slack's rate limits.
+        file: Where to persist messages and uploads.
+        commands: Completions for the page, each `{usage, about: {en, fr}}`.
     """
 
     def __init__(
@@ -106,7 +109,7 @@ class LocalSlack:
         return self
 
     def close(self) -> None:
-        """End everything: connections, retries, the thread. May be called twice."""
+        """Stop all connections, retries and the thread. Calling it twice is safe."""
         self._server.should_exit = True
         if self._thread.is_alive():
             self.on_loop(self.workspace.changes.close)
@@ -120,13 +123,13 @@ class LocalSlack:
         self.close()
 
     def connect_http(self, events_url: str) -> None:
-        """From now on deliver signed HTTP requests to *events_url* instead of Socket Mode envelopes."""
+        """Switch from Socket Mode to signed HTTP requests to `events_url`."""
         if urlsplit(events_url).hostname not in {"127.0.0.1", "localhost", "::1"}:
             raise ValueError("the local Slack talks to this machine only")
         self.run(self._connect_http(events_url))
 
     def on_loop(self, work: Callable[[], T]) -> T:
-        """Run *work* where the state may be touched, from any other thread."""
+        """Run `work` on the server's loop, where state access is safe. Call this from another thread."""
 
         async def working() -> T:
             return work()
@@ -171,7 +174,7 @@ class LocalSlack:
         )
 
     async def _upload(self, request: Request) -> Response:
-        """The bytes of a file: raw, or as one part of a form."""
+        """Receive a file's content, raw or as multipart form data."""
         file = self.workspace.files.get(request.path_params["file"])
         body = await request.body()
         kind = request.headers.get("content-type", "")
@@ -193,7 +196,7 @@ class _Server(uvicorn.Server):
 
 
 class _ExposedTransportProtocol(H11Protocol):
-    """Lets a request reach its own connection, to cut it or to stop reading from it."""
+    """Exposes a request's transport, so that faults can abort or pause the connection."""
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as uvicorn has it
         self.app_state = {**self.app_state, "transport": transport}
@@ -215,7 +218,7 @@ def _config(app: Starlette) -> uvicorn.Config:
 
 
 async def _page(request: Request) -> Response:
-    """The page's own files, by name; nothing else is served."""
+    """Serve the demo page's static files, and nothing else."""
     if request.headers.get("host", "").rpartition(":")[0] not in {"127.0.0.1", "localhost", "[::1]"}:
         return JSONResponse({"error": "wrong Host"}, 403)
     file = PAGE / (request.path_params["name"] or "index.html")
@@ -234,7 +237,7 @@ def _secret() -> str:
 
 
 def _workspace(clock: Clock, file: Path | None) -> Workspace:
-    """As *file* has it, which then follows each change."""
+    """Create the workspace. If `file` is given, load it and save every change to it."""
     workspace = Workspace(clock, ChangeNotifier())
     if file is not None:
         persistence.read(file, workspace)

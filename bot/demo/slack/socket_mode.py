@@ -47,7 +47,7 @@ class SocketMode:
         return ticket
 
     async def serve(self, socket: WebSocket) -> None:
-        """One connection, from its ticket to its end."""
+        """Validate a connection's ticket, then serve it until it closes."""
         ticket = socket.query_params.get("ticket", "")
         known = ticket in self.tickets
         self.tickets.discard(ticket)  # good for one attempt, also a refused one
@@ -63,13 +63,13 @@ class SocketMode:
     async def deliver(self, delivery: Delivery) -> Ack:
         if not self.sockets:
             return Ack(error=NOT_DELIVERED)
-        begun = self.clock.now()
+        started = self.clock.now()
         self._counted += 1
         envelope_id = str(uuid5(NAMESPACE_URL, f"envelope {self._counted}"))
         answer: asyncio.Future[Object] = asyncio.get_running_loop().create_future()
         self.acks[envelope_id] = answer
         try:
-            return await self._send_and_wait(envelope(envelope_id, delivery), answer, begun)
+            return await self._send_and_wait(envelope(envelope_id, delivery), answer, started)
         finally:
             del self.acks[envelope_id]
 
@@ -79,7 +79,7 @@ class SocketMode:
         for socket in list(self.sockets):
             await socket.close(1001)
 
-    async def _send_and_wait(self, text: str, answer: asyncio.Future[Object], begun: float) -> Ack:
+    async def _send_and_wait(self, text: str, answer: asyncio.Future[Object], started: float) -> Ack:
         if not self.faults.is_on("silent_socket"):
             socket = self.sockets[self._counted % len(self.sockets)]
             try:
@@ -90,7 +90,7 @@ class SocketMode:
         both: set[asyncio.Future[Any]] = {answer, waiting}
         await asyncio.wait(both, return_when=asyncio.FIRST_COMPLETED)
         waiting.cancel()
-        took_s = self.clock.now() - begun
+        took_s = self.clock.now() - started
         return (
             Ack(answer.result().get("payload") or None, took_s=took_s)
             if answer.done()
@@ -116,11 +116,11 @@ class SocketMode:
             self.changes.notify()
 
     def _on_ack(self, text: str) -> None:
-        """An ack names its envelope; one that nobody waits for any more is too late."""
-        said = json.loads(text)
-        answer = self.acks.get(said.get("envelope_id", ""))
+        """Resolve the acknowledged envelope. Late acks are ignored."""
+        ack = json.loads(text)
+        answer = self.acks.get(ack.get("envelope_id", ""))
         if answer is not None and not answer.done():
-            answer.set_result(said)
+            answer.set_result(ack)
 
     def _on_fault(self, name: str, on: bool) -> None:  # noqa: FBT001 # the signature of Faults.on_switch
         if name == "silent_socket":
@@ -155,14 +155,14 @@ def _hello(number: int, lasts_s: int) -> Object:
 
 
 async def _disconnect(socket: WebSocket, reason: str) -> None:
-    """Say why, and close: at once, except for the warning (the close follows some ten seconds later)."""
+    """Send a disconnect message and close. After a warning the socket stays open; Slack closes it about 10 s later."""
     await socket.send_text(json.dumps({"type": "disconnect", "reason": reason, "debug_info": {"host": HOST}}))
     if reason != "warning":
         await socket.close(1000)
 
 
 def _pause(socket: WebSocket) -> None:
-    """Read nothing more from the peer: so nothing is answered, not even a ping."""
+    """Stop reading from the peer, so that even pings go unanswered."""
     socket.state.transport.pause_reading()
 
 

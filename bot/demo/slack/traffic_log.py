@@ -1,4 +1,4 @@
-"""What this Slack and the bot lately said to each other, for the page to show."""
+"""Recent traffic between the local Slack and the bot, for the demo page."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ MAX_ENTRIES = 200
 
 @dataclass
 class TrafficLog:
-    """Keeps the last ones only, numbered from 1."""
+    """A bounded log whose entries are numbered from 1."""
 
     clock: Clock
     count: int = 0
     said: deque[Object] = field(default_factory=lambda: deque(maxlen=MAX_ENTRIES))
 
     def note(self, to: Literal["bot", "slack"], what: str, words: tuple[Any, Any], took_s: float = 0.0) -> None:
-        """*words*: what was said, and the answer."""
+        """Record an exchange. `words` holds the request and the response."""
         self.count += 1
         entry = {"number": self.count, "at": self.clock.now(), "to": to, "what": what, "ms": round(took_s * 1000)}
         self.said.append(entry | {"body": words[0], "answer": words[1]})

@@ -1,4 +1,4 @@
-"""What people do: type a command, press something, submit or close a modal, open the Home tab."""
+"""Simulated user actions: typing a command, clicking, submitting or closing a modal, and opening the Home tab."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SETTLE_S = 0.1  # an answer may come in several messages
 
 
 class ImpossibleActionError(BotError):
-    """Nobody could do that in Slack: there is no such person, channel, message, button."""
+    """The action refers to a user, channel, message or view that does not exist."""
 
 
 @dataclass
@@ -31,7 +31,7 @@ class UserActions:
     app: App
 
     async def slash(self, user: str, channel: str, text: str, wait_s: float = WAIT_S) -> Object:
-        """Type the command with *text*; wait for the ack and, *wait_s* at most, for what answers it."""
+        """Send a slash command. Wait for the ack, then up to `wait_s` for the reply."""
         person, where = self._person(user), self._channel(channel)
         url = self.urls.new(person.id, where.id)
         trigger = self.workspace.new_trigger(person.id)
@@ -44,7 +44,7 @@ class UserActions:
         return {"ack": ack_json(ack)} | self._screen_changes(person, where, before)
 
     async def click(self, user: str, where: Object, action_id: str, value: Any, wait_s: float = WAIT_S) -> Object:
-        """Press or choose *action_id* in the message {channel, ts} or the view {view_id}."""
+        """Press or choose `action_id` in the message {channel, ts} or the view {view_id}."""
         person = self._person(user)
         if where.get("view_id"):
             return await self._click_in_view(person, self._view(person, where["view_id"]), (action_id, value), wait_s)
@@ -59,7 +59,7 @@ class UserActions:
         return await self._interact(person, channel, payload, wait_s)
 
     async def submit(self, user: str, view_id: str, values: Object) -> Object:
-        """Fill *values* in and submit; an input that Slack itself refuses never reaches the bot."""
+        """Fill in `values` and submit. Input that fails Slack's own validation never reaches the bot."""
         person = self._person(user)
         view = self._view(person, view_id)
         errors = view_submission.fill(view, values)
@@ -72,13 +72,13 @@ class UserActions:
         if not failed:
             try:
                 errors = view_submission.respond(self.workspace, view, ack.body or {})
-            except MethodError as wrong:
-                failed = wrong.error
+            except MethodError as error:
+                failed = error.error
         answer = ack_json(Ack(ack.body, failed, ack.took_s)) | ({"errors": errors} if errors else {})
         return {"ack": answer, "errors": errors, "views": self._views(person)}
 
     async def close(self, user: str, view_id: str) -> Object:
-        """Close a modal; the bot hears of it only if it asked to (`notify_on_close`)."""
+        """Close a modal. The bot is notified only if the view sets `notify_on_close`."""
         person = self._person(user)
         view = self._view(person, view_id)
         modals.close(self.workspace, view)
@@ -88,7 +88,7 @@ class UserActions:
         return {"ack": ack_json(ack), "views": self._views(person)}
 
     async def open_home(self, user: str, wait_s: float = ACK_S) -> Object:
-        """Open the App Home; what is published within *wait_s* is what they see."""
+        """Open the Home tab, and wait up to `wait_s` for the bot to publish it."""
         person = self._person(user)
         old = modals.home(self.workspace, person.id)
         hash_ = old.hash if old else None
@@ -112,7 +112,7 @@ class UserActions:
         return {"ack": ack_json(ack)} | self._screen_changes(person, channel, before)
 
     def _take_command_ack(self, person: Person, channel: Channel, ack: Ack) -> Ack:
-        """Show what the ack says: a message, or why there is none."""
+        """Post the ack's message, or Slackbot's error if the command failed."""
         if ack.body and not ack.error:
             try:
                 check_message(ack.body)
@@ -121,8 +121,8 @@ class UserActions:
                 ack = Ack(error="invalid_command_response", took_s=ack.took_s)
         if ack.error:
             text = f'{self.app.command} failed with the error "{ack.error}"'
-            said = Message(channel.id, self.workspace.new_ts(), SLACKBOT, text, ephemeral_to=person.id)
-            self.workspace.post(said)
+            message = Message(channel.id, self.workspace.new_ts(), SLACKBOT, text, ephemeral_to=person.id)
+            self.workspace.post(message)
         return ack
 
     async def _wait_for_reply(self, person: Person, channel: Channel, before: Object, wait_s: float) -> None:
@@ -139,7 +139,7 @@ class UserActions:
         return await self.workspace.changes.until(differs, wait_s)
 
     def _screen(self, person: Person, channel: Channel) -> Object:
-        """What is on the person's screen, threads closed, by what makes each thing new."""
+        """Map each message and view that the user sees, outside threads, to its current version."""
         seen = [
             one
             for one in self.workspace.messages
@@ -163,7 +163,7 @@ class UserActions:
     def _person(self, user: str) -> Person:
         if user not in self.workspace.people:
             raise ImpossibleActionError(f"no such person: {user!r}")
-        # A deactivated one too: what they sent may arrive after they were deactivated.
+        # Deactivated users are allowed, because a payload may arrive after the deactivation.
         return self.workspace.people[user]
 
     def _channel(self, channel: Any) -> Channel:
@@ -179,7 +179,7 @@ class UserActions:
 
 
 def is_interim(blocks: list[Object]) -> bool:
-    """Whether the bot sent this message while its command was still running."""
+    """Return whether the bot sent this message while its command was still running."""
     return bool(blocks) and str(blocks[-1].get("block_id")).startswith(INTERIM)
 
 

@@ -1,4 +1,4 @@
-"""A modal that is submitted: what was filled in, and what the bot's response_action does."""
+"""Modal submission: input validation and handling of the bot's response_action."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ REQUIRED = "Please complete this required field."
 
 
 def fill(view: View, values: Object) -> dict[str, str]:
-    """Keep *values* in the view, by block_id and action_id, or by block_id alone; return what Slack itself objects to."""
+    """Store values, keyed by block_id and optionally action_id. Return Slack's own validation errors."""
     errors: dict[str, str] = {}
     for block in view.body["blocks"]:
         if block["type"] != "input":
@@ -34,7 +34,7 @@ def fill(view: View, values: Object) -> dict[str, str]:
 
 
 def respond(workspace: Workspace, view: View, body: Object) -> dict[str, str]:
-    """Do what the ack says; return the errors to show. Raise `Failed` if Slack would not take it."""
+    """Apply the ack's response_action and return its errors. Raise `MethodError` if Slack would reject it."""
     match body.get("response_action"):
         case None:
             modals.close(workspace, view)
@@ -58,7 +58,7 @@ def _push(workspace: Workspace, view: View, body: Object) -> None:
 
 
 def _errors(view: View, errors: Any) -> dict[str, str]:
-    """Each error belongs to an input block of the view."""
+    """Return the ack's errors, checking that each refers to an input block."""
     inputs = {block["block_id"] for block in view.body["blocks"] if block["type"] == "input"}
     if not isinstance(errors, dict) or not errors or not set(errors) <= inputs:
         raise MethodError("invalid_response_action")
@@ -66,7 +66,7 @@ def _errors(view: View, errors: Any) -> dict[str, str]:
 
 
 def _plain(given: Any, key: str) -> Any:
-    """A state as Slack writes it, or just its value."""
+    """Unwrap a Slack state object, or return a bare value unchanged."""
     return given.get(key) if isinstance(given, dict) and "type" in given else given
 
 

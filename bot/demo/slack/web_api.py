@@ -1,4 +1,4 @@
-"""The Web API over HTTP: all its wire forms, tokens, scopes, tiers; the methods are next door."""
+"""The Web API's HTTP layer: body encodings, tokens, scopes and rate limits. See `methods` for the methods."""
 
 from __future__ import annotations
 
@@ -93,7 +93,7 @@ class WebApi:
         return method
 
     def _wait_s(self, name: str, args: Object) -> int:
-        """Seconds to wait before this call may be made; 0 if now. Counts it."""
+        """Return the Retry-After seconds, or count the call and return 0 if it is allowed."""
         if self.faults.consume("rate_limited"):
             return RETRY_AFTER_S
         method = METHODS.get(name)
@@ -113,7 +113,7 @@ class WebApi:
 
 
 def parse_arguments(content_type: str, body: bytes) -> Object:
-    """What was sent: a form, JSON, multipart, or nothing. Raise `ValueError` for broken JSON."""
+    """Parse a form, JSON, multipart or empty body. Raise `ValueError` for invalid JSON."""
     if not body:
         return {}
     if content_type.startswith("application/json"):
@@ -127,7 +127,7 @@ def parse_arguments(content_type: str, body: bytes) -> Object:
 
 
 def parse_multipart(content_type: str, body: bytes) -> dict[str, bytes]:
-    """The named parts of a multipart body."""
+    """Return the parts of a multipart body by name."""
     head = f"Content-Type: {content_type}\r\n\r\n".encode()
     message = email.parser.BytesParser(policy=email.policy.HTTP).parsebytes(head + body)
     found: dict[str, bytes] = {}

@@ -1,4 +1,4 @@
-"""What the local Slack knows: people, channels, messages, views, files. Changed on its own loop only."""
+"""The local Slack's state. Modify it only on the server's event loop."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bot.demo.slack.people import BOT, BOT_USER, CHANNELS, GROUPS, PEOPLE, Chann
 
 @dataclass
 class Message:
-    """One message as Slack keeps it. *ephemeral_to*: the only person who sees it."""
+    """A stored message. If `ephemeral_to` is set, only that user sees it."""
 
     channel: str
     ts: str
@@ -29,19 +29,19 @@ class Message:
     files: list[Object] = field(default_factory=list)
 
     def to_json(self) -> Object:
-        """The message object of the Web API."""
-        shown: Object = {"type": "message", "user": self.user, "text": self.text, "ts": self.ts}
-        shown |= {"blocks": self.blocks} if self.blocks else {}
-        shown |= {"thread_ts": self.thread_ts} if self.thread_ts else {}
-        shown |= {"bot_id": self.bot_id, "app_id": "A0PVEBOT", "team": "T0LOCAL"} if self.bot_id else {}
-        shown |= {"edited": {"user": BOT_USER, "ts": self.edited}} if self.edited else {}
-        shown |= {"metadata": self.metadata} if self.metadata else {}
-        return shown | ({"files": self.files} if self.files else {})
+        """Return the Web API's message object."""
+        data: Object = {"type": "message", "user": self.user, "text": self.text, "ts": self.ts}
+        data |= {"blocks": self.blocks} if self.blocks else {}
+        data |= {"thread_ts": self.thread_ts} if self.thread_ts else {}
+        data |= {"bot_id": self.bot_id, "app_id": "A0PVEBOT", "team": "T0LOCAL"} if self.bot_id else {}
+        data |= {"edited": {"user": BOT_USER, "ts": self.edited}} if self.edited else {}
+        data |= {"metadata": self.metadata} if self.metadata else {}
+        return data | ({"files": self.files} if self.files else {})
 
 
 @dataclass
 class View:
-    """A modal or a Home tab, open for one person. *body*: as the bot gave it. *values*: what was filled in."""
+    """A user's modal or Home tab. `body` is the bot's definition and `values` is the input state."""
 
     id: str
     user: str
@@ -58,7 +58,7 @@ class View:
 
 @dataclass
 class Upload:
-    """A file between getUploadURLExternal and completeUploadExternal, and after. *alt*: a picture in words."""
+    """A pending or completed file upload. `alt` is an image's alternative text."""
 
     id: str
     name: str
@@ -70,13 +70,13 @@ class Upload:
 
     @property
     def kind(self) -> str:
-        """By its name, as far as it is shown as more than text."""
+        """The MIME type, guessed from the file name."""
         return "image/png" if self.name.endswith(".png") else "text/plain"
 
 
 @dataclass
 class Trigger:
-    """A trigger_id: who pressed what when. *view*: the modal it was pressed in."""
+    """An issued trigger_id. `view` is the modal it originated in, if any."""
 
     user: str
     at: float
@@ -86,7 +86,7 @@ class Trigger:
 
 @dataclass
 class Workspace:
-    """All that is kept. Ids are counted, so that two runs are alike."""
+    """All users, channels, messages, views and files. IDs are sequential, so runs are reproducible."""
 
     clock: Clock
     changes: ChangeNotifier
@@ -114,7 +114,7 @@ class Workspace:
         return f"{int(self.clock.now())}.{self.counted['ts']:06d}"
 
     def direct(self, user: str) -> Channel:
-        """The direct messages between *user* and the bot."""
+        """Return the user's direct message channel with the bot, creating it if needed."""
         id_ = f"D0{user[2:]}"
         return self.channels.setdefault(id_, Channel(id_, "directmessage", frozenset({user, BOT_USER}), user=user))
 
@@ -125,11 +125,11 @@ class Workspace:
         return message
 
     def post_as_bot(self, channel: str, body: Object, *, ephemeral_to: str | None = None) -> Message:
-        """Post what the bot sends; *body* was checked."""
-        said = Message(channel, self.new_ts(), BOT_USER, body.get("text") or "", body.get("blocks") or [])
-        said.bot_id, said.ephemeral_to = BOT, ephemeral_to
-        said.thread_ts, said.metadata = body.get("thread_ts"), body.get("metadata")
-        return self.post(said)
+        """Post an already validated message as the bot."""
+        message = Message(channel, self.new_ts(), BOT_USER, body.get("text") or "", body.get("blocks") or [])
+        message.bot_id, message.ephemeral_to = BOT, ephemeral_to
+        message.thread_ts, message.metadata = body.get("thread_ts"), body.get("metadata")
+        return self.post(message)
 
     def change(self, message: Message, body: Object) -> None:
         message.text = body.get("text") or ""
@@ -151,7 +151,7 @@ class Workspace:
         return id_
 
     def with_ids(self, blocks: list[Object]) -> list[Object]:
-        """Slack names the blocks and elements that the app left unnamed."""
+        """Copy the blocks, assigning missing block and action IDs as Slack does."""
         blocks = deepcopy(blocks)
         for block in blocks:
             block.setdefault("block_id", self.new("b"))
@@ -162,7 +162,7 @@ class Workspace:
 
 
 def elements_of(block: Object) -> list[Object]:
-    """What can be pressed or filled in, in *block*."""
+    """Return a block's interactive elements."""
     if block.get("type") == "actions":
         return list(block["elements"])
     return [block[key] for key in ("accessory", "element") if key in block]

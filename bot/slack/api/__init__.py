@@ -1,0 +1,1 @@
+"""Access to Slack: clients, Socket Mode, error handling, rate limits, and user and channel lookups."""

@@ -1,4 +1,4 @@
-"""Does Slack let the bot do what it needs? Each finding says what is wrong and what to do."""
+"""The checks behind `check --slack`: tokens, scopes, channels and user groups."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from bot.slack.api.settings import SlackSettings
 
 
 def check(client: WebClient, settings: SlackSettings) -> list[Finding]:
-    """Ask Slack; a method that fails is a finding, and what does not depend on it is asked all the same."""
+    """Run all checks. A failed call becomes a finding and does not stop the checks that are independent of it."""
     return [*_check_bot(client, settings), *_check_socket_mode(client, settings)]
 
 
 def check_tokens(client: WebClient, settings: SlackSettings) -> list[Finding]:
-    """Of the same, only what Slack says of the tokens, if it does not take them."""
+    """Check only the tokens, and return only the failures."""
     found = [next(_check_bot(client, settings)), *_check_socket_mode(client, settings)]
     return [finding for finding in found if finding.level is Severity.BAD]
 
@@ -85,11 +85,11 @@ def _bad(text: Text, fix: Text) -> Finding:
 
 
 def _failure_finding(error: Exception, text: Text, fix: Text, client: WebClient) -> Finding:
-    """Slack says no under a status of 200: any other is no answer, and no reason to change a token or an id."""
-    said = parse_failure(error)
-    if said.status != 200:
-        return _bad(NO_ANSWER.format(url=client.base_url, reason=said.reason), NO_ANSWER_FIX)
-    return _bad(text.format(reason=said.reason), NO_SCOPES_FIX if said.reason == "missing_scope" else fix)
+    """Describe a failed call. Slack rejects with HTTP 200, so another status does not point to a wrong token or ID."""
+    failure = parse_failure(error)
+    if failure.status != 200:
+        return _bad(NO_ANSWER.format(url=client.base_url, reason=failure.reason), NO_ANSWER_FIX)
+    return _bad(text.format(reason=failure.reason), NO_SCOPES_FIX if failure.reason == "missing_scope" else fix)
 
 
 FAILURES = (SlackApiError, SlackClientError, OSError)

@@ -16,7 +16,7 @@ from slack_sdk.web.async_client import AsyncWebClient
 from bot.slack.api.settings import SlackSettings
 
 TIMEOUT_S = 8
-# The first two make Bolt an OAuth app, which this is not; the others would mix with what the configuration says.
+# The first two would make Bolt an OAuth app; the others would interfere with the configuration.
 IGNORED_ENV_VARS = (
     "SLACK_CLIENT_ID",
     "SLACK_CLIENT_SECRET",
@@ -28,7 +28,7 @@ LOOPBACK = {"127.0.0.1", "::1", "localhost"}
 
 
 def async_client(settings: SlackSettings) -> AsyncWebClient:
-    """Without retries: the default one posts a message again when only the answer to it was lost."""
+    """Create a client without retries: the SDK's default posts a message again if only the response was lost."""
     client = AsyncWebClient(
         settings.bot_token.reveal(), base_url=settings.base_url, timeout=TIMEOUT_S, retry_handlers=[]
     )
@@ -37,7 +37,7 @@ def async_client(settings: SlackSettings) -> AsyncWebClient:
 
 
 def sync_client(settings: SlackSettings) -> WebClient:
-    """For asking only, so that waiting as Slack says and asking again does no harm."""
+    """Create a client for worker threads. It retries once after Retry-After, which is harmless for lookups."""
     retry: list[RetryHandler] = [RateLimitErrorRetryHandler(max_retry_count=1)]
     client = WebClient(settings.bot_token.reveal(), base_url=settings.base_url, timeout=TIMEOUT_S, retry_handlers=retry)
     client.proxy = proxy_for(settings.base_url)
@@ -45,7 +45,7 @@ def sync_client(settings: SlackSettings) -> WebClient:
 
 
 def proxy_for(url: str) -> str | None:
-    """The environment's proxy, unless NO_PROXY names the host: the SDK takes it for every host, also this one."""
+    """Return the environment's proxy for `url`. The SDK alone would ignore NO_PROXY and proxy even loopback."""
     parts = urlsplit(url)
     host = parts.hostname or ""
     proxy = None if host in LOOPBACK or proxy_bypass(host) else getproxies().get(parts.scheme)
@@ -54,14 +54,14 @@ def proxy_for(url: str) -> str | None:
 
 
 def new_app(settings: SlackSettings, client: AsyncWebClient) -> AsyncApp:
-    """A Bolt app that takes nothing from the environment. Over Socket Mode there is no signature to check."""
+    """Create a Bolt app that ignores Slack's environment variables. Socket Mode has no signatures to verify."""
     for name in IGNORED_ENV_VARS:
         os.environ.pop(name, None)
     secret = settings.signing_secret
     token = settings.bot_token.reveal()
 
     async def authorize(enterprise_id: str | None, team_id: str | None, user_id: str | None) -> AuthorizeResult:
-        """Bolt's own asks auth.test before the first command: an ack would wait for the Web API, or fail with it."""
+        """Authorize locally. Bolt's default calls auth.test, which would make an ack depend on the Web API."""
         return AuthorizeResult(enterprise_id=enterprise_id, team_id=team_id, user_id=user_id, bot_token=token)
 
     return AsyncApp(
@@ -69,5 +69,5 @@ def new_app(settings: SlackSettings, client: AsyncWebClient) -> AsyncApp:
         authorize=authorize,
         signing_secret=secret.reveal() if secret else "",
         request_verification_enabled=secret is not None,
-        raise_error_for_unhandled_request=True,  # to be acknowledged all the same
+        raise_error_for_unhandled_request=True,  # so that the error handler acknowledges it
     )

@@ -1,4 +1,4 @@
-"""Who a Slack account is, as Slack says now: standing, language, groups."""
+"""Lookup of Slack users: membership status, language, groups, and who can approve a request."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Object = dict[str, Any]
 SLACKBOT = "USLACKBOT"  # whose is_bot is false
 BOT_FLAGS = ("is_bot", "is_app_user", "is_workflow_bot", "is_connector_bot")
 UNKNOWN_USER_ERRORS = {"user_not_found", "user_not_visible"}
-ENOUGH_APPROVERS = 12  # the requester, and one more approver than get direct cards (desk.DIRECTLY_MOST)
+ENOUGH_APPROVERS = 12  # the requester, plus one more approver than the limit for direct-message cards
 SINGLE_LOOKUPS = 2 * ENOUGH_APPROVERS  # users.info allows 100 a minute; beyond this, users.list is read instead
 USER_PAGES = 10  # users.list allows 20 a minute
 PAGE_SIZE = 200
@@ -36,7 +36,7 @@ GUEST_FLAGS = ("is_restricted", "is_ultra_restricted")
 
 
 class SlackLookupError(UserError):
-    """Slack did not answer, or did not say."""
+    """A Slack lookup failed or got no response."""
 
     def __init__(self, method: str, reason: str, subject: str = "") -> None:
         super().__init__(_explain_failure(method, reason, subject))
@@ -57,7 +57,7 @@ def _explain_failure(method: str, reason: str, subject: str) -> Text:
 
 @dataclass
 class SlackDirectory:
-    """Called from worker threads. Answers are cached for a minute, but votes and runs never rely on the cache."""
+    """The user directory, for worker threads. Answers are cached for a minute; votes and runs bypass the cache."""
 
     client: WebClient
     settings: SlackSettings
@@ -69,17 +69,17 @@ class SlackDirectory:
         self.cache = LookupCache(self.now_us)
 
     def who(self, account: Account) -> User:
-        """Raise `Refused` if Slack does not say."""
+        """Look up a user, using the cache. Raise `UserError` on failure."""
         return DirectorySnapshot(self, self._used_groups()).who(account)
 
     def who_now(self, account: Account) -> User:
-        """As Slack says at this moment, nothing remembered. Raise `Refused` if it does not say."""
+        """Look up a user, bypassing the cache. Raise `UserError` on failure."""
         return DirectorySnapshot(self, self._used_groups(), fresh=True).who(account)
 
     def of(self, demand: ApprovalRequirements, channel: str) -> list[User]:
         """Return the possible approvers: all of them if there are few, otherwise enough to fill every slot.
 
-        Raise `Refused` if they cannot be determined, or if a card must not or cannot be posted in *channel*.
+        Raise `Refused` if they cannot be determined, or if a card must not or cannot be posted in `channel`.
         """
         snapshot = DirectorySnapshot(self, demand.groups)
         snapshot.prefetch(())
@@ -90,14 +90,14 @@ class SlackDirectory:
         return snapshot.approvers(demand, channel)
 
     def called(self, group: str) -> GroupMembers:
-        """A user group of which Slack does not say who is in it must not hide those whom the configuration names."""
+        """Return a group's members for escalation. An unreadable Slack user group does not hide the other members."""
         known, snapshot = self.settings.groups.get(group, Group()), DirectorySnapshot(self, self._used_groups())
-        names, is_all = [*known.accounts], True
+        names, is_complete = [*known.accounts], True
         for usergroup in known.usergroups:
             try:
                 names += snapshot.members(usergroup)
             except SlackLookupError:
-                is_all = False
+                is_complete = False
         if len(names) > SINGLE_LOOKUPS:
             snapshot.list_users()
         found: list[User] = []
@@ -105,23 +105,23 @@ class SlackDirectory:
             try:
                 found.append(snapshot.who(_account(name, snapshot.own_team())))
             except SlackLookupError:
-                is_all = False
-        return GroupMembers(tuple({who.account: who for who in found}.values()), is_all)
+                is_complete = False
+        return GroupMembers(tuple({who.account: who for who in found}.values()), is_complete)
 
     def require_ours_now(self, channel: str) -> None:
-        """As Slack says at this moment: for a vote. Raise `Refused` if *channel* is shared, or if Slack does not say."""
+        """Raise `UserError` unless an uncached lookup shows that the channel is internal. Used for votes."""
         if not channel.startswith(DM_PREFIXES) and _is_shared(DirectorySnapshot(self, fresh=True).channel(channel)):
             raise UserError(SHARED_CHANNEL.format(channel=channel))
 
     def language_of(self, user: str) -> Language:
-        """What they read, as far as Slack says."""
+        """Return a user's language, refreshing it from Slack if possible."""
         if user not in self.locales or self.now_us() - self.locales[user][0] >= CACHE_TTL_US:
             with suppress(UserError):
                 DirectorySnapshot(self).user(user)
         return self.remembered_language_of(user)
 
     def remembered_language_of(self, user: str) -> Language:
-        """What they read, as far as Slack has ever said: it is not asked."""
+        """Return a user's last known language without calling Slack."""
         by_locale: dict[str, Language] = {"fr": "fr", "en": "en"}
         _, locale = self.locales.get(user, (0, ""))
         return by_locale.get(locale[:2], self.settings.language)
@@ -132,9 +132,11 @@ class SlackDirectory:
 
 @dataclass
 class DirectorySnapshot:
-    """The lookups of one operation. Each call is made at most once, even if it fails; failures raise `Silent`.
+    """The lookups of one operation. Each call is made at most once; failures raise `SlackLookupError`.
 
-    *groups*: the configured groups whose Slack user groups are read. *fresh*: bypass the directory's cache.
+    Attributes:
+        groups: The configured groups whose Slack user groups are read.
+        fresh: Whether to bypass the directory's cache.
     """
 
     directory: SlackDirectory
@@ -144,7 +146,7 @@ class DirectorySnapshot:
     _listed: dict[str, Object] = field(default_factory=dict)
 
     def prefetch(self, accounts: Iterable[Account]) -> None:
-        """Start, in parallel, every call that `who` needs for *accounts*."""
+        """Start, in parallel, every call that `who` needs for `accounts`."""
         for account in accounts:
             if account.user not in self._listed:
                 self._start("users.info", user=account.user, include_locale=1)
@@ -163,9 +165,9 @@ class DirectorySnapshot:
         own_teams = workspaces | {*filter(None, [self._read("auth.test").get("enterprise_id")])}
         # Where Slack lists a user's workspaces, belonging to the organisation alone is not enough.
         standing = membership_status(user, account, workspaces if joined else own_teams)
-        known_as = _account_aliases(user, account, own_teams)
-        person = next((settings.people[one] for one in known_as if one in settings.people), known_as[0])
-        groups, unknown = self._groups_of(known_as) if standing is MembershipStatus.MEMBER else (frozenset[str](), {})
+        aliases = _account_aliases(user, account, own_teams)
+        person = next((settings.people[one] for one in aliases if one in settings.people), aliases[0])
+        groups, unknown = self._groups_of(aliases) if standing is MembershipStatus.MEMBER else (frozenset[str](), {})
         if standing is MembershipStatus.MEMBER and account.team not in workspaces and joined & workspaces:
             account = replace(account, team=self.own_team() if self.own_team() in joined else min(joined & workspaces))
         language = self.directory.remembered_language_of(account.user)
@@ -174,10 +176,10 @@ class DirectorySnapshot:
     def user(self, id_: str) -> Object:
         try:
             user = self._listed.get(id_) or dict(self._read("users.info", user=id_, include_locale=1)["user"])
-        except SlackLookupError as silent:
-            if silent.reason not in UNKNOWN_USER_ERRORS:
+        except SlackLookupError as error:
+            if error.reason not in UNKNOWN_USER_ERRORS:
                 raise
-            return {"deleted": True}  # who voted, or asked, and is gone for good must not keep a request from its end
+            return {"deleted": True}  # a deleted voter or requester must not keep a request from finishing
         self.directory.locales[id_] = (self.directory.now_us(), str(user.get("locale") or ""))
         return user
 
@@ -211,17 +213,17 @@ class DirectorySnapshot:
         return None
 
     def approvers(self, demand: ApprovalRequirements, channel: str) -> list[User]:
-        """Look candidates up until each slot has more people than the demand has seats.
+        """Look up candidates until each quota has more eligible people than the total number of approvals needed.
 
-        Every seat can then be filled, whoever the requester is and however the groups overlap.
+        Every quota can then be met, whoever the requester is and however the groups overlap.
         """
         seats = sum(slot.count for slot in demand.slots)
         found: list[User] = []
         checked: set[Account] = set()
 
         def has_enough(slot: ApproverQuota) -> bool:
-            able = {who.person for who in found if matches_quota(who, slot, "")}
-            return len(able) > seats and len({who.person for who in found}) >= ENOUGH_APPROVERS
+            eligible = {who.person for who in found if matches_quota(who, slot, "")}
+            return len(eligible) > seats and len({who.person for who in found}) >= ENOUGH_APPROVERS
 
         for slot in demand.slots:
             candidates = iter(self._candidates(slot, demand, channel))
@@ -236,9 +238,9 @@ class DirectorySnapshot:
         return list({who.account: who for who in found}.values())
 
     def _candidates(self, slot: ApproverQuota, demand: ApprovalRequirements, channel: str) -> Iterable[Account]:
-        """Return the accounts that might fill *slot*, without looking any of them up."""
+        """Return the accounts that might fill `slot`, without looking any of them up."""
         team = self.own_team()
-        if slot.group == REQUESTER:  # also of who asked at the server's shell
+        if slot.group == REQUESTER:  # includes requesters who used the CLI
             return [_account(name, team) for name in sorted(self.directory.settings.people)]
         if slot.group == ANYONE and not demand.seen_by:
             pages = self._pages("conversations.members", channel=channel)
@@ -256,18 +258,18 @@ class DirectorySnapshot:
         listed |= {user for group in groups for id_ in group.usergroups for user in self.members(id_)}
         return sorted({_account(name, self.own_team()) for name in listed}, key=str)
 
-    def _groups_of(self, known_as: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
-        """Those that the account is in, and those of which Slack does not say so: they must not hide the others."""
-        ids = {name.rpartition("/")[2] for name in known_as}
-        found = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*known_as}}
+    def _groups_of(self, aliases: tuple[str, ...]) -> tuple[frozenset[str], dict[str, str]]:
+        """Return the account's groups, and the error of each group whose membership could not be read."""
+        ids = {name.rpartition("/")[2] for name in aliases}
+        found = {name for name, group in self.directory.settings.groups.items() if group.accounts & {*aliases}}
         unknown: dict[str, str] = {}
         for name in self.groups - found:
             for usergroup in self._group(name).usergroups:
                 try:
                     if ids.intersection(self.members(usergroup)):
                         found.add(name)
-                except SlackLookupError as silent:
-                    unknown[name] = silent.reason
+                except SlackLookupError as error:
+                    unknown[name] = error.reason
         return frozenset(found), {name: reason for name, reason in unknown.items() if name not in found}
 
     def _group(self, name: str) -> Group:
@@ -312,18 +314,18 @@ def _account(name: str, own_team: str) -> Account:
 
 
 def _account_aliases(user: Object, account: Account, own_teams: frozenset[str]) -> tuple[str, ...]:
-    """All the ways in which Slack may name this user: on a grid, the same one comes under several teams."""
-    whole = user.get("enterprise_user") or {}
+    """Return every `TEAM/USER` name of a user. On Enterprise Grid, one user appears under several teams."""
+    grid_user = user.get("enterprise_user") or {}
     own = f"{user.get('team_id') or account.team}/{user.get('id') or account.user}"
-    first = f"{whole['enterprise_id']}/{whole['id']}" if whole.get("id") else own
+    first = f"{grid_user['enterprise_id']}/{grid_user['id']}" if grid_user.get("id") else own
     # The order must not depend on the payload's workspace, or one user could map to two people.
     teams = (*sorted(own_teams), *sorted(_grid_teams(user)))
-    ids = sorted({account.user, *filter(None, (user.get("id"), whole.get("id")))})
+    ids = sorted({account.user, *filter(None, (user.get("id"), grid_user.get("id")))})
     return (first, own, *(f"{team}/{id_}" for team in teams for id_ in ids))
 
 
 def membership_status(user: Object, account: Account, own_teams: frozenset[str]) -> MembershipStatus:
-    """The first reason that speaks against the account; Slack's flags are read one by one, absent ones are false."""
+    """Return the first disqualifying status, or MEMBER. Absent Slack flags count as false."""
     if user.get("deleted"):
         return MembershipStatus.DEACTIVATED
     if account.user == SLACKBOT or any(user.get(flag) for flag in BOT_FLAGS):

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a call of Slack that failed says, whichever form slack_sdk gives it.
-
-What a call that failed means for a letter: not now, or never.
-"""
+"""Parsing of failed Slack calls, and their classification as retryable or permanent."""
 
 from __future__ import annotations
 
@@ -22,7 +17,7 @@ ERROR_CODE = re.compile(r"[a-z][a-z0-9_]*")  # the synchronous client gives a pr
 
 @dataclass(frozen=True)
 class CallFailure:
-    """*reason*: Slack's own word for it, else what kind of failure it was. *status*: of HTTP, 0 without an answer."""
+    """A failed call. `reason` is Slack's error code or the kind of failure; `status` is 0 without an HTTP response."""
 
     reason: str
     status: int = 0
@@ -30,22 +25,24 @@ class CallFailure:
 
 
 def parse_failure(error: Exception) -> CallFailure:
-    """An answer that is no JSON, as of a proxy, has the clients raise without Slack's own response."""
+    """Normalize an SDK exception. After a non-JSON response, such as a proxy's page, it holds no `SlackResponse`."""
     if not isinstance(error, SlackApiError):
         return CallFailure(type(error).__name__)
     raw: object = error.response
     fields = raw if isinstance(raw, Mapping) else vars(raw)
     status = int(getattr(raw, "status", 0) or fields.get("status") or fields.get("status_code") or 0)
     data = fields.get("data")
-    said = str(data.get("error")) if isinstance(data, Mapping) else ""
+    failure = str(data.get("error")) if isinstance(data, Mapping) else ""
     headers = getattr(raw, "headers", None) or fields.get("headers") or {}
     return CallFailure(
-        said if ERROR_CODE.fullmatch(said) else f"HTTP {status}", status, parse_retry_after(headers.get("Retry-After"))
+        failure if ERROR_CODE.fullmatch(failure) else f"HTTP {status}",
+        status,
+        parse_retry_after(headers.get("Retry-After")),
     )
 
 
 def parse_retry_after(header: object) -> float | None:
-    """Of a Retry-After; None if there is none that can be read."""
+    """Return the seconds of a Retry-After header, or None if it is missing or invalid."""
     return float(header) if isinstance(header, str) and header.isdecimal() else None
 
 
@@ -100,7 +97,7 @@ PROMPT_ATTEMPTS = 10
 
 
 class RetryableError(BotError):
-    """Not now; Slack, or the backoff, says in how many seconds."""
+    """A temporary failure. `after_s` is Slack's Retry-After, if it sent one."""
 
     def __init__(self, why: str, after_s: float | None = None) -> None:
         super().__init__(why)
@@ -108,19 +105,21 @@ class RetryableError(BotError):
 
 
 class PermanentError(BotError):
-    """Slack will not take this letter, whenever it is sent."""
+    """A failure that retrying the same message will not fix."""
 
 
 def classify_error(error: Exception) -> RetryableError | PermanentError:
-    """Only an error about the message or its channel is final. Proxy, token and unknown errors are retried."""
-    said = parse_failure(error)
+    """Classify a Web API failure. Only errors about the message or its channel are permanent."""
+    failure = parse_failure(error)
     return (
-        PermanentError(said.reason) if _is_permanent(said.reason) else RetryableError(said.reason, said.retry_after_s)
+        PermanentError(failure.reason)
+        if _is_permanent(failure.reason)
+        else RetryableError(failure.reason, failure.retry_after_s)
     )
 
 
 def classify_status(what: str, status: int, retry_after: str | None, said: str = "") -> RetryableError | PermanentError:
-    """The same for a response_url or an upload. *said*: Slack's error code, if the response has one."""
+    """Classify a failed response_url or upload. `said` is Slack's error code, if the response has one."""
     if _is_permanent(said):
         return PermanentError(said)
     if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:

@@ -25,7 +25,7 @@ class LookupCache:
     _lock: Lock = field(default_factory=Lock)
 
     def start(self, key: Key, call: Callable[[], Any], *, fresh: bool) -> Future[Any]:
-        """Return the cached or running call, or start one. With *fresh*, always start one."""
+        """Return the cached or running call, or start one. With `fresh`, always start one."""
         started_us, future = self.now_us(), Future[Any]()
         if not fresh:
             with self._lock:

@@ -1,4 +1,4 @@
-"""The Slack app's manifest, and the scopes that go with what the bot asks of Slack. Pure."""
+"""The Slack app's manifest and the OAuth scopes that the bot needs."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ BOT_SCOPES = tuple(sorted({scope for scope in SCOPES.values() if scope} | EXTRA_
 
 
 def manifest(url: str | None) -> dict[str, Json]:
-    """With *url*, the address at which Slack reaches the bot, over HTTP; without, over Socket Mode."""
+    """Build the manifest: for HTTP if the bot's public `url` is given, otherwise for Socket Mode."""
     events = f"{url.rstrip('/')}/slack/events" if url else None
     return {
         "display_information": {
@@ -74,7 +74,7 @@ def _settings(request: dict[str, Json], *, over_socket: bool) -> dict[str, Json]
     }
 
 
-# Slack shows it while the command is typed, and cuts its end: what is asked most comes first.
+# Slack truncates this hint, so the most common commands come first.
 HINT = (
     "status | diagnose | nodes | links | certs | requests | help | evacuate NODE | maintenance | ha | expected | qdevice | corosync | "
     "join | remove NODE | reset NODE | wizard | build | create | audit"

@@ -1,10 +1,7 @@
-"""MERGED
+"""Client-side handling of Slack's rate limits.
 
-How often cards may be drawn anew: Slack takes 50 `chat.update` a minute of an app, and who wants more waits up to a minute.
-
-Progress is what can wait: it leaves room for what people wait for, a decision and an end.
-
-Honour Retry-After separately for each Web API method.
+Slack allows an app 50 `chat.update` calls a minute, and exceeding that costs a wait of up to a minute.
+Progress updates therefore get only part of the budget, which leaves room for votes and results.
 """
 
 from __future__ import annotations
@@ -25,7 +22,7 @@ BACKGROUND_MAX = 15  # progress on those copies, and periodic checks
 
 @dataclass
 class UpdateBudget:
-    """Of one process: several do not know of each other, and are told by Slack."""
+    """A count of this process's updates in the last minute. Replicas do not share it and rely on Retry-After."""
 
     now_us: Callable[[], int]
     drawn_us: deque[int] = field(default_factory=deque)
@@ -35,12 +32,12 @@ class UpdateBudget:
         self.drawn_us.append(self.now_us())
 
     def pause(self, retry_after_s: float) -> None:
-        """By Slack. Who goes on asking is refused for longer."""
+        """Pause for Slack's Retry-After. Further calls would prolong the limit."""
         self.silent_until_us = self.now_us() + round(retry_after_s * SECOND_US)
 
     @property
     def is_paused(self) -> bool:
-        """Slack has said not to come yet."""
+        """Whether a Retry-After period is still running."""
         return self.now_us() < self.silent_until_us
 
     @property
@@ -48,7 +45,7 @@ class UpdateBudget:
         return self.is_below(PROGRESS_MAX)
 
     def is_below(self, limit: int) -> bool:
-        """Whether the last minute had fewer than *limit* calls."""
+        """Return whether the last minute had fewer than `limit` calls."""
         while self.drawn_us and self.drawn_us[0] <= self.now_us() - WINDOW_US:
             self.drawn_us.popleft()
         return len(self.drawn_us) < limit
@@ -56,7 +53,7 @@ class UpdateBudget:
 
 @dataclass
 class RateLimits:
-    """Slack limits each method separately, and chat.postMessage per channel (docs.slack.dev/apis/web-api/rate-limits)."""
+    """Retry-After pauses per method, and per channel for chat.postMessage (docs.slack.dev/apis/web-api/rate-limits)."""
 
     now_us: Callable[[], int]
     _paused_until_us: dict[tuple[str, str], int] = field(default_factory=dict)

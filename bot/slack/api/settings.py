@@ -1,4 +1,4 @@
-"""What the Slack edge needs to know of the configuration."""
+"""The part of the configuration that the Slack adapter uses."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ class Group:
 
 @dataclass(frozen=True)
 class SlackSettings:
-    """*people* names the person behind an account (`TEAM/USER`); *teams*: other workspaces that are ours too."""
+    """Slack settings. `people` maps `TEAM/USER` to a person; `teams` lists further workspaces that count as internal."""
 
     bot_token: Secret
     app_token: Secret | None = None

@@ -1,4 +1,4 @@
-"""Whether another organisation reads a channel: what is approved is never shown there, nor what became of it."""
+"""Detection of externally shared channels, where requests and their results are never shown."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ DM_PREFIXES = ("U", "W", "D")  # a person, or the direct messages with one
 
 @dataclass
 class SharedChannelGuard:
-    """What Slack said is believed for a minute where something is only drawn anew; anything new asks again."""
+    """Checks channels for external sharing. Updates may use a result up to a minute old; new messages may not."""
 
     client: AsyncWebClient
     now_us: Callable[[], int]
@@ -29,7 +29,10 @@ class SharedChannelGuard:
         self._limits = RateLimits(self.now_us)
 
     async def is_shared(self, channel: str, *, now: bool) -> bool:
-        """Raise `Later` or `Never` if Slack does not say. *now*: as it is at this moment."""
+        """Return whether the channel is externally shared. `now` bypasses the cache.
+
+        Raise `RetryableError` or `PermanentError` if the lookup fails.
+        """
         if channel.startswith(DM_PREFIXES):
             return False
         if not now and self.now_us() - self._ours_us.get(channel, -CACHE_TTL_US) < CACHE_TTL_US:
@@ -48,6 +51,6 @@ class SharedChannelGuard:
         return False
 
     async def require_internal(self, channel: str) -> None:
-        """For a letter. Raise `Never` if it is shared, `Later` if Slack does not say."""
+        """Raise `PermanentError` if the channel is shared now. Lookup failures propagate."""
         if await self.is_shared(channel, now=True):
             raise PermanentError(SHARED)

@@ -1,4 +1,4 @@
-"""Socket Mode: one connection that comes back by itself, whatever happened to it."""
+"""A Socket Mode connection that reconnects after any failure."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ DRAIN_GRACE_S = 0.01
 
 @dataclass
 class SocketConnection:
-    """The handler is replaced when it does not recover. *connected* is set once, when Slack was first reached."""
+    """Supervises the SDK's handler and replaces it if it does not recover. `connected` is set on first success."""
 
     app: AsyncApp
     app_token: Secret
@@ -44,13 +44,13 @@ class SocketConnection:
     _why: str = ""
 
     def health_error(self) -> str | None:
-        """Why no command comes through it now, or None."""
+        """Return why commands cannot be received, or None."""
         if self._is_alive:
             return None
         return f"Slack is not connected ({self._why})" if self._why else "Slack is not connected"
 
     async def run(self) -> None:
-        """Until cancelled; then no new command is read, and those being acknowledged get their time."""
+        """Stay connected until cancelled, then give pending acknowledgements time to finish."""
         try:
             while True:
                 await self._watch()
@@ -74,7 +74,7 @@ class SocketConnection:
             client.wss_uri = None
 
     async def _open(self) -> None:
-        """One attempt: the SDK's own goes on for ever, with the URL that was refused."""
+        """Try to connect once. The SDK's own loop would retry a rejected URL forever."""
         handler = _Handler(self.app, self.app_token.reveal(), self.ping_s)
         try:
             async with asyncio.timeout(self.connect_s):
@@ -97,11 +97,11 @@ class SocketConnection:
         if self._handler is not None:
             await self._handler.drain(self.drain_s)
             await self._handler.close_async()  # type: ignore[no-untyped-call]  # Bolt's
-            self._handler = None  # only now: who is cancelled before closes it at the end
+            self._handler = None  # cleared last, so that `run` still closes it after a cancellation
 
 
 class _Handler(AsyncSocketModeHandler):
-    """Knows which envelopes it has read and not yet acknowledged."""
+    """A Socket Mode handler that tracks unacknowledged envelopes."""
 
     def __init__(self, app: AsyncApp, app_token: str, ping_s: float) -> None:
         super().__init__(app, app_token, ping_interval=ping_s)
@@ -118,10 +118,10 @@ class _Handler(AsyncSocketModeHandler):
             self._under_way.discard(task)
 
     async def drain(self, within_s: float) -> None:
-        """Acknowledge what comes until nothing does: Slack sends none of it a second time."""
+        """Wait until all received envelopes are acknowledged, because Slack does not resend them."""
         try:
             async with asyncio.timeout(within_s):
-                await asyncio.sleep(DRAIN_GRACE_S)  # what was read just now is queued, then under way
+                await asyncio.sleep(DRAIN_GRACE_S)  # let envelopes that were just queued start
                 while self._under_way:
                     await asyncio.wait({*self._under_way})
         except TimeoutError:

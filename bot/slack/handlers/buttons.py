@@ -1,4 +1,4 @@
-"""The listeners of cards and forms: a click is written down and acknowledged, or opens a form; nothing is decided here."""
+"""Listeners for buttons and request modals. A click is recorded or opens a modal; no decision is made here."""
 
 from __future__ import annotations
 
@@ -50,18 +50,23 @@ from bot.slack.views.modals import (
 log = structlog.get_logger()
 INTERACTION_IDS = re.compile(r"\A(" + "|".join(InteractionType) + r")\Z")
 MODAL_BUTTON_IDS = re.compile(r"\Aform/(" + "|".join(modals.KINDS) + r")\Z")
-MODAL_CALLBACK_IDS = re.compile(r"\Aform/")  # also of a form that another version opened
+MODAL_CALLBACK_IDS = re.compile(r"\Aform/")  # includes modals opened by another version of the bot
 AGAIN = "again"
-DATABASE_TIMEOUT_S = 1.0  # for the database, before the acknowledgement
+DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
 UserLookup = Callable[[Account], User]
 ModalOpener = Callable[[str, str, Account, str], Awaitable[None]]
-"""Given a trigger, the line, who pressed, and where."""
+"""A callback that takes a trigger ID, a command line, the account and the channel."""
 
 
 @dataclass(frozen=True)
 class ButtonHandler:
-    """*who*: asked in a worker thread; it may ask Slack, and raise `Refused`. *opens*: the windows of the commands that have one."""
+    """The dependencies and shared operations of the button listeners.
+
+    Attributes:
+        who: Looks up a user in a worker thread. It may call Slack and raise `UserError`.
+        opens: Callbacks that open the modal of a command that has one.
+    """
 
     app: AsyncApp
     reception: CommandReceiver
@@ -71,7 +76,7 @@ class ButtonHandler:
     opens: tuple[ModalOpener, ...] = ()
 
     async def find(self, value: str) -> Request:
-        """The request that a button is about. Raise `Refused` if there is none, or if nobody says in time."""
+        """Load the request that a button refers to. Raise `UserError` if it is missing or the database is slow."""
         try:
             async with asyncio.timeout(DATABASE_TIMEOUT_S):
                 return await asyncio.to_thread(self._load_request, value)
@@ -79,7 +84,7 @@ class ButtonHandler:
             raise UserError(DATABASE_TIMEOUT) from None
 
     async def open(self, kind: str, body: Body, value: str) -> None:
-        """A trigger is good for three seconds: raise `Refused` for what cannot be shown, or not in time."""
+        """Open a request modal. Raise `UserError` if that is not allowed, or fails within the trigger's three seconds."""
         account = account_of(body)
         modal = Modal(self.app.client, body["trigger_id"], partial(self.reception.user_language, account.user))
         try:
@@ -89,7 +94,7 @@ class ButtonHandler:
             raise UserError(NOT_OPENED) from None
 
     async def reply(self, body: Body, respond: AsyncRespond, text: Text) -> None:
-        """To who pressed, and nobody else; the card stays."""
+        """Reply privately to the user who clicked, leaving the card unchanged."""
         await reply_privately(self.app, self.reception, body, respond, text)
 
     def _load_request(self, value: str) -> Request:
@@ -116,7 +121,7 @@ class ButtonHandler:
             return None
 
     def _may_explain_denial(self, request: Request, who: User) -> bool:
-        """Whether they are about to deny it, or just did: only then are they asked why. Decided elsewhere."""
+        """Return whether the user may deny the request or just did. Only then are they asked for a reason."""
         for deed in (InteractionType.DENY, InteractionType.EXPLAIN):
             try:
                 decide(
@@ -133,103 +138,103 @@ async def reply_privately(
 ) -> None:
     """Answer a button press so that only the user who pressed sees it."""
     user = account_of(body).user
-    said = escape(text.render(await reception.user_language(user, AFTER_ACK_TIMEOUT_S)))
+    message = escape(text.render(await reception.user_language(user, AFTER_ACK_TIMEOUT_S)))
     try:
         if body.get("response_url"):
-            await respond(text=said, response_type="ephemeral", replace_original=False)
+            await respond(text=message, response_type="ephemeral", replace_original=False)
         else:  # pressed in App Home
-            await app.client.chat_postMessage(channel=user, text=said)
+            await app.client.chat_postMessage(channel=user, text=message)
     except (ValueError, *CALL_ERRORS) as error:
         log.warning("a press was not answered", error=str(error)[:200])
 
 
 def register_button_handlers(counter: ButtonHandler) -> None:
-    """Registered before the listener that ignores everything else."""
+    """Register the listeners. Call this before registering the catch-all listeners."""
     _register_card_buttons(counter.app, counter)
     _register_reply_buttons(counter.app, counter)
     _register_modals(counter.app, counter)
 
 
-def _register_card_buttons(app: AsyncApp, counter: ButtonHandler) -> None:
-    reception = counter.reception
+def _register_card_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
+    receiver = handler.reception
 
     @app.action(INTERACTION_IDS)
-    async def clicked(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
-        problem = await reception.receive(parse_click(body, action, reception.now_us()))
+    async def on_card_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        problem = await receiver.receive(parse_click(body, action, receiver.now_us()))
         await ack()
         if problem:
-            await counter.reply(body, respond, problem)
+            await handler.reply(body, respond, problem)
         elif action["action_id"] == InteractionType.DENY:
-            with suppress(UserError):  # who may not deny it hears so in the answer
-                await counter.open(modals.EXPLAIN, body, value_of(action))
+            with suppress(UserError):  # the reply to the click explains a refusal
+                await handler.open(modals.EXPLAIN, body, value_of(action))
 
     @app.action(AGAIN)
-    async def again(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+    async def on_resubmit(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         try:
-            request = await counter.find(value_of(action))
-            problem = await reception.receive(parse_resubmit(body, action, request, reception.now_us()))
-        except UserError as refused:
-            problem = refused.text
+            request = await handler.find(value_of(action))
+            problem = await receiver.receive(parse_resubmit(body, action, request, receiver.now_us()))
+        except UserError as error:
+            problem = error.text
         await ack()
         if problem:
-            await counter.reply(body, respond, problem)
+            await handler.reply(body, respond, problem)
 
 
-def _register_reply_buttons(app: AsyncApp, counter: ButtonHandler) -> None:
-    """The buttons under an answer: each is a command, as if they typed it."""
-    reception = counter.reception
+def _register_reply_buttons(app: AsyncApp, handler: ButtonHandler) -> None:
+    """Register the buttons under a reply. Each runs a command as if the user had typed it."""
+    receiver = handler.reception
 
     @app.action(PAGE_ACTION_IDS)
-    async def turned_over(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
-        problem = await reception.receive(parse_page_button(body, action, reception.now_us()))
+    async def on_page_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        problem = await receiver.receive(parse_page_button(body, action, receiver.now_us()))
         await ack()
         if problem:
-            await counter.reply(body, respond, problem)
+            await handler.reply(body, respond, problem)
 
     @app.action(COMMAND_ACTION_ID)
-    async def wished(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
-        asked = parse_command_button(body, action, reception.now_us())
-        problem = await reception.receive(asked)
+    async def on_command_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+        command = parse_command_button(body, action, receiver.now_us())
+        problem = await receiver.receive(command)
         await ack()
         if problem:
-            await counter.reply(body, respond, problem)
+            await handler.reply(body, respond, problem)
         else:
-            for opens in counter.opens:
-                await opens(body["trigger_id"], asked.line, asked.account, channel_of(body))
+            for opens in handler.opens:
+                await opens(body["trigger_id"], command.line, command.account, channel_of(body))
 
 
-def _register_modals(app: AsyncApp, counter: ButtonHandler) -> None:
+def _register_modals(app: AsyncApp, handler: ButtonHandler) -> None:
     @app.action(MODAL_BUTTON_IDS)
-    async def wanted(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+    async def on_modal_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
         try:
-            await counter.open(action["action_id"].removeprefix("form/"), body, value_of(action))
-        except UserError as refused:
-            await counter.reply(body, respond, refused.text)
+            await handler.open(action["action_id"].removeprefix("form/"), body, value_of(action))
+        except UserError as error:
+            await handler.reply(body, respond, error.text)
 
     @app.view(MODAL_CALLBACK_IDS)
-    async def sent(ack: AsyncAck, body: Body, view: Body) -> None:
-        await ack(**await _handle_submission(counter.reception, body, view))
+    async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
+        await ack(**await _handle_submission(handler.reception, body, view))
 
 
-async def _handle_submission(reception: CommandReceiver, body: Body, view: Body) -> Body:
-    """The acknowledgement of a form: nothing when it is written down, else what is wrong, in the form itself."""
+async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) -> Body:
+    """Record a submitted modal. Return the ack's arguments: empty on success, otherwise the errors to show."""
     values = read_inputs(view)
     try:
-        meant = RequestMetadata.read(view.get("private_metadata") or "")
-        asked = parse_submission(body, view, meant, values, reception.now_us())
+        metadata = RequestMetadata.read(view.get("private_metadata") or "")
+        command = parse_submission(body, view, metadata, values, receiver.now_us())
     except (ValueError, TypeError):
-        return await _error_response(values, NO_SUCH_REQUEST, reception, body)
-    if validate_inputs(meant, values, reception.language):
-        language = await reception.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
-        return {"response_action": "errors", "errors": validate_inputs(meant, values, language)}
-    problem = await reception.receive(asked)
-    return await _error_response(values, problem, reception, body) if problem else {}
+        return await _error_response(values, NO_SUCH_REQUEST, receiver, body)
+    if validate_inputs(metadata, values, receiver.language):
+        language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+        return {"response_action": "errors", "errors": validate_inputs(metadata, values, language)}
+    problem = await receiver.receive(command)
+    return await _error_response(values, problem, receiver, body) if problem else {}
 
 
-async def _error_response(values: dict[str, str], problem: Text, reception: CommandReceiver, body: Body) -> Body:
-    """Beside an input, or in the place of a form that has none."""
-    language = await reception.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+async def _error_response(values: dict[str, str], problem: Text, receiver: CommandReceiver, body: Body) -> Body:
+    """Show an error next to the first input, or replace the modal if it has no inputs."""
+    language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
     if values:
         return {"response_action": "errors", "errors": {next(iter(values)): problem.render(language)}}
     return replace_modal(render_error_modal(problem, language))

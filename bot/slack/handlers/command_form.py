@@ -1,4 +1,4 @@
-"""Opens the form for a command without all its words, and hears what is sent with it."""
+"""Listeners that open the form for an incomplete command and record its submission."""
 
 from __future__ import annotations
 
@@ -47,7 +47,7 @@ Body = dict[str, Any]
 
 @dataclass(frozen=True)
 class AddressFacts:
-    """What there is to offer where an address is asked for. *outside*: of the hosts that are no nodes."""
+    """Addresses to offer in a form. `outside` holds those of hosts that are not cluster nodes."""
 
     addresses: PerNode[Addresses]
     outside: PerNode[Addresses] = NOT_QUERIED
@@ -61,83 +61,83 @@ class CommandFormHandler:
     who: UserLookup
 
     async def on_command(self, body: Body) -> None:
-        """After a command: where it was not whole, the form for the rest. The command is recorded and answered as any other."""
+        """Open the form if a slash command is incomplete. The command is also recorded and answered as usual."""
         account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
         await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
 
     async def on_button(self, body: Body, value: str) -> Text | None:
-        """The same for the button under that answer, and for one that has the words of a whole command changed."""
+        """Open the form to complete or edit a button's command. Return an error message on failure."""
         return await self._open(body["trigger_id"], value, account_of(body), channel_of(body))
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
-        """The same for a button that asks for such a command."""
+        """Open the form if `line` is incomplete."""
         if self.parse_error(line):
             await self._open(trigger_id, line, account, channel)
 
     async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> Text | None:
         """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
-        begun = self.parse_partial(line)
-        if begun is None:
+        command = self.parse_partial(line)
+        if command is None:
             return None
 
         def authorize() -> tuple[User, FormChoices]:
             who = self.who(account)
-            return who, self._authorized_choices(begun, who, channel)
+            return who, self._authorized_choices(command, who, channel)
 
         modal = Modal(self.app.client, trigger_id, partial(self.reception.user_language, account.user))
         try:
-            who, where = await modal.load(authorize)
-            if where.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(begun)):
-                await modal.show(render_loading(begun, who.language))
-                where = await asyncio.to_thread(self._with_addresses, where)
-            await modal.show(render_command_form(begun, where, channel=channel, language=who.language))
-        except UserError as refused:
-            return refused.text
+            who, choices = await modal.load(authorize)
+            if choices.nodes and any(word.kind in ADDRESS_TYPES for word in form_arguments(command)):
+                await modal.show(render_loading(command, who.language))
+                choices = await asyncio.to_thread(self._with_addresses, choices)
+            await modal.show(render_command_form(command, choices, channel=channel, language=who.language))
+        except UserError as error:
+            return error.text
         except CALL_ERRORS as error:
             log.warning("a form was not opened", error=str(error)[:200])
             return NOT_OPENED
         return None
 
     def parse_partial(self, typed: str) -> Command | None:
-        """What was typed so far, its arguments by name; None where something is wrong with it but that words are missing."""
+        """Parse a possibly incomplete command, with `args` as a dict. Return None for any other error."""
         try:
-            whole = parser.parse(typed, self.workflow.actions)
+            command = parser.parse(typed, self.workflow.actions)
         except IncompleteCommandError as incomplete:
             return incomplete.begun
         except UserError:
             return None
-        return replace(whole, args={name: given for name, given in vars(whole.args).items() if given})
+        return replace(command, args={name: given for name, given in vars(command.args).items() if given})
 
     def parse_error(self, typed: str) -> Text | None:
-        """What is wrong with the whole command, or None."""
+        """Return why a command line does not parse, or None."""
         try:
             parser.parse(typed, self.workflow.actions)
-        except UserError as refused:
-            return refused.text
+        except UserError as error:
+            return error.text
         return None
 
-    def _with_addresses(self, where: FormChoices) -> FormChoices:
-        cluster = self.workflow.clusters[ClusterName(where.clusters[0])]
+    def _with_addresses(self, choices: FormChoices) -> FormChoices:
+        cluster = self.workflow.clusters[ClusterName(choices.clusters[0])]
         outside = {"outside": dict.fromkeys(cluster.beside, Addresses.ARGV)}
         facts = FactCollector(cluster.nodes, beside=cluster.beside).gather(AddressFacts, lambda _: outside)
         return replace(
-            where, addresses=_reachable_addresses(facts.addresses), outside=_reachable_addresses(facts.outside)
+            choices, addresses=_reachable_addresses(facts.addresses), outside=_reachable_addresses(facts.outside)
         )
 
-    def _authorized_choices(self, begun: Command, who: User, channel: str) -> FormChoices:
-        """Raise `Refused` for who may not ask for it there: the names of nodes are not for everybody."""
-        policy.authorize(who, begun, None, self.workflow.rules)
-        if not get_type_hints(begun.verb.facts):
-            closed = policy.forbidden_clusters(who, begun, self.workflow.rules)
+    def _authorized_choices(self, command: Command, who: User, channel: str) -> FormChoices:
+        """Return the form's choices. Raise `UserError` for unauthorized users, who must not see node names."""
+        policy.authorize(who, command, None, self.workflow.rules)
+        if not get_type_hints(command.verb.facts):
+            closed = policy.forbidden_clusters(who, command, self.workflow.rules)
             told = tuple(name for name in self.workflow.clusters if name not in closed)
             return FormChoices(told=told, calendar=calendar_of(who, self.reception.now_us()))
         try:
-            cluster = self.workflow.cluster_for(begun.cluster, channel)
+            cluster = self.workflow.cluster_for(command.cluster, channel)
         except UserError:
-            if begun.cluster:
+            if command.cluster:
                 raise
             return FormChoices(tuple(self.workflow.clusters))
-        policy.authorize(who, begun, cluster.name, self.workflow.rules)
+        policy.authorize(who, command, cluster.name, self.workflow.rules)
         return FormChoices((cluster.name,), cluster.nodes.names)
 
 
@@ -146,41 +146,41 @@ def _reachable_addresses(addresses: PerNode[Addresses]) -> dict[str, tuple[str, 
 
 
 def register_form_handlers(filler: CommandFormHandler) -> None:
-    """Registered before the listener that ignores everything else."""
+    """Register the listeners. Call this before registering the catch-all listeners."""
 
     @filler.app.view(CALLBACK_ID)
-    async def sent(ack: AsyncAck, body: Body, view: Body) -> None:
+    async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
         await ack(**await _handle_submission(filler, body, view))
 
     @filler.app.action(FORM_ACTION_ID)
-    async def wanted(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
+    async def on_modal_button(ack: AsyncAck, body: Body, action: Body, respond: AsyncRespond) -> None:
         await ack()
         if problem := await filler.on_button(body, str(action.get("value") or "")):
             await reply_privately(filler.app, filler.reception, body, respond, problem)
 
 
-async def _handle_submission(filler: CommandFormHandler, body: Body, view: Body) -> Body:
-    """The acknowledgement: nothing when it is written down, else what is wrong, beside the field."""
-    reception, values = filler.reception, read_inputs(view)
-    language = await reception.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+async def _handle_submission(handler: CommandFormHandler, body: Body, view: Body) -> Body:
+    """Record the command. Return the ack's arguments: empty on success, otherwise the errors to show."""
+    receiver, values = handler.reception, read_inputs(view)
+    language = await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
     try:
-        about = CommandMetadata.read(view.get("private_metadata") or "")
+        metadata = CommandMetadata.read(view.get("private_metadata") or "")
     except (ValueError, TypeError):
         return replace_modal(render_error_modal(OUTDATED_FORM, language))
-    begun = filler.parse_partial(about.words)
-    if begun is None:
+    command = handler.parse_partial(metadata.words)
+    if command is None:
         return replace_modal(render_error_modal(OUTDATED_FORM, language))
-    if wrong := validate_inputs(begun, values, language):
-        return {"response_action": "errors", "errors": wrong}
-    typed = build_command_line(about, begun, values)
-    problem = filler.parse_error(typed) or await reception.receive(
-        command_from_form(body, view, typed, reception.now_us(), about.channel)
+    if errors := validate_inputs(command, values, language):
+        return {"response_action": "errors", "errors": errors}
+    typed = build_command_line(metadata, command, values)
+    problem = handler.parse_error(typed) or await receiver.receive(
+        command_from_form(body, view, typed, receiver.now_us(), metadata.channel)
     )
     return {"response_action": "errors", "errors": {_first_input_id(view): problem.render(language)}} if problem else {}
 
 
 def _first_input_id(view: Body) -> str:
-    """The field beside which is said what is wrong with the whole."""
+    """Return the field that displays errors about the command as a whole."""
     return next(str(block["block_id"]) for block in view["blocks"] if block["type"] == "input")
 
 

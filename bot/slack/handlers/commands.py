@@ -1,4 +1,4 @@
-"""The Slack listeners: write the command down, acknowledge, hand over. Nothing slow runs on the event loop."""
+"""Slash command listeners: record the command, then acknowledge it. Nothing slow runs on the event loop."""
 
 from __future__ import annotations
 
@@ -26,46 +26,45 @@ from bot.slack.views.modals import render_error_modal, replace_modal
 log = structlog.get_logger()
 ANYTHING = re.compile(".*", re.DOTALL)
 RECORD_TIMEOUT_S = 1.5  # Slack waits for 3 s
-LANGUAGE_TIMEOUT_S = 0.5  # of what is left then
+LANGUAGE_TIMEOUT_S = 0.5  # must fit into the rest of those 3 s
 AfterAck = Callable[[dict[str, Any]], Awaitable[None]]
-AFTER_ACK_TIMEOUT_S = 10.0  # nobody waits for an acknowledgement
+AFTER_ACK_TIMEOUT_S = 10.0  # no acknowledgement is pending
 
 
 @dataclass(frozen=True)
 class CommandReceiver:
-    """Where commands are written down, and what is said when they are not."""
+    """Records commands in the inbox within Slack's acknowledgement deadline, and reports failures to the user."""
 
     recorder: InboxRecorder
     now_us: Callable[[], int]
     language: Language = "en"
     record_s: float = RECORD_TIMEOUT_S
-    language_of: Callable[[str], Language] | None = None  # of a user; asks Slack, so it may take its time
-    told: Callable[[float, bool], object] = lambda _seconds, _is_recorded: (
-        None
-    )  # of each, right before it is acknowledged
+    language_of: Callable[[str], Language] | None = None  # by user ID; may block on Slack
+    # Metrics hook, called just before each acknowledgement.
+    told: Callable[[float, bool], object] = lambda _seconds, _is_recorded: None
 
     async def receive(self, asked: InboundCommand) -> Text | None:
-        """Why it is not recorded, or None when it is."""
-        begun, is_recorded = time.monotonic(), False
+        """Record a command. Return an error message on failure, otherwise None."""
+        started, is_recorded = time.monotonic(), False
         try:
             problem = await self._record(asked)
             is_recorded = problem is None
             return problem
         finally:
-            self.told(time.monotonic() - begun, is_recorded)
+            self.told(time.monotonic() - started, is_recorded)
 
-    async def _record(self, asked: InboundCommand) -> Text | None:
+    async def _record(self, command: InboundCommand) -> Text | None:
         try:
             async with asyncio.timeout(self.record_s):
-                await asyncio.shield(self.recorder.record(asked))
+                await asyncio.shield(self.recorder.record(command))
         except TimeoutError:
             return TOO_SLOW
-        except UserError as refused:
-            return refused.text
+        except UserError as error:
+            return error.text
         return None
 
     async def user_language(self, user: str, within_s: float) -> Language:
-        """The language that *user* reads, or the configuration's where Slack does not say so in time."""
+        """Return the user's language, or the configured one if Slack does not answer in time."""
         if self.language_of is None:
             return self.language
         try:
@@ -77,14 +76,14 @@ class CommandReceiver:
     async def handle_error(
         self, error: Exception, body: dict[str, Any], response: BoltResponse | None
     ) -> BoltResponse | None:
-        """What a listener did not expect. The body stays out of the log: it may hold what a person typed."""
+        """Handle a listener's unexpected exception. The body is not logged, because it may contain user input."""
         if isinstance(error, BoltUnhandledRequestError):
             log.info("nobody listens to that", kind=str(body.get("type")))
         else:
             log.error("listener failed", error=type(error).__name__, exc_info=error)
         if response is None:  # acknowledged before it failed
             return None
-        # Whatever it was, nobody must believe that a command or a form is recorded when it is not.
+        # A bare ack would let the user believe that the command or form was recorded.
         if "command" in body:
             language = await self.user_language(str(body.get("user_id")), LANGUAGE_TIMEOUT_S)
             return BoltResponse(status=200, body=_render_escaped(NOT_RECORDED, language))
@@ -95,18 +94,19 @@ class CommandReceiver:
 
 
 def register_command_handlers(app: AsyncApp, reception: CommandReceiver, *then: AfterAck) -> None:
-    """Every envelope is acknowledged, also one that nobody expects: an unanswered one is a red error to the person.
+    """Register the slash command and the catch-all listeners.
 
-    *then*: what happens here after a command was recorded and acknowledged, beside its answer.
+    Unexpected envelopes are acknowledged too, because Slack would otherwise show the user an error.
+    The `then` callbacks run after a command has been recorded and acknowledged.
     """
 
     @app.command(SLASH)
-    async def typed(ack: AsyncAck, body: dict[str, Any]) -> None:
+    async def on_command(ack: AsyncAck, body: dict[str, Any]) -> None:
         problem = await reception.receive(_parse_command(body, reception.now_us()))
         if problem is None:
             await ack()
-            for one in then:
-                await one(body)
+            for callback in then:
+                await callback(body)
         else:
             await ack(_render_escaped(problem, await reception.user_language(body["user_id"], LANGUAGE_TIMEOUT_S)))
 
@@ -143,7 +143,7 @@ async def _no_options(ack: AsyncAck) -> None:
 
 
 async def _ignore_event() -> None:
-    """Bolt acknowledges an event by itself."""
+    """Do nothing: Bolt acknowledges events itself."""
 
 
 def _render_escaped(text: Text, language: Language) -> str:

@@ -1,4 +1,4 @@
-"""The form of `corosync edit`: opened at once, filled when the nodes have said what the file is, sent as `corosync replace`."""
+"""The `corosync edit` modal. It opens at once, loads the file from the nodes, and submits `corosync replace`."""
 
 from __future__ import annotations
 
@@ -34,24 +34,24 @@ Body = dict[str, Any]
 
 
 class UserLookup(Protocol):
-    """Asked in a worker thread; it may ask Slack, and raise `Refused`."""
+    """A user lookup that runs in a worker thread. It may call Slack and raise `UserError`."""
 
     def __call__(self, account: Account) -> User: ...
 
 
 @dataclass(frozen=True)
 class EditorMetadata(ModalMetadata):
-    """What the form is about: it travels in the view's private_metadata, and is looked at again when it is planned."""
+    """The cluster and the file revision (`since`) being edited. Both are checked again during planning."""
 
     cluster: str
     since: str
     channel: str
 
     def line(self, conf: str, reason: str) -> str:
-        """The command that the form stands for. Raise `Refused` where none can carry it."""
-        whole = conf if conf.endswith("\n") else f"{conf}\n"
+        """Build the equivalent command line. Raise `UserError` if the file is too large for one."""
+        content = conf if conf.endswith("\n") else f"{conf}\n"
         cluster = ClusterName(self.cluster)
-        words = ["corosync", "replace", PackedConf.pack(whole), "--since", self.since, "--cluster", cluster]
+        words = ["corosync", "replace", PackedConf.pack(content), "--since", self.since, "--cluster", cluster]
         line = shlex.join([*words, *(["--reason", reason] if reason else [])])
         if len(line) > MAX_LINE_LENGTH:
             raise UserError(PAYLOAD_TOO_LARGE)
@@ -66,11 +66,11 @@ class ConfEditor:
     who: UserLookup
 
     async def on_command(self, body: Body) -> None:
-        """Where *body* is a typed command that asks for the form; the command itself is recorded and answered as any other."""
+        """Open the editor if a slash command asks for it. The command is also recorded and answered as usual."""
         await self.open(body["trigger_id"], body.get("text") or "", _command_account(body), body["channel_id"])
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
-        """The same for the button of a finding."""
+        """Open the editor if `line` is `corosync edit`."""
         if not self._is_edit_command(line):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
@@ -78,7 +78,7 @@ class ConfEditor:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=_render_loading(language))
             view = await asyncio.to_thread(self._build_view, line, account, channel, language)
             await self.app.client.views_update(view_id=shown["view"]["id"], view=view)
-        except CALL_ERRORS as error:  # the answer to the command shows the file, and what else to type
+        except CALL_ERRORS as error:  # the command's reply shows the file and an alternative
             log.warning("the file was not opened", error=str(error)[:200])
 
     def _is_edit_command(self, line: str) -> bool:
@@ -91,8 +91,8 @@ class ConfEditor:
     def _build_view(self, line: str, account: Account, channel: str, language: Language) -> Object:
         try:
             answer = self.workflow.process(line, self.who(account), channel)
-        except UserError as refused:
-            return render_error_modal(refused.text, language)
+        except UserError as error:
+            return render_error_modal(error.text, language)
         except Exception:
             log.exception("the file was not read")
             return render_error_modal(FAILED, language)
@@ -100,30 +100,30 @@ class ConfEditor:
 
 
 def register_editor_handlers(editor: ConfEditor) -> None:
-    """Registered before the listener that ignores everything else."""
+    """Register the listener. Call this before registering the catch-all listeners."""
 
     @editor.app.view(CALLBACK_ID)
-    async def sent(ack: AsyncAck, body: Body, view: Body) -> None:
+    async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
         await ack(**await _handle_submission(editor.reception, body, view))
 
 
-async def _handle_submission(reception: CommandReceiver, body: Body, view: Body) -> Body:
-    """The acknowledgement: nothing when it is written down, else what is wrong, beside the file."""
+async def _handle_submission(receiver: CommandReceiver, body: Body, view: Body) -> Body:
+    """Record the edit. Return the ack's arguments: empty on success, otherwise the error to show."""
     try:
-        about, (conf, reason) = EditorMetadata.read(view.get("private_metadata") or ""), _read_inputs(view)
-        line = about.line(conf, reason)
-        problem = await reception.receive(command_from_form(body, view, line, reception.now_us(), about.channel))
-    except UserError as refused:
-        problem = refused.text
+        metadata, (conf, reason) = EditorMetadata.read(view.get("private_metadata") or ""), _read_inputs(view)
+        line = metadata.line(conf, reason)
+        problem = await receiver.receive(command_from_form(body, view, line, receiver.now_us(), metadata.channel))
+    except UserError as error:
+        problem = error.text
     except (ValueError, TypeError):
-        return replace_modal(render_error_modal(OUTDATED_FORM, await _language(reception, body)))
+        return replace_modal(render_error_modal(OUTDATED_FORM, await _language(receiver, body)))
     if problem is None:
         return {}
-    return {"response_action": "errors", "errors": {CONF: problem.render(await _language(reception, body))}}
+    return {"response_action": "errors", "errors": {CONF: problem.render(await _language(receiver, body))}}
 
 
-async def _language(reception: CommandReceiver, body: Body) -> Language:
-    return await reception.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
+async def _language(receiver: CommandReceiver, body: Body) -> Language:
+    return await receiver.user_language(account_of(body).user, LANGUAGE_TIMEOUT_S)
 
 
 def _command_account(body: Body) -> Account:
@@ -131,7 +131,7 @@ def _command_account(body: Body) -> Account:
 
 
 def _read_inputs(view: Body) -> tuple[str, str]:
-    """The file, byte for byte, and why. Raise `ValueError` if that is not in it."""
+    """Return the file exactly as entered, and the reason. Raise `ValueError` if the view has no file input."""
     values = (view.get("state") or {}).get("values") or {}
     given = {name: next(iter(values[name].values())).get("value") or "" for name in (CONF, REASON) if name in values}
     if CONF not in given:
@@ -144,11 +144,11 @@ def _render_loading(language: Language) -> Object:
 
 
 def _render_editor(answer: Response, channel: str, language: Language) -> Object:
-    """With the file in it; or why there is none."""
+    """Render the editor, or an error if the response has no file."""
     data = answer.report.data if answer.report else {}
     if TEXT not in data or answer.cluster is None:
         return render_error_modal(answer.report.headline if answer.report else answer.refusal or FAILED, language)
-    about = EditorMetadata(answer.cluster, str(data[SINCE]), channel)
+    metadata = EditorMetadata(answer.cluster, str(data[SINCE]), channel)
     conf = _input(
         CONF, FILE.format(cluster=answer.cluster), language, initial_value=str(data[TEXT]), max_length=MAX_CONF_LENGTH
     )
@@ -156,7 +156,7 @@ def _render_editor(answer: Response, channel: str, language: Language) -> Object
     hint: Object = {"type": "section", "text": plain(HINT.render(language))}
     submit: Object = {
         "callback_id": CALLBACK_ID,
-        "private_metadata": about.text,
+        "private_metadata": metadata.text,
         "submit": plain(SEND.render(language)),
     }
     return _modal([hint, conf, reason], language) | submit

@@ -21,7 +21,7 @@ T = TypeVar("T")
 
 @dataclass
 class Modal:
-    """One modal window. *language* returns the user's language within the given number of seconds."""
+    """One modal window. `language` returns the user's language within the given number of seconds."""
 
     client: AsyncWebClient
     trigger_id: str
@@ -37,16 +37,16 @@ class Modal:
             self._view_id = opened["view"]["id"]
 
     async def load(self, work: Callable[[], T]) -> T:
-        """Run *work* in a thread, with a placeholder if it is slow. A refusal replaces the placeholder and is raised."""
+        """Run `work` in a thread, with a placeholder if it is slow. A refusal replaces the placeholder and is raised."""
         task = asyncio.create_task(asyncio.to_thread(work))
         try:
             await asyncio.wait([task], timeout=PLACEHOLDER_AFTER_S)
             if not task.done():
                 await self.show(_placeholder(await self.language(LANGUAGE_S)))
             return await task
-        except UserError as refused:
+        except UserError as error:
             if self._view_id:
-                await self.show(render_error_modal(refused.text, await self.language(LANGUAGE_S)))
+                await self.show(render_error_modal(error.text, await self.language(LANGUAGE_S)))
             raise
         finally:
             task.cancel()

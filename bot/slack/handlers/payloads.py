@@ -1,4 +1,4 @@
-"""From what Slack sends of a press or a form to what is written down: who, what, on which request, and once. Pure."""
+"""Conversion of button and modal payloads into inbox commands with deduplication keys."""
 
 from __future__ import annotations
 
@@ -14,16 +14,16 @@ from bot.slack.views.block_kit import clean
 from bot.slack.views.modals import SUBMIT_LABELS, RequestMetadata
 
 VALUE_MAX = 200
-DOUBLE_CLICK_S = 10  # who presses “Ask again” twice wants one request
+DOUBLE_CLICK_S = 10  # clicks within one such interval create one request
 
 
 def value_of(action: dict[str, Any]) -> str:
-    """`REQUEST HASH`, as our buttons have it; whatever else came is no request's."""
+    """Return a card button's sanitized value, normally `REQUEST HASH`."""
     return clean(str(action.get("value") or ""))[:VALUE_MAX]
 
 
 def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
-    """One press; a second delivery of it has the same key."""
+    """Parse a click on a card. A redelivery gets the same key."""
     request_id, _, plan_hash = value_of(action).partition(" ")
     act = Interaction(InteractionType(action["action_id"]), request_id, "button", plan_hash)
     place = body.get("container", {}).get("message_ts") or body.get("view", {}).get("id", "")
@@ -34,7 +34,7 @@ def parse_click(body: dict[str, Any], action: dict[str, Any], now_us: int) -> In
 def parse_submission(
     body: dict[str, Any], view: dict[str, Any], meant: RequestMetadata, values: dict[str, str], now_us: int
 ) -> InboundCommand:
-    """Raise `ValueError` if it is a form that we send to nobody."""
+    """Parse a submitted request modal. Raise `ValueError` if that kind of modal cannot be submitted."""
     kind = view["callback_id"].removeprefix("form/")
     if kind not in SUBMIT_LABELS:
         raise ValueError(kind)
@@ -46,13 +46,13 @@ def parse_submission(
 def command_from_form(
     body: dict[str, Any], view: dict[str, Any], line: str, now_us: int, channel: str, act: Interaction | None = None
 ) -> InboundCommand:
-    """What a form stands for; a second delivery of it has the same key."""
+    """Build the command for a submitted form. A redelivery gets the same key."""
     key = _dedup_key("form", body["user"]["id"], view["id"], view["hash"])
     return _build_command(body, key, line, now_us, act, channel=channel)
 
 
 def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Request, now_us: int) -> InboundCommand:
-    """As if they typed it now: planned anew, asked for in their own name. Twice within a moment is once."""
+    """Repeat a request's command in the clicking user's name, to be planned again. A double click counts once."""
     moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
     key = _dedup_key("again", body["user"]["id"], request.id, str(moment))
     named = any(word.partition("=")[0].lower() in {"--cluster", "-cluster"} for word in tokenize(request.plan.line))
@@ -61,16 +61,16 @@ def parse_resubmit(body: dict[str, Any], action: dict[str, Any], request: Reques
 
 
 def parse_command_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
-    """The command of a button in an answer, as if they typed it. Twice within a moment is once."""
+    """Parse a button's command as if the user had typed it. A double click counts once."""
     line = truncate_line(clean(str(action.get("value") or "")))
     moment = int(float(action["action_ts"])) // DOUBLE_CLICK_S
     return _build_command(body, _dedup_key("ask", body["user"]["id"], line, str(moment)), line, now_us, None)
 
 
 def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int) -> InboundCommand:
-    """To another page, as if they typed it: who presses is asked for their rights, whatever the button says.
+    """Parse a paging button's command, which runs with the clicking user's permissions.
 
-    The page takes the place of the one before, unless others read that too.
+    The new page replaces the old one only if that message is ephemeral.
     """
     line = truncate_line(clean(str(action.get("value") or "")))
     container = body.get("container", {})
@@ -84,8 +84,8 @@ def parse_page_button(body: dict[str, Any], action: dict[str, Any], now_us: int)
 def account_of(body: dict[str, Any]) -> Account:
     """Return the account that pressed, as a slash command typed in the same place would name it.
 
-    *user.team_id* is the user's own workspace, also over Slack Connect. On Enterprise Grid it is an arbitrary one of
-    their workspaces (slackapi/bolt-js#1875), so *team.id* is used there. Membership is decided by users.info.
+    `user.team_id` is the user's own workspace, also over Slack Connect. On Enterprise Grid it is an arbitrary one of
+    their workspaces (slackapi/bolt-js#1875), so `team.id` is used there. Membership is decided by users.info.
     """
     user, team = body["user"], body.get("team") or {}
     enterprise = (body.get("enterprise") or {}).get("id") or ""

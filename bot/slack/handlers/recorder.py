@@ -1,4 +1,4 @@
-"""Writes commands down: what arrives while one transaction is under way shares the next one."""
+"""Batched inbox writes: commands that arrive during one transaction share the next."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ Batch: TypeAlias = list[tuple[InboundCommand, asyncio.Future[None]]]
 
 @dataclass
 class InboxRecorder:
-    """Lives on the event loop. *threads* are its own: busy workers must not delay an acknowledgement."""
+    """Writes to the inbox from the event loop. It has its own `threads`, so busy workers cannot delay an ack."""
 
     inbox: Inbox
     wake: Callable[[], None]
@@ -26,7 +26,7 @@ class InboxRecorder:
     _writing: asyncio.Task[None] | None = None
 
     def record(self, asked: InboundCommand) -> asyncio.Future[None]:
-        """Done when it is on the disk, or with the inbox's error. The desk is woken then, however late that is."""
+        """Return a future for the commit or its error. The inbox worker is woken after the commit, however late."""
         recorded: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         self._waiting.append((asked, recorded))
         if self._writing is None or self._writing.done():
@@ -35,18 +35,18 @@ class InboxRecorder:
 
     async def _write(self) -> None:
         while self._waiting:
-            taken, self._waiting = self._waiting, []
-            await self._write_batch(taken)
+            batch, self._waiting = self._waiting, []
+            await self._write_batch(batch)
 
-    async def _write_batch(self, taken: Batch) -> None:
+    async def _write_batch(self, batch: Batch) -> None:
         loop = asyncio.get_running_loop()
         try:
-            await loop.run_in_executor(self.threads, self.inbox.put, *(asked for asked, _ in taken))
-        except Exception as error:  # noqa: BLE001 - each of those who wait raises it
-            for _, recorded in taken:
+            await loop.run_in_executor(self.threads, self.inbox.put, *(asked for asked, _ in batch))
+        except Exception as error:  # noqa: BLE001 - raised again in each waiter
+            for _, recorded in batch:
                 recorded.set_exception(error)
             return
-        for _, recorded in taken:
+        for _, recorded in batch:
             recorded.set_result(None)
-        with suppress(RuntimeError):  # the threads end: the rows wait for the next start
+        with suppress(RuntimeError):  # shutting down: the rows are processed after the next start
             loop.run_in_executor(self.threads, self.wake)

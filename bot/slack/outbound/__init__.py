@@ -1,0 +1,1 @@
+"""Messages the bot sends: building replies and notices, draining the outbox, and keeping cards up to date."""

@@ -1,4 +1,4 @@
-"""Messages that explain why a card, or its plan file, is missing. Pure."""
+"""Messages that explain why a card, or its plan file, is missing."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def not_posted(
 
 
 def not_attached(request_id: str, place: str, why: str, language: Language, at_us: int) -> OutboundMessage:
-    """Take the file's place in the card's thread."""
+    """Build the notice that replaces the plan file in the card's thread."""
     return OutboundMessage(
         "message", f"{place}#{request_id}", {"text": NOT_ATTACHED.format(why=why).render(language)}, at_us
     )

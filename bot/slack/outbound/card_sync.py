@@ -1,4 +1,4 @@
-"""Keeps the cards in Slack as the database has them: puts them up, draws them anew, each at most every two seconds."""
+"""Posting and updating of request cards from the database. A card changes at most every two seconds."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ REMEMBERED_MAX = 2_000
 
 @dataclass(frozen=True)
 class _Sent:
-    """What this process last sent for a card. *version*: `Card.drawn` at that time."""
+    """The content this process last sent for a card. `version` is `Card.drawn` at that time."""
 
     version: int
     state: State
@@ -58,13 +58,21 @@ class _Sent:
 
 
 class SharedChannelError(BotError):
-    """Another organisation reads there."""
+    """The card's channel is shared with another organisation."""
 
 
 @dataclass
 class CardSync:
-    """A crash between Slack's answer and its record puts a card up twice: the second is kept up to date from then on,
-    and a press on either is decided alike. *today*: a request with those who decide on it now; it may raise `Refused`.
+    """Keeps the cards in Slack in sync with their requests.
+
+    A crash between posting and recording causes a duplicate. Only the second card is updated, but both have
+    working buttons.
+
+    Attributes:
+        has_glass: Whether break-glass is configured.
+        png: Renders a chart, if charts are available.
+        today: Returns a request with its current approval requirements. It may raise `UserError`.
+        news: Set it to wake the loop.
     """
 
     cards: CardRepository
@@ -77,39 +85,39 @@ class CardSync:
     png: Callable[[str], bytes] | None = None
     today: Callable[[Request], Request] = lambda request: request
     news: asyncio.Event = field(default_factory=asyncio.Event)
-    _turn: asyncio.Lock = field(default_factory=asyncio.Lock, init=False)
-    _showing: set[asyncio.Task[None]] = field(default_factory=set, init=False)
+    _chart_lock: asyncio.Lock = field(default_factory=asyncio.Lock, init=False)
+    _chart_tasks: set[asyncio.Task[None]] = field(default_factory=set, init=False)
     _is_closed: bool = field(default=False, init=False)
 
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
-        self._allowance = UpdateBudget(self.now_us)
+        self._budget = UpdateBudget(self.now_us)
         self._limits = RateLimits(self.now_us)
         self._sent: dict[tuple[str, str], _Sent] = {}
 
     async def run(self) -> None:
-        """Until closed or cancelled. A database that does not answer is asked again later."""
+        """Sync cards until closed or cancelled. Database errors are retried."""
         try:
             while not self._is_closed:
                 self.news.clear()
                 if not await self.sync_due():
                     await self._wait_for_work()
         finally:
-            for task in self._showing:
+            for task in self._chart_tasks:
                 task.cancel()
-            await asyncio.gather(*self._showing, return_exceptions=True)
+            await asyncio.gather(*self._chart_tasks, return_exceptions=True)
 
     def close(self) -> None:
-        """Draw no other card; those under way are put up, and recorded."""
+        """Stop taking new cards, and let those in flight be posted and recorded."""
         self._is_closed = True
         self.news.set()
 
     async def sync_due(self) -> bool:
-        """Once, what is due now; whether there was any."""
+        """Sync one batch of due cards. Return whether there were any."""
         try:
             due = await asyncio.to_thread(self.cards.due, MAX_CONCURRENT, now_us=self.now_us())
-        except UserError as refused:
-            log.warning("the cards cannot be read", why=str(refused))
+        except UserError as error:
+            log.warning("the cards cannot be read", why=str(error))
             return False
         await asyncio.gather(*(self._try_sync(card) for card in due))
         return bool(due)
@@ -122,11 +130,11 @@ class CardSync:
             pass
 
     async def _try_sync(self, card: Card) -> None:
-        """Raise nothing: one card that cannot be drawn is not in the way of the others."""
+        """Sync a card without raising, so that its failure does not affect the others."""
         try:
             await self._sync(card)
-        except UserError as refused:
-            log.warning("a card was not recorded", request=card.request_id, why=str(refused))
+        except UserError as error:
+            log.warning("a card was not recorded", request=card.request_id, why=str(error))
         except Exception as error:
             log.exception("a card was not drawn", request=card.request_id)
             with suppress(UserError):
@@ -135,8 +143,8 @@ class CardSync:
     async def _sync(self, card: Card) -> None:
         try:
             request = await asyncio.to_thread(self.docket.get, card.request_id)
-        except CorruptRequestError as illegible:
-            await self._schedule_retry(card, illegible.why, None)
+        except CorruptRequestError as error:
+            await self._schedule_retry(card, error.why, None)
             return
         if request is None:
             await self._schedule_retry(card, "no such request", None)
@@ -153,38 +161,38 @@ class CardSync:
     async def _handle_failure(self, card: Card, request: Request, error: RetryableError | PermanentError) -> None:
         """Schedule the next attempt, and tell the requester about a card that could not be posted."""
         is_main, user = not _is_copy(card, request), request.requester.user
-        after_s, should_tell = None, True
+        after_s, should_notify = None, True
         if isinstance(error, RetryableError):
             after_s = retry_delay_s(card.attempts, error.after_s)
-            should_tell = is_main and card.attempts == REPORT_AT_ATTEMPT
+            should_notify = is_main and card.attempts == REPORT_AT_ATTEMPT
         elif is_main and request.is_open and str(error) in CHANNEL_ERRORS:
             # Aligned, so that the cards of one channel share a conversations.info call.
             after_s = RECHECK_US / SECOND_US if card.ts else INVITATION_S - self.now_us() / SECOND_US % INVITATION_S
-        if should_tell and (card.needs_repost or not card.ts) and PERSON.fullmatch(user):
+        if should_notify and (card.needs_repost or not card.ts) and PERSON.fullmatch(user):
             language = await asyncio.to_thread(self._language, user)
-            letter = card_failures.not_posted(request, card.place, error, language, self.now_us())
-            await asyncio.to_thread(self.cards.notify_once, letter)
+            notice = card_failures.not_posted(request, card.place, error, language, self.now_us())
+            await asyncio.to_thread(self.cards.notify_once, notice)
         await self._schedule_retry(card, str(error), after_s)
 
     def _render(self, card: Card, request: Request) -> RenderedCard:
         waits_for = find_predecessor(self.docket.line(), request.id) if request.state is State.APPROVED else None
-        with suppress(UserError):  # until Slack says, it names those of when it was asked for
+        with suppress(UserError):  # on failure, show the original approvers
             request = self.today(request)
         return render_card(
             request, self.now_us(), self._language(card.place), has_glass=self.has_glass, ahead=waits_for
         )
 
     def _language(self, place: str) -> Language:
-        """Of the one person whom it reaches directly, else the bot's own."""
+        """Return the recipient's language for a direct message, otherwise the configured one."""
         is_persons = PERSON.fullmatch(place)
         return self.language_of(place) if is_persons and self.language_of else self.language
 
-    async def _publish(self, card: Card, request: Request, drawn: RenderedCard) -> None:
-        is_new, content = card.needs_repost or not card.ts, hash(repr(drawn))
+    async def _publish(self, card: Card, request: Request, rendered: RenderedCard) -> None:
+        is_new, content = card.needs_repost or not card.ts, hash(repr(rendered))
         await self._require_internal(card.place, now=is_new)
         sent = self._sent.get((card.channel, card.ts))
         if is_new:
-            old, card = card, await self._send(replace(card, channel="", ts="", drawn=0), request, drawn)
+            old, card = card, await self._send(replace(card, channel="", ts="", drawn=0), request, rendered)
             if old.ts:
                 with suppress(RetryableError):  # its buttons still act on the same request
                     await self._replace_with_notice(old, MOVED)
@@ -194,11 +202,11 @@ class CardSync:
                 await asyncio.to_thread(self.cards.postpone, card, due_us=self.now_us() + wait_us)
                 return
             self._sent.pop((card.channel, card.ts), None)  # a call that fails may still have changed the message
-            await self._send(card, request, drawn)
-        if drawn.plan_file and card.drawn == 0:
-            # Written down before its file follows: one that fails is sent again, and the card is not.
+            await self._send(card, request, rendered)
+        if rendered.plan_file and card.drawn == 0:
+            # Record the card first, so that retrying the upload does not post it again.
             await self._record(card, request, content)
-            if not await self._upload_plan(card, request, drawn.plan_file):
+            if not await self._upload_plan(card, request, rendered.plan_file):
                 return
         await self._record(replace(card, drawn=request.version), request, content)
         if self.png and card.drawn == 0 and (votes := vote_change_chart(request.plan)):
@@ -208,31 +216,31 @@ class CardSync:
         """Share chat.update by priority. A vote or a new state on the channel's card is never held back."""
         is_running = request.state is State.RUNNING
         if card.drawn == request.version and request.is_open:
-            return self._allowance.is_below(BACKGROUND_MAX)
+            return self._budget.is_below(BACKGROUND_MAX)
         if _is_copy(card, request):
-            return self._allowance.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
+            return self._budget.is_below(BACKGROUND_MAX if is_running else COPY_MAX)
         is_progress = is_running and sent is not None and sent.state is State.RUNNING
-        return self._allowance.has_room_for_progress or not is_progress
+        return self._budget.has_room_for_progress or not is_progress
 
-    async def _send(self, card: Card, request: Request, drawn: RenderedCard) -> Card:
+    async def _send(self, card: Card, request: Request, rendered: RenderedCard) -> Card:
         """Post or update the card, in a simpler form if Slack rejects its blocks."""
         try:
-            return await self._call(card, drawn)
-        except PermanentError as never:
-            if str(never) not in BAD_BLOCKS:
+            return await self._call(card, rendered)
+        except PermanentError as error:
+            if str(error) not in BAD_BLOCKS:
                 raise
-            log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(never))
+            log.warning("blocks rejected, sending a simpler card", request=request.id, why=str(error))
         language = await asyncio.to_thread(self._language, card.place)
         compact, text_only = fallbacks(request, language, has_glass=self.has_glass)
         with suppress(PermanentError):
             return await self._call(card, compact)
         return await self._call(card, text_only)
 
-    async def _call(self, card: Card, drawn: RenderedCard) -> Card:
-        message = {"blocks": drawn.blocks, "text": drawn.text}
+    async def _call(self, card: Card, rendered: RenderedCard) -> Card:
+        message = {"blocks": rendered.blocks, "text": rendered.text}
         if card.ts:
             with self._limits.calling("chat.update"):
-                self._allowance.record_call()
+                self._budget.record_call()
                 await self.client.api_call("chat.update", json={"channel": card.channel, "ts": card.ts, **message})
             return card
         with self._limits.calling("chat.postMessage", card.place):
@@ -248,8 +256,8 @@ class CardSync:
             is_final = isinstance(error, PermanentError) or (card.attempts >= REPORT_AT_ATTEMPT and not request.is_open)
             if is_final or card.attempts == REPORT_AT_ATTEMPT:
                 language = await asyncio.to_thread(self._language, card.place)
-                letter = card_failures.not_attached(request.id, card.place, str(error), language, self.now_us())
-                await asyncio.to_thread(self.cards.notify_once, letter)
+                notice = card_failures.not_attached(request.id, card.place, str(error), language, self.now_us())
+                await asyncio.to_thread(self.cards.notify_once, notice)
             if not is_final:
                 await self._schedule_retry(card, str(error), retry_delay_s(card.attempts))
             return is_final
@@ -268,39 +276,44 @@ class CardSync:
             raise SharedChannelError
 
     async def _withdraw(self, card: Card) -> None:
-        """A channel may be shared after a card was put up there."""
+        """Blank a card whose channel became externally shared after it was posted."""
         if card.ts:
             await self._replace_with_notice(card, WITHDRAWN)
 
     async def _replace_with_notice(self, card: Card, text: Text) -> None:
-        """What hangs there no longer shows anything; if it was deleted, all the better."""
+        """Replace a posted card with a notice. It is no error if the message was deleted."""
         language = await asyncio.to_thread(self._language, card.place)
-        (said,) = block_kit.finding(
+        (notice,) = block_kit.finding(
             Finding(Severity.NOTE, text.format(id=card.request_id).with_code("request.card-replaced")), language
         )
         self._sent.pop((card.channel, card.ts), None)
-        message = {"channel": card.channel, "ts": card.ts, "text": block_kit.escape(said.text), "blocks": [said.block]}
+        message = {
+            "channel": card.channel,
+            "ts": card.ts,
+            "text": block_kit.escape(notice.text),
+            "blocks": [notice.block],
+        }
         with suppress(PermanentError), self._limits.calling("chat.update"):
-            self._allowance.record_call()
+            self._budget.record_call()
             await self.client.api_call("chat.update", json=message)
 
-    async def _attach(self, hung: Card, plan: str) -> None:
-        name = f"plan-{hung.request_id}.txt"
+    async def _attach(self, card: Card, plan: str) -> None:
+        name = f"plan-{card.request_id}.txt"
         await self.client.files_upload_v2(
-            channel=hung.channel, thread_ts=hung.ts, filename=name, content=plan, initial_comment=name
+            channel=card.channel, thread_ts=card.ts, filename=name, content=plan, initial_comment=name
         )
 
-    def _start_background(self, showing: Coroutine[Any, Any, None]) -> None:
-        """Beside the cards: a picture takes seconds, in which the card must not stand still."""
-        task = asyncio.create_task(showing)
-        self._showing.add(task)
-        task.add_done_callback(self._showing.discard)
+    def _start_background(self, upload: Coroutine[Any, Any, None]) -> None:
+        """Run a chart upload in the background: it takes seconds and must not delay card updates."""
+        task = asyncio.create_task(upload)
+        self._chart_tasks.add(task)
+        task.add_done_callback(self._chart_tasks.discard)
 
-    async def _upload_chart(self, hung: Card, votes: Attachment, draw_png: Callable[[str], bytes]) -> None:
-        """In its thread, once; nothing where it cannot be drawn or sent, for the card has the same as a table."""
+    async def _upload_chart(self, card: Card, votes: Attachment, draw_png: Callable[[str], bytes]) -> None:
+        """Post the vote chart in the card's thread. Failures are not retried: the card has the same data as a table."""
         try:
-            language = await asyncio.to_thread(self._language, hung.place)
-            async with self._turn:  # each is a process, and holds a thread that the cards need too
+            language = await asyncio.to_thread(self._language, card.place)
+            async with self._chart_lock:  # each chart needs a process and a thread from the shared pool
                 png = await asyncio.to_thread(draw_png, votes.of.render(language))
             picture = {
                 "filename": "votes.png",
@@ -308,10 +321,10 @@ class CardSync:
                 "alt_txt": votes.alt.render(language) if votes.alt else "",
             }
             await self.client.files_upload_v2(
-                channel=hung.channel, thread_ts=hung.ts, file_uploads=[picture], initial_comment=VOTES.render(language)
+                channel=card.channel, thread_ts=card.ts, file_uploads=[picture], initial_comment=VOTES.render(language)
             )
         except (UserError, *CALL_ERRORS) as error:
-            log.info("a card has no picture", request=hung.request_id, why=str(error))
+            log.info("a card has no picture", request=card.request_id, why=str(error))
 
     async def _schedule_retry(self, card: Card, why: str, after_s: float | None) -> None:
         log.warning("a card does not hang", request=card.request_id, place=card.place, why=why)
@@ -320,7 +333,7 @@ class CardSync:
 
 
 def _is_copy(card: Card, request: Request) -> bool:
-    """Whether the card is one person's copy, not the one in the request's channel."""
+    """Return whether the card is one person's copy, not the one in the request's channel."""
     return card.place != request.channel and PERSON.fullmatch(card.place) is not None
 
 

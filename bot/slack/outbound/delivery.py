@@ -1,4 +1,4 @@
-"""Bring the letters of the outbox to Slack: in order for each reader, and never one reader's trouble in another's way."""
+"""Delivery of outbox messages, in order for each recipient and independently between recipients."""
 
 from __future__ import annotations
 
@@ -34,10 +34,10 @@ from bot.slack.outbound.uploads import FileGenerator, FileUploader, no_files
 from bot.slack.views.notification import with_short_text
 
 log = structlog.get_logger()
-POLL_S = 2.0  # for letters whose time has come, or that another process left behind
+POLL_S = 2.0  # finds due retries and messages left by another process
 MAX_CONCURRENT = 20
 POST_TIMEOUT_S = 8
-LEASE_RENEWAL_S = 8.0  # an outbox lends for 25 s
+LEASE_RENEWAL_S = 8.0  # a lease lasts 25 s
 RESPONSE_URL_US = 29 * 60 * SECOND_US  # Slack: 30 minutes
 ATTEMPTS_MAX = 7 * 24 * 60  # a week, at one a minute
 RESPONSE_ATTEMPTS = 5  # then the Web API is tried too: a proxy may block only hooks.slack.com
@@ -50,7 +50,13 @@ class ResponseUrlExpiredError(BotError):
 
 @dataclass
 class OutboxSender:
-    """A crash between Slack's answer and `sent` brings a letter a second time: an answer twice is better than none."""
+    """Sends each message at least once. A crash between Slack's response and its recording causes a duplicate.
+
+    Attributes:
+        thread: Returns the ts of a request's card in a channel, or "".
+        make: Generates the files of an attachment.
+        news: Set it to wake the sender.
+    """
 
     outbox: Outbox
     client: AsyncWebClient
@@ -64,10 +70,10 @@ class OutboxSender:
     def __post_init__(self) -> None:
         self._sharing = SharedChannelGuard(self.client, self.now_us)
         self._limits = RateLimits(self.now_us)
-        self._parcels = FileUploader(self.client, self._sharing, self.make)
+        self._uploader = FileUploader(self.client, self._sharing, self.make)
 
     async def run(self) -> None:
-        """Until closed or cancelled. A database that does not answer is asked again later."""
+        """Send messages until closed or cancelled. Database errors are retried."""
         async with _session() as web, asyncio.TaskGroup() as group:
             while not self._is_closed:
                 self.news.clear()
@@ -75,20 +81,20 @@ class OutboxSender:
                 await self._wait_for_work()
 
     def close(self) -> None:
-        """Take no other letter; those under way are brought."""
+        """Stop taking new messages, and let those in flight finish."""
         self._is_closed = True
         self.news.set()
 
     async def send_due(self) -> None:
-        """Once, what is due now."""
+        """Send every message that is due now."""
         async with _session() as web:
-            while letters := await self._lease_due(MAX_CONCURRENT):
-                await asyncio.gather(*(self._deliver(one, web) for one in letters))
+            while messages := await self._lease_due(MAX_CONCURRENT):
+                await asyncio.gather(*(self._deliver(one, web) for one in messages))
 
     async def _start(self, web: aiohttp.ClientSession, group: asyncio.TaskGroup) -> None:
-        """Each letter is a task of its own: one that Slack keeps waiting holds up no other reader's."""
-        for letter in await self._lease_due(MAX_CONCURRENT - len(self._under_way)):
-            task = group.create_task(self._deliver(letter, web))
+        """Start a task per message, so that a slow call does not delay other recipients."""
+        for message in await self._lease_due(MAX_CONCURRENT - len(self._under_way)):
+            task = group.create_task(self._deliver(message, web))
             self._under_way.add(task)
             task.add_done_callback(self._on_task_done)
 
@@ -103,128 +109,128 @@ class OutboxSender:
         except TimeoutError:
             pass
 
-    async def _lease_due(self, most: int) -> list[OutboundMessage]:
+    async def _lease_due(self, limit: int) -> list[OutboundMessage]:
         try:
-            return await asyncio.to_thread(self.outbox.due, most, now_us=self.now_us()) if most > 0 else []
-        except UserError as refused:
-            log.warning("the outbox cannot be read", why=str(refused))
+            return await asyncio.to_thread(self.outbox.due, limit, now_us=self.now_us()) if limit > 0 else []
+        except UserError as error:
+            log.warning("the outbox cannot be read", why=str(error))
             return []
 
-    async def _deliver(self, letter: OutboundMessage, web: aiohttp.ClientSession) -> None:
-        """Raise nothing: a letter whose end cannot be recorded stays lent for a while, and is then sent again."""
+    async def _deliver(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+        """Deliver one message without raising. If the result cannot be stored, it is resent when its lease expires."""
         try:
-            await self._send_and_record(letter, web)
-        except UserError as refused:
-            log.warning("not recorded", **letter.names, why=str(refused))
+            await self._send_and_record(message, web)
+        except UserError as error:
+            log.warning("not recorded", **message.names, why=str(error))
 
-    async def _send_and_record(self, letter: OutboundMessage, web: aiohttp.ClientSession) -> None:
+    async def _send_and_record(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         try:
-            await self._send_with_fallback(letter, web)
-        except PermanentError as never:
-            await self._give_up(letter, str(never))
-        except RetryableError as later:
-            await self._schedule_retry(letter, later)
+            await self._send_with_fallback(message, web)
+        except PermanentError as error:
+            await self._give_up(message, str(error))
+        except RetryableError as error:
+            await self._schedule_retry(message, error)
         except Exception as error:
-            log.exception("letter not sent", **letter.names)
-            await self._schedule_retry(letter, RetryableError(type(error).__name__))
+            log.exception("letter not sent", **message.names)
+            await self._schedule_retry(message, RetryableError(type(error).__name__))
         else:
-            await asyncio.to_thread(self.outbox.sent, letter, now_us=self.now_us())
+            await asyncio.to_thread(self.outbox.sent, message, now_us=self.now_us())
 
-    async def _schedule_retry(self, letter: OutboundMessage, later: RetryableError) -> None:
-        if letter.attempts >= ATTEMPTS_MAX or (letter.way == "file" and str(later) == "missing_scope"):
-            await self._give_up(letter, str(later))
+    async def _schedule_retry(self, message: OutboundMessage, error: RetryableError) -> None:
+        if message.attempts >= ATTEMPTS_MAX or (message.way == "file" and str(error) == "missing_scope"):
+            await self._give_up(message, str(error))
             return
-        after_s = retry_delay_s(letter.attempts, later.after_s)
+        after_s = retry_delay_s(message.attempts, error.after_s)
         due_us = self.now_us() + round(after_s * SECOND_US)
-        await asyncio.to_thread(self.outbox.later, letter, due_us=due_us, why=str(later))
+        await asyncio.to_thread(self.outbox.later, message, due_us=due_us, why=str(error))
 
-    async def _give_up(self, letter: OutboundMessage, why: str) -> None:
-        log.warning("letter given up", **letter.names, why=why)
-        if letter.way == "file":
+    async def _give_up(self, message: OutboundMessage, why: str) -> None:
+        log.warning("letter given up", **message.names, why=why)
+        if message.way == "file":
             with suppress(RetryableError, PermanentError):
-                await self._parcels.report_failure(letter, SLACK_SAYS.format(why=why))
-        await asyncio.to_thread(self.outbox.given_up, letter, why=why, now_us=self.now_us())
+                await self._uploader.report_failure(message, SLACK_SAYS.format(why=why))
+        await asyncio.to_thread(self.outbox.given_up, message, why=why, now_us=self.now_us())
 
-    async def _send_with_fallback(self, letter: OutboundMessage, web: aiohttp.ClientSession) -> None:
+    async def _send_with_fallback(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
         """If Slack rejects the blocks, send the text alone: in the outbox it holds the whole message."""
         try:
-            await self._send(letter, web)
-        except PermanentError as never:
-            if str(never) not in BAD_BLOCKS or not letter.payload.get("blocks"):
+            await self._send(message, web)
+        except PermanentError as error:
+            if str(error) not in BAD_BLOCKS or not message.payload.get("blocks"):
                 raise
-            log.warning("blocks rejected, sending plain text", **letter.names, why=str(never))
-            payload = {key: value for key, value in letter.payload.items() if key != "blocks"}
-            await self._send(replace(letter, payload={**payload, "mrkdwn": False}), web)
+            log.warning("blocks rejected, sending plain text", **message.names, why=str(error))
+            payload = {key: value for key, value in message.payload.items() if key != "blocks"}
+            await self._send(replace(message, payload={**payload, "mrkdwn": False}), web)
 
-    async def _send(self, letter: OutboundMessage, web: aiohttp.ClientSession) -> None:
-        """Raise `Later` or `Never` if Slack did not take it."""
-        if letter.way == "message":
-            await self._post(letter)
+    async def _send(self, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+        """Send by the message's route. Raise `RetryableError` or `PermanentError` on failure."""
+        if message.way == "message":
+            await self._post(message)
             return
-        if letter.way == "file":
-            async with self._keep_leased(letter):
-                await self._parcels.send(letter)
+        if message.way == "file":
+            async with self._keep_leased(message):
+                await self._uploader.send(message)
             return
-        url, _, place = letter.to.rpartition(" ")
+        url, _, place = message.to.rpartition(" ")
         try:
-            if letter.way == "response":
-                await self._respond(url, letter, web)
+            if message.way == "response":
+                await self._respond(url, message, web)
                 return
         except ResponseUrlExpiredError:
-            log.info("response_url gone", **letter.names)
+            log.info("response_url gone", **message.names)
         except RetryableError:
-            if letter.attempts < RESPONSE_ATTEMPTS:
+            if message.attempts < RESPONSE_ATTEMPTS:
                 raise
         channel, _, user = place.partition("/")
-        await self._post_ephemeral(channel, user, letter)
+        await self._post_ephemeral(channel, user, message)
 
     @asynccontextmanager
-    async def _keep_leased(self, letter: OutboundMessage) -> AsyncIterator[None]:
-        """Nobody else takes it meanwhile, however long that is."""
+    async def _keep_leased(self, message: OutboundMessage) -> AsyncIterator[None]:
+        """Renew the message's lease while the block runs, so that no other sender takes it."""
 
-        async def holding() -> None:
+        async def renew() -> None:
             while True:
                 await asyncio.sleep(LEASE_RENEWAL_S)
-                with suppress(UserError):  # a database that is away: then somebody may bring it twice
-                    await asyncio.to_thread(self.outbox.hold, letter, now_us=self.now_us())
+                with suppress(UserError):  # if the lease lapses, the worst case is a duplicate
+                    await asyncio.to_thread(self.outbox.hold, message, now_us=self.now_us())
 
-        task = asyncio.create_task(holding())
+        task = asyncio.create_task(renew())
         try:
             yield
         finally:
             task.cancel()
 
-    async def _post(self, letter: OutboundMessage) -> None:
-        """Where another organisation reads, or the bot is no more, it goes to the person named instead."""
-        place, _, user = letter.to.partition("/")
+    async def _post(self, message: OutboundMessage) -> None:
+        """Post to a channel. If it is externally shared or closed to the bot, fall back to the address's user."""
+        place, _, user = message.to.partition("/")
         channel, _, request_id = place.partition("#")
         try:
             if request_id:
                 await self._sharing.require_internal(channel)
-            await self._call("chat.postMessage", letter=letter, **await self._thread_args(channel, request_id))
-        except PermanentError as never:
-            if not user or str(never) not in CHANNEL_ERRORS | {SHARED}:
+            await self._call("chat.postMessage", message=message, **await self._thread_args(channel, request_id))
+        except PermanentError as error:
+            if not user or str(error) not in CHANNEL_ERRORS | {SHARED}:
                 raise
-            await self._call("chat.postMessage", channel=user, letter=letter)
+            await self._call("chat.postMessage", channel=user, message=message)
 
     async def _thread_args(self, channel: str, request_id: str) -> dict[str, str]:
-        """Of the card there; if there is none, in the channel."""
+        """Address the thread of the request's card, or the channel itself if it has no card."""
         ts = await asyncio.to_thread(self.thread, request_id, channel) if request_id else ""
         return {"channel": channel, "thread_ts": ts} if ts else {"channel": channel}
 
-    async def _respond(self, url: str, letter: OutboundMessage, web: aiohttp.ClientSession) -> None:
-        if self.now_us() - letter.due_us > RESPONSE_URL_US and letter.attempts == 0:
+    async def _respond(self, url: str, message: OutboundMessage, web: aiohttp.ClientSession) -> None:
+        if self.now_us() - message.due_us > RESPONSE_URL_US and message.attempts == 0:
             raise ResponseUrlExpiredError
         if not self._is_slack_url(url):
             raise PermanentError("a response_url that is not Slack's")
-        is_public = letter.payload.get("response_type") == "in_channel"
-        payload = with_short_text(letter.payload) if is_public else letter.payload
+        is_public = message.payload.get("response_type") == "in_channel"
+        payload = with_short_text(message.payload) if is_public else message.payload
         body = {"response_type": "ephemeral", "replace_original": False, **payload}
         try:
             async with web.post(url, json=body, allow_redirects=False, proxy=proxy_for(url)) as response:
-                said = _result_code(await response.text(errors="replace"))
-                if response.status != 200 or said not in {"ok", ""}:
-                    _raise_for_response(response.status, response.headers.get("Retry-After"), said)
+                code = _result_code(await response.text(errors="replace"))
+                if response.status != 200 or code not in {"ok", ""}:
+                    _raise_for_response(response.status, response.headers.get("Retry-After"), code)
         except (aiohttp.ClientError, TimeoutError) as error:
             raise RetryableError(type(error).__name__) from error
 
@@ -234,18 +240,18 @@ class OutboxSender:
             own.hostname != "slack.com" and parts.scheme == own.scheme and parts.netloc == own.netloc
         )
 
-    async def _post_ephemeral(self, channel: str, user: str, letter: OutboundMessage) -> None:
-        """To one person in a channel, or to them directly where they or the bot are not in it."""
+    async def _post_ephemeral(self, channel: str, user: str, message: OutboundMessage) -> None:
+        """Post an ephemeral message, or a direct message if the user or the bot is not in the channel."""
         try:
-            await self._call("chat.postEphemeral", channel=channel, user=user, letter=letter)
-        except PermanentError as never:
-            if str(never) not in CHANNEL_ERRORS:
+            await self._call("chat.postEphemeral", channel=channel, user=user, message=message)
+        except PermanentError as error:
+            if str(error) not in CHANNEL_ERRORS:
                 raise
-            await self._call("chat.postMessage", channel=user, letter=letter)
+            await self._call("chat.postMessage", channel=user, message=message)
 
-    async def _call(self, method: str, *, letter: OutboundMessage, **where: str) -> None:
+    async def _call(self, method: str, *, message: OutboundMessage, **where: str) -> None:
         # An ephemeral answer needs no notification, so it keeps its whole text for screen readers.
-        payload = letter.payload if method == "chat.postEphemeral" else with_short_text(letter.payload)
+        payload = message.payload if method == "chat.postEphemeral" else with_short_text(message.payload)
         with self._limits.calling(method, where["channel"]):
             await self.client.api_call(method, json={**where, **payload})
 
@@ -255,19 +261,19 @@ def _session() -> aiohttp.ClientSession:
 
 
 def _result_code(body: str) -> str:
-    """A response_url answers `ok` or an error code, bare or in JSON. Anything else comes from a proxy."""
+    """Extract `ok` or an error code, bare or in JSON, from a response_url's body. Anything else comes from a proxy."""
     with suppress(ValueError):
         if isinstance(answer := json.loads(body), dict):
             return "ok" if answer.get("ok") else str(answer.get("error"))
     return body.strip()[:200]
 
 
-def _raise_for_response(status: int, retry_after: str | None, said: str) -> None:
-    """What a response_url that did not answer 200 means."""
-    is_over = status in {404, 410} or said in {"expired_url", "used_url"}
+def _raise_for_response(status: int, retry_after: str | None, code: str) -> None:
+    """Raise the exception that matches a response_url's failure."""
+    is_over = status in {404, 410} or code in {"expired_url", "used_url"}
     if is_over and status != 429 and status < 500:
         raise ResponseUrlExpiredError
-    raise classify_status("response_url", status, retry_after, said)
+    raise classify_status("response_url", status, retry_after, code)
 
 
 SLACK_SAYS = Text(en="Slack says {why}", fr="Slack dit {why}")

@@ -1,4 +1,4 @@
-"""The one message of an incident: what went wrong, what of it is over, and where to read more."""
+"""The single, continuously updated message that reports a health incident."""
 
 from __future__ import annotations
 
@@ -25,14 +25,17 @@ DELETED = "message_not_found"
 
 @dataclass(frozen=True)
 class IncidentPublisher:
-    """Called from a thread of its own. *require_ours*: raises where another organisation reads the channel."""
+    """Posts incidents from the monitor's thread. `require_ours` raises for externally shared channels."""
 
     client: WebClient
     require_ours: Callable[[str], None]
     language: Language = "en"
 
     def publish(self, channel: str, cluster: str, incident: Incident) -> str:
-        """The ts of its message. A crash right after Slack's answer brings a second one, which is then kept up to date."""
+        """Post or update the incident's message and return its ts.
+
+        A crash right after posting causes a second message, which then receives the updates.
+        """
         self.require_ours(channel)
         message = {"channel": channel, **render_incident(cluster, incident, self.language)}
         try:
@@ -56,33 +59,33 @@ class IncidentPublisher:
 
 
 def render_incident(cluster: str, incident: Incident, language: Language) -> Object:
-    """The message's text and blocks. Pure."""
+    """Return the text and blocks of an incident's message."""
     lines = sorted(incident.lines, key=_sort_key)
     rest = lines[1:] if incident.over_us is None else lines  # the first is the headline
     shown = block_kit.merge_rich_text(
         [*_render_issues(rest, language), *block_kit.pairs(((CLUSTER_LABEL, incident.verdict),), language)]
     )
     more = (NavButton(DIAGNOSE, f"diagnose --cluster {cluster}"),) if incident.over_us is None else ()
-    drawn = [
+    blocks = [
         *_render_headline(cluster, incident, lines[0], language),
         *shown,
         *block_kit.navigation_buttons(more, language),
     ]
-    text = block_kit.escape("\n".join(part.text for part in drawn))
-    return {"text": shorten(text), "blocks": [part.block for part in drawn]}
+    text = block_kit.escape("\n".join(part.text for part in blocks))
+    return {"text": shorten(text), "blocks": [part.block for part in blocks]}
 
 
 def _sort_key(line: IncidentEntry) -> tuple[bool, int, bool]:
-    """What is not over first, the worst before the rest, and what failed before the margin that went with it."""
+    """Sort ongoing issues first, then by severity, then failures before the loss of quorum margin they caused."""
     return line.over_us is not None, rank(line.trouble.level), line.trouble.about == MARGIN
 
 
 def _render_headline(cluster: str, incident: Incident, worst: IncidentEntry, language: Language) -> list[Block]:
-    """What a telephone shows of it."""
+    """Render the opening lines, which are all that a phone notification shows."""
     if incident.over_us is None:
-        trouble = worst.trouble
-        head = block_kit.headline(trouble.level, ONGOING.format(cluster=cluster, what=trouble.text), language)
-        return [*head, *block_kit.next_steps((trouble.fix,) if trouble.fix else (), language)]
+        issue = worst.trouble
+        head = block_kit.headline(issue.level, ONGOING.format(cluster=cluster, what=issue.text), language)
+        return [*head, *block_kit.next_steps((issue.fix,) if issue.fix else (), language)]
     lasted = _minutes(incident.over_us - min(line.since_us for line in incident.lines))
     return block_kit.headline(Severity.GOOD, RECOVERED.format(cluster=cluster, minutes=lasted), language)
 
@@ -94,10 +97,10 @@ def _render_issues(lines: list[IncidentEntry], language: Language) -> list[Block
 
 
 def _finding(line: IncidentEntry) -> Finding:
-    trouble = line.trouble
+    issue = line.trouble
     if line.over_us is None:
-        return Finding(trouble.level, trouble.text.with_code("watch.ongoing"), trouble.fix)
-    return Finding(Severity.GOOD, RESOLVED.format(what=trouble.text, minutes=_minutes(line.over_us - line.since_us)))
+        return Finding(issue.level, issue.text.with_code("watch.ongoing"), issue.fix)
+    return Finding(Severity.GOOD, RESOLVED.format(what=issue.text, minutes=_minutes(line.over_us - line.since_us)))
 
 
 def _minutes(us: int) -> int:

@@ -1,4 +1,4 @@
-"""What is said about a request in the thread of its card: reports, reminders, alarms. Pure."""
+"""Reports, reminders and alarms about a request, for its card's thread and for direct messages."""
 
 from __future__ import annotations
 
@@ -21,7 +21,12 @@ from bot.slack.views import block_kit
 
 @dataclass(frozen=True)
 class RequestNotices:
-    """*alarm_channel*: who is told of a break-glass, "" for nobody. *language_of*: a person's; it asks nobody."""
+    """Builds the outbox messages about a request.
+
+    Attributes:
+        alarm_channel: The channel for break-glass alarms, or "".
+        language_of: Returns a user's cached language without calling Slack.
+    """
 
     now_us: Callable[[], int]
     language: Language = "en"
@@ -29,93 +34,93 @@ class RequestNotices:
     language_of: Callable[[str], Language] | None = None
 
     def tell(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
-        """The report of a run, as many messages as it takes; where files come with it, what is said with them is the report."""
+        """Build the messages of a run's report. If it has an attachment, the attachment's comment is the report."""
         if told.enclosed:
             language = self.language if told.enclosed.channel else self._language_of(request.requester.user)
             return (build_file_message(told.enclosed, request.requester.user, language, self.now_us()),)
-        drawn = render_report(told, self.language, request.cluster)
+        blocks = render_report(told, self.language, request.cluster)
         return tuple(
             block_kit.build_message(_thread_address(request), one, self.now_us())
-            for one in split_messages(drawn, self.language)
+            for one in split_messages(blocks, self.language)
         )
 
     def still(self, request: Request, told: Report) -> tuple[OutboundMessage, ...]:
-        """That what it did lasts: in the thread, and to who asked for it, whom a thread may no longer reach."""
+        """Report that a change is still in effect: in the thread, and to the requester, who may not follow it."""
         return (
             *self.tell(request, told),
             *self._direct_messages(_user_ids([request.requester.user]), _summarize(told)),
         )
 
     def remind(self, request: Request, reminder: Reminder) -> tuple[OutboundMessage, ...]:
-        """In the thread, and to each who has the card directly: a thread there would call nobody."""
+        """Remind the thread, and message each user with a copy of the card: a reply to a copy notifies nobody."""
         text = REMINDED
         if reminder.due is TimerType.ESCALATE:
             text = (ESCALATED_TO_SOME if reminder.left_out else ESCALATED) if reminder.added else UNREACHED
-        said = text.format(
+        reminder_text = text.format(
             id=request.id,
             words=request.plan.words,
             moment=format_timestamp(request.approve_by_us),
             group=request.demand.escalate_to,
         )
-        found = Finding(Severity.WARNING, said)
+        notice = Finding(Severity.WARNING, reminder_text)
         return (
-            self._build_message(_thread_address(request), found, self.language),
-            *self._direct_messages(_user_ids(reminder.hangs), found),
+            self._build_message(_thread_address(request), notice, self.language),
+            *self._direct_messages(_user_ids(reminder.hangs), notice),
         )
 
     def ended(self, request: Request, places: Sequence[str]) -> tuple[OutboundMessage, ...]:
-        """What became of it, to who asked for it; of an unknown outcome, also to all who can settle it."""
+        """Report the outcome to the requester, and an unknown outcome also to everyone who can resolve it."""
         if request.is_open and request.state is not State.INDETERMINATE:
             return ()
-        found = Finding(
+        notice = Finding(
             LEVELS.get(request.state, Severity.WARNING), _describe_outcome(request).with_code("request.state-changed")
         )
-        # Who has its card directly gets its report or its files there as well.
+        # If the card is in the requester's direct messages, the report already arrives there.
         is_seen = request.state in {State.SUCCEEDED, State.FAILED} and request.channel == request.requester.user
         persons = _user_ids([request.requester.user]) if request.state is not State.CANCELLED and not is_seen else []
         if request.state is State.INDETERMINATE:
             persons += _user_ids(places)
-        # A run that went to its end brings its report there.
+        # A completed run posts its own report in the thread.
         is_reported = all(step.progress is Progress.DONE for step in request.steps)
-        here = () if is_reported else (self._build_message(f"{request.channel}#{request.id}", found, self.language),)
-        return (*here, *self._direct_messages(persons, found))
+        here = () if is_reported else (self._build_message(f"{request.channel}#{request.id}", notice, self.language),)
+        return (*here, *self._direct_messages(persons, notice))
 
     def alarm(self, request: Request, said: Text) -> tuple[OutboundMessage, ...]:
-        """To everybody who must know that somebody acts alone."""
+        """Announce a break-glass run in the card's thread and in the alarm channel."""
         text = ALARM.format(
             name=request.name, words=request.plan.words, cluster=request.cluster, id=request.id, said=said
         )
-        found = block_kit.finding(Finding(Severity.BAD, text), self.language)
-        here = block_kit.build_message(_thread_address(request), found, self.now_us())
-        if self.alarm_channel == request.channel:  # a thread alone calls nobody
+        notice = block_kit.finding(Finding(Severity.BAD, text), self.language)
+        here = block_kit.build_message(_thread_address(request), notice, self.now_us())
+        if self.alarm_channel == request.channel:  # a thread reply alone notifies nobody
             return (replace(here, payload={**here.payload, "reply_broadcast": True}),)
-        # In the place of the alarm's channel nobody is told: who asked is who broke the glass.
+        # No fallback to the requester, who is the one using break-glass.
         there = f"{self.alarm_channel}#{request.id}"
-        return (here, block_kit.build_message(there, found, self.now_us())) if self.alarm_channel else (here,)
+        return (here, block_kit.build_message(there, notice, self.now_us())) if self.alarm_channel else (here,)
 
-    def _direct_messages(self, persons: Sequence[str], found: Finding) -> list[OutboundMessage]:
-        return [self._build_message(user, found, self._language_of(user)) for user in dict.fromkeys(persons)]
+    def _direct_messages(self, persons: Sequence[str], notice: Finding) -> list[OutboundMessage]:
+        return [self._build_message(user, notice, self._language_of(user)) for user in dict.fromkeys(persons)]
 
     def _language_of(self, user: str) -> Language:
         return self.language_of(user) if self.language_of else self.language
 
-    def _build_message(self, to: str, found: Finding, language: Language) -> OutboundMessage:
-        return block_kit.build_message(to, block_kit.finding(found, language), self.now_us())
+    def _build_message(self, to: str, notice: Finding, language: Language) -> OutboundMessage:
+        return block_kit.build_message(to, block_kit.finding(notice, language), self.now_us())
 
 
-def _summarize(told: Report) -> Finding:
-    """The headline, with what is next."""
-    return Finding(told.level, told.headline.with_code("request.outcome"), told.next[0] if told.next else None)
+def _summarize(report: Report) -> Finding:
+    """Reduce a report to its headline and first next step."""
+    return Finding(report.level, report.headline.with_code("request.outcome"), report.next[0] if report.next else None)
 
 
 def _thread_address(request: Request) -> str:
-    """What is said to one person alone needs no thread."""
+    """Return the outbox address of the card's thread. Direct messages are not threaded."""
     place = request.channel
     return place if PERSON.fullmatch(place) else f"{place}#{request.id}/{request.requester.user}"
 
 
 def _user_ids(places: Sequence[str]) -> list[str]:
-    """Those of the places that are a person, not a channel, nor a login at the server's shell."""
+    """Keep the Slack user IDs, dropping channels and shell logins."""
     return [place for place in places if PERSON.fullmatch(place)]
 
 

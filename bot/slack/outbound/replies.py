@@ -1,4 +1,4 @@
-"""An answer as the messages that bring it, in the person's language. Pure: drawn from values, never read back."""
+"""Conversion of a command's response into outbox messages in the user's language."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ MESSAGES_MAX = 4  # a response_url takes five
 
 
 def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[OutboundMessage]:
-    """What the person gets: seen by nobody else, unless they want it so. Files follow by themselves."""
+    """Build the reply, which is private unless the user asked otherwise. An attachment is a separate message."""
     if answer.is_interim:
         return [_build_interim(answer, asked, who.language)]
     enclosed = answer.report.enclosed if answer.report else None
@@ -30,8 +30,8 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         if enclosed
         else []
     )
-    drawn = [*_render_response(answer, asked, who.language), *follows, block_kit.context(_footer_text(answer, asked))]
-    packed = split_messages(drawn, who.language)
+    blocks = [*_render_response(answer, asked, who.language), *follows, block_kit.context(_footer_text(answer, asked))]
+    packed = split_messages(blocks, who.language)
     is_public = answer.report is not None and answer.report.is_public
     found = [
         _build_message(message, _choose_route(asked, number, is_public=is_public))
@@ -43,30 +43,30 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
     ]
 
 
-def _build_interim(answer: Response, asked: InboundCommand, language: Language) -> OutboundMessage:
-    """One new private message. It replaces nothing, so it cannot overwrite the answer, however late it arrives."""
-    footer = block_kit.context(_footer_text(answer, asked))
-    marked = Block({**footer.block, "block_id": asked.interim_id}, footer.text)
+def _build_interim(answer: Response, command: InboundCommand, language: Language) -> OutboundMessage:
+    """Build a private progress message. It replaces nothing, so it cannot overwrite the answer if it arrives late."""
+    footer = block_kit.context(_footer_text(answer, command))
+    marked = Block({**footer.block, "block_id": command.interim_id}, footer.text)
     return _build_message(
-        [*split_messages(_render_response(answer, asked, language), language)[0], marked], _ReplyRoute(asked, {})
+        [*split_messages(_render_response(answer, command, language), language)[0], marked], _ReplyRoute(command, {})
     )
 
 
-def _render_response(answer: Response, asked: InboundCommand, language: Language) -> list[Block]:
+def _render_response(answer: Response, command: InboundCommand, language: Language) -> list[Block]:
     if answer.report is not None:
         return render_report(answer.report, language, answer.cluster or "")
     if answer.refusal is None and answer.said is not None:
         return block_kit.headline(Severity.NOTE, answer.said, language)
-    if answer.is_incomplete and len(asked.line) <= VALUE_MAX:
+    if answer.is_incomplete and len(command.line) <= VALUE_MAX:
         return [
-            *block_kit.headline(Severity.NOTE, INCOMPLETE.format(line=truncate(asked.line, 60)), language),
-            _form_button(asked.line, language),
+            *block_kit.headline(Severity.NOTE, INCOMPLETE.format(line=truncate(command.line, 60)), language),
+            _form_button(command.line, language),
         ]
     return render_refusal(answer.refusal, language)
 
 
 def _form_button(line: str, language: Language) -> Block:
-    """The form opened by itself; this opens it again, and where Slack was too slow for it."""
+    """Render a button that reopens the command form, in case it was closed or failed to open in time."""
     label = FILL_IN.render(language)
     button: Json = {
         "type": "button",
@@ -78,19 +78,19 @@ def _form_button(line: str, language: Language) -> Block:
 
 
 def render_report(told: Report, language: Language, cluster: str) -> list[Block]:
-    """*cluster*: of which it tells, "" for none."""
-    drawn = block_kit.headline(told.level, told.headline, language)
-    drawn += block_kit.pairs(told.pairs, language)
+    """Render a report. `cluster`, if not empty, is added to the commands of its buttons."""
+    blocks = block_kit.headline(told.level, told.headline, language)
+    blocks += block_kit.pairs(told.pairs, language)
     for found in told.findings:
-        drawn += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
+        blocks += [*block_kit.finding(found, language), *block_kit.suggestion_button(found, cluster, language)]
     for number, one in enumerate(told.tables):
-        drawn += (block_kit.plain_table if number else block_kit.table)(one, language)
+        blocks += (block_kit.plain_table if number else block_kit.table)(one, language)
     for lines in told.code:
-        drawn += block_kit.code(lines, language)
-    drawn += block_kit.next_steps(told.next, language)
+        blocks += block_kit.code(lines, language)
+    blocks += block_kit.next_steps(told.next, language)
     for ask in told.asks:
-        drawn += block_kit.command_button(ask, cluster, language)
-    return drawn + block_kit.navigation_buttons(told.turns, language)
+        blocks += block_kit.command_button(ask, cluster, language)
+    return blocks + block_kit.navigation_buttons(told.turns, language)
 
 
 def render_refusal(why: Text | None, language: Language) -> list[Block]:
@@ -98,7 +98,7 @@ def render_refusal(why: Text | None, language: Language) -> list[Block]:
 
 
 def split_messages(drawn: list[Block], language: Language) -> list[list[Block]]:
-    """Pack the parts in order; what does not fit into the last message gives way in the middle, and that is said."""
+    """Distribute blocks over messages. If there are too many messages, replace the middle ones with a notice."""
     packed: list[list[Block]] = [[]]
     for part in drawn:
         if packed[-1] and not _fits(packed[-1], part):
@@ -122,34 +122,34 @@ def _fits(message: list[Block], part: Block) -> bool:
 
 @dataclass(frozen=True)
 class _ReplyRoute:
-    """How one message of an answer goes out. *flags*: of a response_url."""
+    """The command being answered and the response_url flags for one message of the reply."""
 
     asked: InboundCommand
     flags: dict[str, Json]
 
 
-def _choose_route(asked: InboundCommand, number: int, *, is_public: bool) -> _ReplyRoute:
-    """The first of several takes the place of the one whose button was pressed."""
-    flags: dict[str, Json] = {"replace_original": True} if asked.replaces and not number else {}
-    return _ReplyRoute(asked, flags | ({"response_type": "in_channel"} if is_public else {}))
+def _choose_route(command: InboundCommand, number: int, *, is_public: bool) -> _ReplyRoute:
+    """Choose the flags of one message. Only the first may replace the message whose button was clicked."""
+    flags: dict[str, Json] = {"replace_original": True} if command.replaces and not number else {}
+    return _ReplyRoute(command, flags | ({"response_type": "in_channel"} if is_public else {}))
 
 
-def _build_message(message: list[Block], way: _ReplyRoute) -> OutboundMessage:
-    asked = way.asked
+def _build_message(message: list[Block], route: _ReplyRoute) -> OutboundMessage:
+    command = route.asked
     payload: dict[str, Json] = {
         "text": escape("\n".join(part.text for part in message)),
         "blocks": [part.block for part in message],
     }
-    here = f"{asked.channel or asked.account.user}/{asked.account.user}"
-    if asked.reply_url:
-        return OutboundMessage("response", f"{asked.reply_url} {here}", payload | way.flags, asked.at_us)
-    return OutboundMessage("ephemeral", here, payload, asked.at_us)
+    here = f"{command.channel or command.account.user}/{command.account.user}"
+    if command.reply_url:
+        return OutboundMessage("response", f"{command.reply_url} {here}", payload | route.flags, command.at_us)
+    return OutboundMessage("ephemeral", here, payload, command.at_us)
 
 
-def _footer_text(answer: Response, asked: InboundCommand) -> str:
-    if asked.act is not None:
-        return truncate(asked.act.request_id) or EMPTY
-    line = f"{SLASH} {truncate(asked.line, 200)}".rstrip()
+def _footer_text(answer: Response, command: InboundCommand) -> str:
+    if command.act is not None:
+        return truncate(command.act.request_id) or EMPTY
+    line = f"{SLASH} {truncate(command.line, 200)}".rstrip()
     return f"{answer.cluster} · {line}" if answer.cluster else line
 
 

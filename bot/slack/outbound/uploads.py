@@ -1,7 +1,7 @@
-"""Letters with files: made when it is their turn, uploaded, and shared where who is meant sees them, and nobody else.
+"""Generation, upload and sharing of attachments.
 
-A file that is shared with nobody can be seen by its uploader alone, whatever message names it; so what is for one person
-goes into their direct messages.
+Only the uploader can see an unshared file, even if a message links to it. Private files therefore go to the
+recipient's direct messages.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ REASON_PLACEHOLDER = "{why}"
 
 
 FileGenerator = Callable[[str, str, Path], Sequence[Path]]
-"""The files of a maker, *of* a value, in a folder. Raises `Refused`, with the reason, if there are none to be had."""
+"""Takes a generator's name, its input and a directory, and returns the files written. May raise `UserError`."""
 
 
 @dataclass(frozen=True)
@@ -51,12 +51,12 @@ class File:
 
 
 def no_files(_maker: str, _of: str, _folder: Path) -> Sequence[Path]:
-    """The `Make` of a bot that can make none."""
+    """Refuse to generate files. This is the default `FileGenerator`."""
     raise UserError(NO_GENERATOR)
 
 
 def build_file_message(enclosed: Attachment, user: str, language: Language, due_us: int) -> OutboundMessage:
-    """Of what comes with an answer to *user*."""
+    """Build the outbox message for an attachment. Its files are generated at delivery time."""
     payload: dict[str, Json] = {
         "maker": enclosed.maker,
         "of": enclosed.of.render(language),
@@ -70,7 +70,7 @@ def build_file_message(enclosed: Attachment, user: str, language: Language, due_
 
 @dataclass
 class FileUploader:
-    """One at a time is made and sent: so a few large ones take no more room than one."""
+    """Generates and uploads one attachment at a time, which bounds the space used."""
 
     client: AsyncWebClient
     sharing: SharedChannelGuard
@@ -81,65 +81,65 @@ class FileUploader:
         self._limits = RateLimits(self.sharing.now_us)
 
     async def send(self, letter: OutboundMessage) -> None:
-        """Raise `Later` or `Never` if Slack did not take it. Why there is nothing to send is said in its place."""
+        """Send the files, or explain why there are none. Raise `RetryableError` or `PermanentError` if Slack fails."""
         async with self._turn:
             with TemporaryDirectory(prefix="pve-cluster-bot-", ignore_cleanup_errors=True) as folder:
                 try:
                     files = await asyncio.to_thread(self._generate, letter, Path(folder))
-                except SlackLookupError as silent:
-                    raise RetryableError(silent.reason) from silent
-                except UserError as refused:
-                    await self.report_failure(letter, refused.text)
+                except SlackLookupError as error:
+                    raise RetryableError(error.reason) from error
+                except UserError as error:
+                    await self.report_failure(letter, error.text)
                 else:
                     await self._deliver(letter, files)
 
-    def _generate(self, letter: OutboundMessage, folder: Path) -> list[File]:
-        made = self.make(str(letter.payload["maker"]), str(letter.payload["of"]), folder)
-        return [File(path, path.stat().st_size) for path in made]
+    def _generate(self, message: OutboundMessage, folder: Path) -> list[File]:
+        paths = self.make(str(message.payload["maker"]), str(message.payload["of"]), folder)
+        return [File(path, path.stat().st_size) for path in paths]
 
     async def report_failure(self, letter: OutboundMessage, why: Text) -> None:
-        """To the person, in the place of the files."""
-        said = escape(why.render("fr" if letter.payload["language"] == "fr" else "en"))
-        text = str(letter.payload["instead"]).replace(REASON_PLACEHOLDER, said)
+        """Tell the recipient why the files are missing."""
+        content = escape(why.render("fr" if letter.payload["language"] == "fr" else "en"))
+        text = str(letter.payload["instead"]).replace(REASON_PLACEHOLDER, content)
         await self._call("chat.postMessage", channel=_recipient(letter), text=text)
 
-    async def _deliver(self, letter: OutboundMessage, files: Sequence[File]) -> None:
-        """Where all were to see them, but the bot is not, or another organisation reads: to the person alone."""
-        channel = letter.to.rpartition("/")[0]
+    async def _deliver(self, message: OutboundMessage, files: Sequence[File]) -> None:
+        """Share the files. If the channel is externally shared or closed to the bot, use a direct message."""
+        channel = message.to.rpartition("/")[0]
         if channel:
             try:
                 await self.sharing.require_internal(channel)
-                await self._share(letter, files, channel)
-            except PermanentError as never:
-                if str(never) not in CHANNEL_ERRORS | {SHARED}:
+                await self._share(message, files, channel)
+            except PermanentError as error:
+                if str(error) not in CHANNEL_ERRORS | {SHARED}:
                     raise
             else:
                 return
-        opened = await self._call("conversations.open", users=_recipient(letter))
-        await self._share(letter, files, opened["channel"]["id"])
+        opened = await self._call("conversations.open", users=_recipient(message))
+        await self._share(message, files, opened["channel"]["id"])
 
-    async def _share(self, letter: OutboundMessage, files: Sequence[File], channel: str) -> None:
-        uploaded = [await self._upload_file(file, str(letter.payload["alt"])) for file in files]
-        said = {"initial_comment": str(letter.payload["comment"]), "files": json.dumps(uploaded)}
-        await self._call("files.completeUploadExternal", channel_id=channel, **said)
+    async def _share(self, message: OutboundMessage, files: Sequence[File], channel: str) -> None:
+        uploaded = [await self._upload_file(file, str(message.payload["alt"])) for file in files]
+        content = {"initial_comment": str(message.payload["comment"]), "files": json.dumps(uploaded)}
+        await self._call("files.completeUploadExternal", channel_id=channel, **content)
 
     async def _upload_file(self, file: File, alt: str) -> dict[str, str]:
-        about = {"filename": file.path.name, "length": str(file.size), **({"alt_txt": alt} if alt else {})}
-        place = await self._call("files.getUploadURLExternal", **about)
+        params = {"filename": file.path.name, "length": str(file.size), **({"alt_txt": alt} if alt else {})}
+        place = await self._call("files.getUploadURLExternal", **params)
         try:
             await _upload(file.path, str(place["upload_url"]))
         except CALL_ERRORS as error:
             raise classify_error(error) from error
         return {"id": str(place["file_id"]), "title": file.path.name}
 
-    async def _call(self, method: str, **given: str) -> AsyncSlackResponse:
-        """As a form: the one that every method takes."""
-        with self._limits.calling(method, given.get("channel", "")):
-            return await self.client.api_call(method, data=given)
+    async def _call(self, method: str, **params: str) -> AsyncSlackResponse:
+        """Call a method with form encoding, which every method accepts."""
+        with self._limits.calling(method, params.get("channel", "")):
+            return await self.client.api_call(method, data=params)
 
 
 async def _upload(file: Path, url: str) -> None:
-    """It is read as it is sent, however large it is."""
+    """Stream a file to Slack without loading it into memory."""
     with file.open("rb") as content:
         async with (
             aiohttp.ClientSession(timeout=UPLOAD_TIMEOUT, trust_env=True) as web,
@@ -149,8 +149,8 @@ async def _upload(file: Path, url: str) -> None:
                 raise classify_status("upload", response.status, response.headers.get("Retry-After"))
 
 
-def _recipient(letter: OutboundMessage) -> str:
-    return letter.to.rpartition("/")[2]
+def _recipient(message: OutboundMessage) -> str:
+    return message.to.rpartition("/")[2]
 
 
 NO_GENERATOR = Text(en="this bot makes none", fr="ce bot n'en fait pas")

@@ -1,11 +1,7 @@
-"""MERGED
+"""Builders for Block Kit blocks, each paired with its plain-text equivalent.
 
-The times that words have in UTC, as Slack shows them to whoever reads them: in their own zone. Pure.
-
-The pieces of a message: each a block and the same in plain text. Pure.
-
-People's and nodes' words go into plain_text, raw_text and rich_text elements only, which Slack takes literally;
-so nothing needs escaping but the top-level text.
+Text from users and nodes goes only into plain_text, raw_text and rich_text elements, which Slack does not interpret.
+Only a message's top-level text therefore needs escaping.
 """
 
 from __future__ import annotations
@@ -28,13 +24,13 @@ SINCE_PREFIX = re.compile(r"\b(?:since|depuis) $")
 
 
 def localize_dates(words: str) -> Iterator[dict[str, Json]]:
-    """Of rich text. What has no time in it stays one piece."""
+    """Yield rich-text elements, turning UTC timestamps into dates that Slack shows in the reader's time zone."""
     end = 0
     for found in re.finditer(TIMESTAMP_PATTERN, words):
         at_us = parse_timestamp(found[0])
         if at_us is not None:
             before = words[end : found.start()]
-            # For how long by now, Slack itself says whenever it is read.
+            # Slack computes the elapsed time when it displays the message.
             shown = f"{DATE_FORMAT} ({{ago}})" if SINCE_PREFIX.search(before) else DATE_FORMAT
             yield from _text_element(before)
             yield {"type": "date", "timestamp": at_us // SECOND_US, "format": shown, "fallback": found[0]}
@@ -42,9 +38,9 @@ def localize_dates(words: str) -> Iterator[dict[str, Json]]:
     yield from _text_element(words[end:])
 
 
-def _text_element(words: str) -> Iterator[dict[str, Json]]:
-    if words:
-        yield {"type": "text", "text": words}
+def _text_element(content: str) -> Iterator[dict[str, Json]]:
+    if content:
+        yield {"type": "text", "text": content}
 
 
 SEVERITY_ICONS = {
@@ -62,7 +58,7 @@ TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and noth
 COLUMN_WIDTH_MAX = 60
 ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
 EMPTY = "–"  # Slack refuses an element or a cell without text
-# Control characters and lone surrogates, which JSON or Slack would not carry, and what turns the reading direction round.
+# Control characters and lone surrogates, which JSON or Slack reject, and bidirectional text controls.
 UNSAFE_CHARACTERS = re.compile("[\x00-\x08\x0b-\x1f\x7f-\x9f\ud800-\udfff\u202a-\u202e\u2066-\u2069]")
 LABEL = Text(en="{label}: ", fr="{label} : ")
 Object = dict[str, Json]
@@ -70,7 +66,7 @@ Object = dict[str, Json]
 
 @dataclass(frozen=True)
 class Block:
-    """*text* is what a screen reader gets of *block*."""
+    """A Block Kit block and the plain text that a screen reader gets for it."""
 
     block: Object
     text: str
@@ -81,12 +77,12 @@ class Block:
 
     @property
     def size(self) -> int:
-        """How many characters of the top-level text it takes."""
+        """The number of characters this block adds to the top-level text."""
         return len(escape(self.text))
 
 
 def escape(words: str) -> str:
-    """Slack's own three characters; after this nothing can mention, link or become markup."""
+    """Escape Slack's three control characters, so that text cannot form a mention or a link."""
     return words.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;")
 
 
@@ -95,41 +91,41 @@ def plain(text: str) -> Object:
 
 
 def build_message(to: str, drawn: list[Block], at_us: int) -> OutboundMessage:
-    """One message of these, as it waits to be sent."""
+    """Build one outbox message from blocks."""
     text = escape("\n".join(part.text for part in drawn))
     return OutboundMessage("message", to, {"text": text, "blocks": [part.block for part in drawn]}, at_us)
 
 
 def headline(level: Severity, text: Text, language: Language) -> list[Block]:
-    words = f"{SEVERITY_ICONS[level]} {clean(with_severity(level, text).render(language))}"
-    if len(words) > HEADER_MAX:
-        return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(words)]
-    return [Block({"type": "header", "text": plain(words)}, words)]
+    content = f"{SEVERITY_ICONS[level]} {clean(with_severity(level, text).render(language))}"
+    if len(content) > HEADER_MAX:
+        return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(content)]
+    return [Block({"type": "header", "text": plain(content)}, content)]
 
 
 def pairs(rows: tuple[tuple[Text, Cell], ...], language: Language) -> list[Block]:
-    """`label: value` lines, as many to a block as fit; a value too long for one goes on in the next."""
+    """Render `label: value` lines, as many per block as fit. A long value continues in the next block."""
     blocks: list[list[tuple[str, str]]] = [[]]
     for line in _pair_lines(rows, language):
-        if blocks[-1] and sum(len(name) + len(said) for name, said in [*blocks[-1], line]) > TEXT_MAX:
+        if blocks[-1] and sum(len(name) + len(content) for name, content in [*blocks[-1], line]) > TEXT_MAX:
             blocks.append([])
         blocks[-1].append(line)
     return [_pairs(lines) for lines in blocks if lines]
 
 
 def finding(found: Finding, language: Language) -> list[Block]:
-    words = f"{SEVERITY_ICONS[found.level]} {clean(with_severity(found.level, found.text).render(language))}"
+    content = f"{SEVERITY_ICONS[found.level]} {clean(with_severity(found.level, found.text).render(language))}"
     fix = f"\n→ {clean(found.fix.render(language))}" if found.fix else ""
-    return [rich(*_spans(piece), text=piece) for piece in _split_text(words + fix)]
+    return [rich(*_spans(piece), text=piece) for piece in _split_text(content + fix)]
 
 
 def suggestion_button(found: Finding, cluster: str, language: Language) -> list[Block]:
-    """The button that asks for what would mend it, where there is such a command of ours."""
+    """Render a button for the finding's suggested command, if it has one."""
     return command_button(found.ask, cluster, language) if found.ask else []
 
 
 def command_button(ask: str, cluster: str, language: Language, named: Text = COMMAND_LABEL) -> list[Block]:
-    """The button of a command; one too long for a button is typed."""
+    """Render a button that runs a command, or nothing if the command is too long for a button's value."""
     line = f"{ask} --cluster {cluster}" if cluster else ask
     if len(line) > VALUE_MAX:
         return []
@@ -139,7 +135,7 @@ def command_button(ask: str, cluster: str, language: Language, named: Text = COM
 
 
 def navigation_buttons(wanted: tuple[NavButton, ...], language: Language) -> list[Block]:
-    """The buttons to the other pages, or to a form, side by side."""
+    """Render a row of buttons that open other pages or a form."""
     if not wanted:
         return []
     labels = [turn.label.render(language)[:BUTTON_MAX] for turn in wanted]
@@ -155,13 +151,13 @@ def _button(action_id: str, line: str, label: str) -> Object:
 
 
 def next_steps(texts: tuple[Text, ...], language: Language) -> list[Block]:
-    """What to do next, one line each."""
-    words = "\n".join(f"→ {clean(text.render(language))}" for text in texts)
-    return [rich(*_spans(piece), text=piece) for piece in _split_text(words)] if words else []
+    """Render the suggested next steps, one per line."""
+    content = "\n".join(f"→ {clean(text.render(language))}" for text in texts)
+    return [rich(*_spans(piece), text=piece) for piece in _split_text(content)] if content else []
 
 
 def table(drawn: Table, language: Language) -> list[Block]:
-    """A native table where Slack can draw it, else lines of a fixed width."""
+    """Render a native table, or fixed-width text if it exceeds Slack's limits."""
     rows = _rows(drawn, language)
     cells: list[Json] = [[_cell(cell) for cell in row] for row in rows]
     native = Block({"type": "table", "rows": cells}, align_columns(rows))
@@ -171,7 +167,7 @@ def table(drawn: Table, language: Language) -> list[Block]:
 
 
 def plain_table(drawn: Table, language: Language) -> list[Block]:
-    """A table that is not the message's first: Slack draws one native table per message."""
+    """Render a table as fixed-width text. Slack allows only one native table per message."""
     return [*title(drawn.title, language), *preformatted(align_columns(_rows(drawn, language)))]
 
 
@@ -180,13 +176,13 @@ def code(lines: CodeBlock, language: Language) -> list[Block]:
 
 
 def title(text: Text | None, language: Language) -> list[Block]:
-    words = clean(text.render(language)) if text else ""
-    return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(words)]
+    content = clean(text.render(language)) if text else ""
+    return [rich(_span(piece, bold=True), text=piece) for piece in _split_text(content)]
 
 
 def context(words: str) -> Block:
-    said = clean(words)[:TEXT_MAX]
-    return Block({"type": "context", "elements": [plain(said)]}, said)
+    content = clean(words)[:TEXT_MAX]
+    return Block({"type": "context", "elements": [plain(content)]}, content)
 
 
 def preformatted(text: str) -> list[Block]:
@@ -194,7 +190,7 @@ def preformatted(text: str) -> list[Block]:
 
 
 def merge_rich_text(drawn: list[Block]) -> list[Block]:
-    """The same in as few blocks as hold it: rich text that follows rich text shares a block, up to a block's text."""
+    """Merge adjacent rich-text blocks, up to the text limit of a block."""
     found: list[Block] = []
     for part in drawn:
         found.append(_merge(found.pop(), part) if found and _can_merge(found[-1], part) else part)
@@ -212,7 +208,7 @@ def _merge(one: Block, other: Block) -> Block:
 
 
 def _end_line(elements: list[Json]) -> list[Json]:
-    """A section does not end its line by itself, whatever follows it."""
+    """Append a newline to a trailing section, because Slack adds none between sections."""
     *before, last = elements
     if not isinstance(last, dict) or last["type"] != "rich_text_section":
         return elements
@@ -231,7 +227,7 @@ def rich(*spans: Object, text: str) -> Block:
 
 
 def align_columns(rows: list[list[str]]) -> str:
-    """In columns; one very wide cell is not worth padding all the others."""
+    """Pad cells into columns. The width is capped so that one long cell does not widen every row."""
     widths = [min(COLUMN_WIDTH_MAX, max(len(row[column]) for row in rows)) for column in range(len(rows[0]))]
     return "\n".join(
         "  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in rows
@@ -243,7 +239,7 @@ def cell_text(cell: Cell, language: Language) -> str:
 
 
 def clean(words: str) -> str:
-    """What cannot be shown as it is becomes the replacement character, so that it is seen."""
+    """Replace unsafe characters with U+FFFD, so that readers can see that something was there."""
     return UNSAFE_CHARACTERS.sub("\N{REPLACEMENT CHARACTER}", words)
 
 
@@ -256,22 +252,22 @@ def _pair_lines(rows: tuple[tuple[Text, Cell], ...], language: Language) -> Iter
 
 def _pairs(lines: list[tuple[str, str]]) -> Block:
     spans: list[Object] = []
-    for number, (name, said) in enumerate(lines):
+    for number, (name, content) in enumerate(lines):
         bold = ("\n" if number else "") + name
-        spans += [*([_span(bold, bold=True)] if bold else []), *_spans(said)]
-    return rich(*spans, text="\n".join(name + said for name, said in lines))
+        spans += [*([_span(bold, bold=True)] if bold else []), *_spans(content)]
+    return rich(*spans, text="\n".join(name + content for name, content in lines))
 
 
-def _rows(drawn: Table, language: Language) -> list[list[str]]:
-    rows = [drawn.columns, *drawn.rows]
+def _rows(source: Table, language: Language) -> list[list[str]]:
+    rows = [source.columns, *source.rows]
     return [[cell_text(cell, language) or EMPTY for cell in row] for row in rows]
 
 
-def _cell(words: str) -> Json:
+def _cell(content: str) -> Json:
     return (
-        rich(*_spans(words), text=words).block
-        if TIMESTAMP_PATTERN.search(words)
-        else {"type": "raw_text", "text": words}
+        rich(*_spans(content), text=content).block
+        if TIMESTAMP_PATTERN.search(content)
+        else {"type": "raw_text", "text": content}
     )
 
 
@@ -285,17 +281,17 @@ def _span(text: str, *, bold: bool = False, code: bool = False) -> Object:
     return {"type": "text", "text": text, **({"style": style} if style else {})}
 
 
-def _spans(words: str) -> list[Object]:
-    """`words between backticks` in a fixed width; what is typed there can do no more than that."""
-    pieces = words.split("`")
+def _spans(content: str) -> list[Object]:
+    """Convert text to rich-text elements. Backticks mark code; no other markup is interpreted."""
+    pieces = content.split("`")
     if len(pieces) % 2 == 0:
-        return [*localize_dates(words)]
+        return [*localize_dates(content)]
     spans = ([_span(one, code=True)] if number % 2 else localize_dates(one) for number, one in enumerate(pieces) if one)
-    return [*chain.from_iterable(spans)] or [_span(words)]
+    return [*chain.from_iterable(spans)] or [_span(content)]
 
 
 def _split_text(text: str) -> list[str]:
-    """*text* in pieces that fit, cut at line ends where there are any."""
+    """Split text into pieces that fit an element, at line ends where possible."""
     found: list[str] = []
     rest = text
     while len(rest) > TEXT_MAX:

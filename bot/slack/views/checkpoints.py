@@ -1,4 +1,4 @@
-"""What people read of the ledger's checkpoints: a line in the audit channel, a receipt in a request's thread. Pure."""
+"""Messages about ledger checkpoints: announcements for the audit channel and receipts for request threads."""
 
 from __future__ import annotations
 
@@ -18,32 +18,39 @@ from bot.slack.views.block_kit import Block
 
 @dataclass(frozen=True)
 class CheckpointNotices:
-    """*channel*: where people read of the ledger, "" for nowhere."""
+    """Builds checkpoint messages. `channel` is the audit channel, or "" if there is none."""
 
     now_us: Callable[[], int]
     language: Language = "en"
     channel: str = ""
 
     def anchored(self, signed: SignedCheckpoint) -> tuple[OutboundMessage, ...]:
-        """Who reads it can compare it one day: whoever changes the database cannot change what people have seen."""
-        one = signed.checkpoint
-        text = ANCHORED.format(number=one.number, size=one.size, moment=format_timestamp(one.at_us), key=one.key_id)
+        """Announce a checkpoint. This leaves a copy for comparison that tampering with the database cannot alter."""
+        checkpoint = signed.checkpoint
+        text = ANCHORED.format(
+            number=checkpoint.number,
+            size=checkpoint.size,
+            moment=format_timestamp(checkpoint.at_us),
+            key=checkpoint.key_id,
+        )
         return self._to_channel([*self._render(Severity.NOTE, text), *block_kit.preformatted(signed.line)])
 
     def broken(self, why: Text) -> tuple[OutboundMessage, ...]:
         return self._to_channel(self._render(Severity.BAD, why))
 
     def receipt(self, request: Request, receipt: Receipt) -> tuple[OutboundMessage, ...]:
-        """In the thread of *request*; enough to verify it with `verify_audit.py` and nothing else."""
-        one = receipt.signed.checkpoint
-        text = RECEIPT.format(id=request.id, seq=receipt.seq, number=one.number, size=one.size, bytes=receipt.bytes)
-        drawn = [*self._render(Severity.NOTE, text), *block_kit.preformatted(canonical(receipt.document))]
+        """Build a receipt for the request's thread. `verify_audit.py` needs nothing else to verify it."""
+        checkpoint = receipt.signed.checkpoint
+        text = RECEIPT.format(
+            id=request.id, seq=receipt.seq, number=checkpoint.number, size=checkpoint.size, bytes=receipt.bytes
+        )
+        blocks = [*self._render(Severity.NOTE, text), *block_kit.preformatted(canonical(receipt.document))]
         return (
-            block_kit.build_message(f"{request.channel}#{request.id}/{request.requester.user}", drawn, self.now_us()),
+            block_kit.build_message(f"{request.channel}#{request.id}/{request.requester.user}", blocks, self.now_us()),
         )
 
-    def _to_channel(self, drawn: list[Block]) -> tuple[OutboundMessage, ...]:
-        return (block_kit.build_message(self.channel, drawn, self.now_us()),) if self.channel else ()
+    def _to_channel(self, blocks: list[Block]) -> tuple[OutboundMessage, ...]:
+        return (block_kit.build_message(self.channel, blocks, self.now_us()),) if self.channel else ()
 
     def _render(self, level: Severity, text: Text) -> list[Block]:
         return block_kit.finding(Finding(level, text), self.language)

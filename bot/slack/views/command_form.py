@@ -1,9 +1,4 @@
-"""MERGED
-
-The fields that a form has for one word of a command, and the words that were entered there. Pure.
-
-The form for a command that was begun without all its words: a field for each, and the line that it stands for. Pure.
-"""
+"""The form that completes a command: a field per argument, and conversion back into a command line."""
 
 from __future__ import annotations
 
@@ -30,11 +25,11 @@ CHOICES_MAX = 100
 FIELDS_MAX = 80  # of the 100 blocks of a form
 VALUE_MAX = 500
 OPTION_MAX = 75
-NODE_ADDRESS_TYPES = (Peer, LinkAddress)  # whose address one of the nodes has already
+NODE_ADDRESS_TYPES = (Peer, LinkAddress)  # these take an existing address of a node
 PER_NODE_TYPES = {NodeAddress: "ADDRESS", NodeLinks: "ADDRESS,ADDRESS…"}  # typed as NODE=…, once for each
 ADDRESS_TYPES = frozenset({*NODE_ADDRESS_TYPES, *PER_NODE_TYPES, DeviceAddress})
 DATE_FILTERS = ("since", "until")
-FILTERS = ("who", "what", "cluster", *DATE_FILTERS)  # the others only where they were typed
+FILTERS = ("who", "what", "cluster", *DATE_FILTERS)  # other filters appear only if already typed
 EXAMPLES = {"who": "alice", "what": "remove"}
 
 HostAddresses = Mapping[str, Sequence[str]]
@@ -43,9 +38,15 @@ HostAddresses = Mapping[str, Sequence[str]]
 
 @dataclass(frozen=True)
 class FormChoices:
-    """What the form can offer to choose from: the clusters that may be meant, none for a command that is about none, and the
-    nodes if it can only be one. *addresses*: of those that said them; *outside*: of the hosts that are none of its nodes.
-    *told*: the clusters of which the ledger may tell them. *calendar*: the one that they live by.
+    """The values that a form can offer.
+
+    Attributes:
+        clusters: The possible target clusters. Empty if the command needs none.
+        nodes: The cluster's nodes, if there is only one possible cluster.
+        addresses: Addresses of the nodes that responded.
+        outside: Addresses of hosts that are not cluster nodes.
+        told: Clusters whose audit events the user may read.
+        calendar: The user's time zone and current time.
     """
 
     clusters: Sequence[str] = ()
@@ -57,10 +58,10 @@ class FormChoices:
 
 
 def render_fields(word: Parameter, given: Any, where: FormChoices, language: Language) -> Iterator[Object]:
-    """One, or one for each node or filter. *given*: what was typed for it."""
+    """Yield an argument's field, or a field per node or filter. `given` is the value already typed."""
     if word.kind is Filter:
-        said = {**dict.fromkeys(FILTERS, ""), **{one.name: one.value for one in given or ()}}
-        yield from (_filter_field(f"{word.name}/{name}", value, where, language) for name, value in said.items())
+        filters = {**dict.fromkeys(FILTERS, ""), **{one.name: one.value for one in given or ()}}
+        yield from (_filter_field(f"{word.name}/{name}", value, where, language) for name, value in filters.items())
     elif word.kind in PER_NODE_TYPES and given is None and 0 < len(where.nodes) <= FIELDS_MAX:
         yield from (_node_field(word, node, where.addresses.get(node, ()), language) for node in where.nodes)
     else:
@@ -69,7 +70,7 @@ def render_fields(word: Parameter, given: Any, where: FormChoices, language: Lan
 
 
 def field_tokens(word: Parameter, values: Mapping[str, str]) -> Iterator[tuple[str, list[str]]]:
-    """Each of its fields that is not empty, with the words that would be typed for it."""
+    """Yield the block ID and command-line tokens of each non-empty field of an argument."""
     for name, value in values.items():
         of, _, node = name.partition("/")
         if of == word.name:
@@ -77,7 +78,7 @@ def field_tokens(word: Parameter, values: Mapping[str, str]) -> Iterator[tuple[s
 
 
 def _tokens(word: Parameter, of: str, value: str) -> list[str]:
-    """*of*: the node or the filter that the field is for, "" for the word itself."""
+    """Convert a field's value to tokens. `of` names its node or filter, and is empty for a plain argument."""
     if of:
         return [f"{of}:{value}" if word.kind is Filter else f"{of}={''.join(value.split())}"]
     return value.split() if word.takes_rest else [value]
@@ -97,18 +98,21 @@ def _element(word: Parameter, given: Any, where: FormChoices, language: Language
 
 
 def _choices(word: Parameter, where: FormChoices) -> Mapping[str, str]:
-    """What there is to choose from, with what is shown of it."""
+    """Return an argument's possible values, mapped to their labels."""
     if word.kind in {NodeName, NodeNames}:
         return {node: node for node in where.nodes}
     if word.kind in ADDRESS_TYPES:
         known = where.outside if word.kind is DeviceAddress else where.addresses
         return {ip: f"{ip} · {host}" for host, own in known.items() for ip in own}
-    # Of a kind that calls itself by its values, as `started|stopped`.
+    # Enumerations list their values in the placeholder, as in `started|stopped`.
     return {one: one for one in word.metavar.split("|")} if word.metavar.islower() and "|" in word.metavar else {}
 
 
 def _node_field(word: Parameter, node: str, known: Sequence[str], language: Language) -> Object:
-    """Several are typed, for the first of them is link 0, and a menu has no order. Not every node need be in the cluster."""
+    """Render a node's address field. It is optional, because not every node has to be in the cluster.
+
+    Multiple addresses use a text input: their order gives the link numbers, and a menu has no order.
+    """
     shown = NODE_ADDRESS_LABEL.format(node=node).render(language)
     if known and word.kind is NodeAddress:
         element, hint = _menu({ip: ip for ip in known}, []), {}
@@ -131,9 +135,9 @@ def _filter_field(block_id: str, given: str, where: FormChoices, language: Langu
 
 
 def _day(name: str, given: str, calendar: Calendar) -> str:
-    """The first that is meant, or the last; an hour of it can only be typed."""
-    meant = parse_time_range(given, calendar)
-    return local_time(meant.start_us if name == "since" else meant.end_us - 1, calendar.zone).date().isoformat()
+    """Return the first day of a `since` period or the last day of an `until` period. A date picker has no hours."""
+    period = parse_time_range(given, calendar)
+    return local_time(period.start_us if name == "since" else period.end_us - 1, calendar.zone).date().isoformat()
 
 
 def _menu(choices: Mapping[str, str], chosen: Sequence[str], *, are_many: bool = False) -> Object:
@@ -170,12 +174,12 @@ YES = Text(en="Yes", fr="Oui")
 CALLBACK_ID = "filled"
 CLUSTER = "cluster"
 EXTRA_LINKS = frozenset({f"link{number}" for number in range(2, 8)})  # eight fields would hide the others
-PAGING_OPTIONS = frozenset({"before", "after"})  # which buttons turn over
+PAGING_OPTIONS = frozenset({"before", "after"})  # set by the paging buttons
 
 
 @dataclass(frozen=True)
 class CommandMetadata(ModalMetadata):
-    """Its line is looked at as any typed one."""
+    """The command that a form completes. The resulting line is validated like typed input."""
 
     words: str
     cluster: str
@@ -183,80 +187,84 @@ class CommandMetadata(ModalMetadata):
 
 
 def render_command_form(begun: Command, where: FormChoices, channel: str, language: Language) -> Object:
-    """A view for views.open; what was typed stands in it."""
+    """Render a view for views.open, prefilled with the arguments already typed."""
     cluster = begun.cluster or (where.clusters[0] if len(where.clusters) == 1 else "")
-    about = CommandMetadata(command_name(begun), cluster, channel)
+    metadata = CommandMetadata(command_name(begun), cluster, channel)
     blocks = [] if cluster or not where.clusters else [_cluster_field(where.clusters, language)]
     blocks += [
         one for word in form_arguments(begun) for one in render_fields(word, begun.args.get(word.name), where, language)
     ]
-    sent: Object = {"callback_id": CALLBACK_ID, "private_metadata": about.text, "submit": plain(SEND.render(language))}
+    sent: Object = {
+        "callback_id": CALLBACK_ID,
+        "private_metadata": metadata.text,
+        "submit": plain(SEND.render(language)),
+    }
     return _modal(begun, [_section(begun.verb.summary, language), *blocks], language) | sent
 
 
 def render_loading(begun: Command, language: Language) -> Object:
-    """What is there until the nodes have said which addresses they have."""
+    """Render the placeholder shown while the nodes' addresses are read."""
     return _modal(begun, [_section(LOADING, language)], language)
 
 
-def _modal(begun: Command, blocks: Sequence[Object], language: Language) -> Object:
+def _modal(command: Command, blocks: Sequence[Object], language: Language) -> Object:
     return {
         "type": "modal",
-        "title": plain(command_name(begun)[:24]),
+        "title": plain(command_name(command)[:24]),
         "close": plain(CLOSE.render(language)),
         "blocks": [*blocks],
     }
 
 
 def command_name(begun: Command) -> str:
-    """The words that name the verb."""
+    """Return the action's name, followed by the subcommand's if it differs."""
     action, verb = begun.action.name, begun.verb.name
     return action if verb == action else f"{action} {verb}"
 
 
 def form_arguments(begun: Command) -> tuple[Parameter, ...]:
-    """Those that a form has a field for: of many links the first two, and more only where they were typed."""
+    """Return the arguments that get a field. Links above 1 and paging options appear only if already typed."""
     every = (*positionals(begun.verb), *options(begun.verb), *common_options(begun.verb))
     return tuple(word for word in every if word.name not in EXTRA_LINKS | PAGING_OPTIONS or word.name in begun.args)
 
 
 def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
-    """What a person chose and typed, by field; a box that is ticked is “yes”."""
+    """Return the non-empty values by block ID. A ticked checkbox reads as "yes"."""
     values = (view.get("state") or {}).get("values") or {}
     given = {name: _value(next(iter(field.values()), {})) for name, field in values.items()}
     return {name: clean(value).strip() for name, value in given.items() if value}
 
 
 def build_command_line(about: CommandMetadata, begun: Command, values: Mapping[str, str]) -> str:
-    """The command that the form stands for, as it would be typed."""
+    """Build the command line that is equivalent to the form."""
     words = [*about.words.split(), *_positional_tokens(begun, values), *_option_tokens(begun, values)]
     cluster = about.cluster or values.get(CLUSTER, "")
     return shlex.join([*words, *(["--cluster", cluster] if cluster else [])])
 
 
 def validate_inputs(begun: Command, values: Mapping[str, str], language: Language) -> dict[str, str]:
-    """What is wrong with single fields, to be said beside them."""
+    """Return the errors of individual fields, by block ID."""
     found: dict[str, str] = {}
     for word in (word for word in form_arguments(begun) if not word.is_flag):
         for name, words in field_tokens(word, values):
             try:
                 for one in words:
                     word.kind(one)
-            except UserError as refused:
-                found[name] = refused.text.render(language)
+            except UserError as error:
+                found[name] = error.text.render(language)
             except ValueError:
                 found[name] = NOT_VALID.format(name=word.metavar).render(language)
     return found
 
 
-def _positional_tokens(begun: Command, values: Mapping[str, str]) -> Iterator[str]:
-    for word in positionals(begun.verb):
+def _positional_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]:
+    for word in positionals(command.verb):
         for _, words in field_tokens(word, values):
             yield from words
 
 
-def _option_tokens(begun: Command, values: Mapping[str, str]) -> Iterator[str]:
-    for word in (*options(begun.verb), *common_options(begun.verb)):
+def _option_tokens(command: Command, values: Mapping[str, str]) -> Iterator[str]:
+    for word in (*options(command.verb), *common_options(command.verb)):
         if word.name in values:
             yield from [word.option] if word.is_flag else [word.option, values[word.name]]
 
@@ -276,7 +284,7 @@ def _section(text: Text, language: Language) -> Object:
 
 
 def _value(state: Mapping[str, Any]) -> str:
-    """Of whatever kind the element is; of several that were chosen all, as they are typed."""
+    """Return any input element's value. Multiple selections are joined with commas."""
     chosen = state.get("selected_options") or [state.get("selected_option") or {}]
     typed_in = state.get("value") or state.get("selected_date")
     return str(typed_in or ",".join(str(one.get("value") or "") for one in chosen))

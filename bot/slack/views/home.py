@@ -1,4 +1,4 @@
-"""App Home as one person sees it: what needs them, how each cluster is, what is theirs, what happened. Pure."""
+"""Rendering of the Home tab: pending decisions, cluster health, the user's requests and recent events."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ EVENT_MAX = 160
 
 
 def render_home(household: HomeData, calendar: Calendar, language: Language) -> dict[str, Json]:
-    """A view for views.publish. *calendar*: of the person, for times."""
+    """Render a view for views.publish, with times in the zone of `calendar`."""
     head = block_kit.headline(Severity.NOTE, TITLE, language)
     if household.refused is not None:
         return _view(
@@ -58,48 +58,48 @@ def _view(shown: list[Block]) -> dict[str, Json]:
 
 
 def _render_cluster(health: ClusterOverview, calendar: Calendar, language: Language) -> list[Block]:
-    sight = health.sight
-    if sight is None:
+    snapshot = health.sight
+    if snapshot is None:
         return block_kit.finding(Finding(Severity.UNKNOWN, NOT_SEEN.format(cluster=health.cluster)), language)
-    verdict = sight.verdicts[STATUS]
+    verdict = snapshot.verdicts[STATUS]
     judged = with_severity(verdict.level, _shorten(verdict.text))
     title = CLUSTER_TITLE.format(mark=block_kit.SEVERITY_ICONS[verdict.level], cluster=health.cluster, verdict=judged)
     rows: list[tuple[Text, Cell]] = [
         (
             label,
             VERDICT.format(
-                mark=block_kit.SEVERITY_ICONS[said.level], said=with_severity(said.level, _shorten(said.text))
+                mark=block_kit.SEVERITY_ICONS[summary.level], said=with_severity(summary.level, _shorten(summary.text))
             ),
         )
         for label, line in ((LINKS_LABEL, LINKS), (CERTS_LABEL, CERTS))
-        if (said := sight.verdicts.get(line))
+        if (summary := snapshot.verdicts.get(line))
     ]
     if health.changed is not None:
         ended = _format_time(health.changed.ended_us or 0, calendar)
         rows.append((CHANGED, CHANGE.format(words=_shorten(health.changed.plan.words), when=ended)))
     lines = [
         *block_kit.title(title, language),
-        *_render_issues(sight, language),
+        *_render_issues(snapshot, language),
         *block_kit.pairs(tuple(rows), language),
     ]
     buttons = [
         *block_kit.navigation_buttons(_command_buttons(health), language),
-        *_wizard_button(health, sight, language),
+        *_wizard_button(health, snapshot, language),
     ]
-    return [*block_kit.merge_rich_text([*lines, _render_snapshot_time(sight, calendar, language)]), *buttons]
+    return [*block_kit.merge_rich_text([*lines, _render_snapshot_time(snapshot, calendar, language)]), *buttons]
 
 
-def _wizard_button(health: ClusterOverview, sight: HealthSnapshot, language: Language) -> list[Block]:
-    """Where hosts stand alone, the window in which they become a cluster."""
-    verdict = sight.verdicts[STATUS].text
+def _wizard_button(health: ClusterOverview, snapshot: HealthSnapshot, language: Language) -> list[Block]:
+    """Offer the wizard if the hosts are not in a cluster yet."""
+    verdict = snapshot.verdicts[STATUS].text
     stands_alone = verdict.code == "status.standalone" if verdict.code else verdict.render("en") == STANDALONE_0_1_0
     return block_kit.command_button(WIZARD, health.cluster, language) if stands_alone and WIZARD in health.asks else []
 
 
-def _render_issues(sight: HealthSnapshot, language: Language) -> Iterable[Block]:
-    for trouble in sight.troubles[:ISSUES_MAX]:
+def _render_issues(snapshot: HealthSnapshot, language: Language) -> Iterable[Block]:
+    for issue in snapshot.troubles[:ISSUES_MAX]:
         yield from block_kit.finding(
-            Finding(trouble.level, _shorten(trouble.text).with_code("home.health-problem")), language
+            Finding(issue.level, _shorten(issue.text).with_code("home.health-problem")), language
         )
 
 
@@ -111,9 +111,9 @@ def _command_buttons(health: ClusterOverview) -> tuple[NavButton, ...]:
     )
 
 
-def _render_omitted(healths: tuple[ClusterOverview, ...], language: Language) -> list[Block]:
-    names = ", ".join(health.cluster for health in healths)
-    return block_kit.finding(Finding(Severity.NOTE, OTHERS.format(names=names)), language) if healths else []
+def _render_omitted(clusters: tuple[ClusterOverview, ...], language: Language) -> list[Block]:
+    names = ", ".join(health.cluster for health in clusters)
+    return block_kit.finding(Finding(Severity.NOTE, OTHERS.format(names=names)), language) if clusters else []
 
 
 def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], language: Language) -> list[Block]:
@@ -121,17 +121,17 @@ def _render_requests(title: Text, offers: tuple[ActionableRequest, ...], languag
 
 
 def _render_request(offer: ActionableRequest, language: Language) -> list[Block]:
-    """With the buttons of its card that they could press now; its plan is read in a form, for here is no place for it."""
+    """Render a request with the buttons the user may use now. There is no room for the plan, so it opens in a modal."""
     request = offer.request
     title = REQUEST.format(mark=STATE_ICONS[request.state], words=_shorten(request.plan.words))
     where = " · ".join(filter(None, (request.cluster, request.name)))
-    said = ABOUT.format(state=STATE_LABELS[request.state], where=where, id=request.id)
+    summary = ABOUT.format(state=STATE_LABELS[request.state], where=where, id=request.id)
     offered = render_buttons(request, language, is_short=False, has_glass=InteractionType.BREAK_GLASS in offer.deeds)
     buttons: list[Json] = [
         one for one in offered if str(one["action_id"]).removeprefix("form/") in UNRESTRICTED_BUTTONS | offer.deeds
     ]
     actions = [Block({"type": "actions", "elements": buttons}, "")] if buttons else []
-    return [*block_kit.pairs(((title, said),), language), *actions]
+    return [*block_kit.pairs(((title, summary),), language), *actions]
 
 
 def _render_events(recent: RecentEvents | None, language: Language) -> list[Block]:
@@ -147,11 +147,11 @@ def _event(entry: Entry, reader: DisplayContext) -> Text:
     return EVENT.format(what=what, where=where)
 
 
-def _render_snapshot_time(sight: HealthSnapshot, calendar: Calendar, language: Language) -> Block:
-    """When it was so; how long ago that is, Slack itself says whenever it is read."""
-    said = SEEN.format(when=_format_time(sight.at_us, calendar)).render(language)
-    ago: Object = {"type": "date", "timestamp": sight.at_us // SECOND_US, "format": "({ago})"}
-    return block_kit.rich({"type": "text", "text": f"{said} "}, ago, text=said)
+def _render_snapshot_time(snapshot: HealthSnapshot, calendar: Calendar, language: Language) -> Block:
+    """Render when the snapshot was taken. Slack computes its age at display time."""
+    summary = SEEN.format(when=_format_time(snapshot.at_us, calendar)).render(language)
+    ago: Object = {"type": "date", "timestamp": snapshot.at_us // SECOND_US, "format": "({ago})"}
+    return block_kit.rich({"type": "text", "text": f"{summary} "}, ago, text=summary)
 
 
 def _format_time(at_us: int, calendar: Calendar) -> str:

@@ -1,4 +1,4 @@
-"""What App Home has for one person: gathered from what is recorded and was last seen, as far as they may read. Asks no node."""
+"""Loading of the stored data that a user may see on the Home tab. No node is contacted."""
 
 from __future__ import annotations
 
@@ -24,12 +24,12 @@ from bot.services.monitoring.snapshot import CERTS, LINKS, STATUS, HealthSnapsho
 DIAGNOSE = "diagnose"
 WIZARD = "wizard"
 COMMANDS = (DIAGNOSE, STATUS, LINKS, CERTS, WIZARD)
-WAITING_MAX = 10  # requests that wait, of each kind
+WAITING_MAX = 10
 OWN_REQUESTS_MAX, EVENTS_MAX = 5, 8
 EXECUTED_STATES = (State.SUCCEEDED, State.FAILED, State.ABORTED, State.RECONCILED)
 AWAITED_INTERACTIONS = frozenset(
     {InteractionType.APPROVE, InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
-)  # what a request waits for people to say
+)
 SHOWN_EVENT_TYPES = frozenset(
     {
         *(
@@ -50,9 +50,12 @@ SHOWN_EVENT_TYPES = frozenset(
 
 @dataclass(frozen=True)
 class ClusterOverview:
-    """*asks*: the commands that they may ask of it. *sight*: how it was last seen, as far as those tell; None: it never was.
+    """A cluster as one user may see it.
 
-    *changed*: what last ran there.
+    Attributes:
+        asks: The commands that the user may run on it.
+        sight: The latest snapshot, reduced to what those commands reveal. None if it was never checked.
+        changed: The request that last ran on it.
     """
 
     cluster: ClusterName
@@ -63,7 +66,7 @@ class ClusterOverview:
 
 @dataclass(frozen=True)
 class ActionableRequest:
-    """A request, and what they could do to it now."""
+    """A request and the interactions (`deeds`) that the user may perform on it now."""
 
     request: Request
     deeds: frozenset[InteractionType]
@@ -71,9 +74,13 @@ class ActionableRequest:
 
 @dataclass(frozen=True)
 class HomeData:
-    """*waiting*: what needs them. *mine*: what else they asked for. *recent*: None where they may not read the ledger.
+    """The content of one user's Home tab.
 
-    *refused*: why they see nothing of it all.
+    Attributes:
+        waiting: Requests that need the user's decision.
+        mine: The user's other requests.
+        recent: Recent events, or None if the user may not read the ledger.
+        refused: The reason, if the user may see nothing.
     """
 
     who: User | None = None
@@ -86,7 +93,7 @@ class HomeData:
 
 @dataclass(frozen=True)
 class HomeLoader:
-    """Called in worker threads. *who*: may ask Slack, and raise `Refused`."""
+    """Loads `HomeData` in a worker thread. `who` may call Slack and raise `UserError`."""
 
     workflow: CommandProcessor
     docket: RequestRepository
@@ -96,19 +103,19 @@ class HomeLoader:
     glass: Callable[[], BreakGlassPolicy]
 
     def household(self, account: Account, *, is_opened: bool = False) -> HomeData:
-        """*is_opened*: they just came; that they read the ledger is then recorded, and again when they come again."""
+        """Load a user's data. With `is_opened`, this is a new visit, so the ledger access is audited."""
         who: User | None = None
         try:
             who = self.who(account)
             policy.authorize(who, parse("help", self.workflow.actions), None, self.workflow.rules)
             return self._load(who, is_opened=is_opened)
-        except UserError as refused:
-            return HomeData(who, refused=refused.text)
+        except UserError as error:
+            return HomeData(who, refused=error.text)
 
     def _load(self, who: User, *, is_opened: bool) -> HomeData:
-        seen = self.sights.last()
-        healths = tuple(
-            self._load_cluster(who, name, seen.get(name))
+        snapshots = self.sights.last()
+        clusters = tuple(
+            self._load_cluster(who, name, snapshots.get(name))
             for name in self.workflow.clusters
             if self._may_run(who, STATUS, name)
         )
@@ -118,19 +125,19 @@ class HomeLoader:
             if self._may_run(who, "audit")
             else None
         )
-        return HomeData(who, healths, waiting, mine, recent)
+        return HomeData(who, clusters, waiting, mine, recent)
 
-    def _load_cluster(self, who: User, name: ClusterName, sight: HealthSnapshot | None) -> ClusterOverview:
-        asks = frozenset(line for line in COMMANDS if self._may_run(who, line, name))
-        if sight is not None:
-            verdicts = {line: one for line, one in sight.verdicts.items() if line in asks}
-            troubles = tuple(one for one in sight.troubles if one.by in asks)
-            sight = replace(sight, verdicts=verdicts, troubles=troubles)
+    def _load_cluster(self, who: User, name: ClusterName, snapshot: HealthSnapshot | None) -> ClusterOverview:
+        commands = frozenset(line for line in COMMANDS if self._may_run(who, line, name))
+        if snapshot is not None:
+            verdicts = {line: one for line, one in snapshot.verdicts.items() if line in commands}
+            troubles = tuple(one for one in snapshot.troubles if one.by in commands)
+            snapshot = replace(snapshot, verdicts=verdicts, troubles=troubles)
         ran = self.docket.find(EXECUTED_STATES, cluster=name, limit=1) if self._may_run(who, "requests", name) else []
-        return ClusterOverview(name, asks, sight, next(iter(ran), None))
+        return ClusterOverview(name, commands, snapshot, next(iter(ran), None))
 
     def _load_requests(self, who: User) -> tuple[tuple[ActionableRequest, ...], tuple[ActionableRequest, ...]]:
-        """Those that need them, the rest of their own."""
+        """Return the requests awaiting the user's decision, and the user's other requests."""
         closed = policy.forbidden_clusters(who, parse("requests", self.workflow.actions), self.workflow.rules)
         glass, at_us = self.glass(), self.docket.clock_us()
         unreviewed = self.docket.get(glass.unreviewed) if glass.unreviewed else None
@@ -153,7 +160,7 @@ class HomeLoader:
         try:
             today = CurrentPolicyView(self.who, self.workflow).of(request)
         except UserError:
-            return frozenset()  # nor would the judge hear anybody
+            return frozenset()  # the approval service would refuse too
         return frozenset(deed for deed in InteractionType if _is_allowed(today, deed, who, at_us, glass))
 
     def _may_run(self, who: User, line: str, cluster: ClusterName | None = None) -> bool:
@@ -161,7 +168,7 @@ class HomeLoader:
 
 
 def _is_allowed(request: Request, deed: InteractionType, who: User, at_us: int, glass: BreakGlassPolicy) -> bool:
-    """Were all that is asked for entered well. Only `decide` says so; it is asked again when they do it."""
+    """Return whether the interaction would be accepted with valid inputs. A real one is checked again."""
     act = Interaction(deed, request.id, "button", request.plan_hash, request.plan.confirm, "…", "…")
     try:
         decide(request, act, who, at_us, glass)

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a form is about: it travels in the view's private_metadata, and is looked at again when the form comes back. Pure.
-
-The modals of a request: approve with what must be typed, the whole plan, a reason. Pure.
-"""
+"""Modals for approving a request, reading its full plan and giving a reason, and helpers for all modals."""
 
 from __future__ import annotations
 
@@ -25,7 +20,7 @@ from bot.slack.views.plan import render_plan
 
 @dataclass(frozen=True)
 class ModalMetadata:
-    """All fields are words."""
+    """String fields carried in a view's private_metadata. They are validated again after submission."""
 
     @property
     def text(self) -> str:
@@ -33,24 +28,24 @@ class ModalMetadata:
 
     @classmethod
     def read(cls, text: str) -> Self:
-        """Raise `ValueError` or `TypeError` if no form of ours has that."""
+        """Parse private_metadata. Raise `ValueError` or `TypeError` if it does not match this class."""
         found = cls(**json.loads(text))
         if not all(isinstance(value, str) for value in asdict(found).values()):
             raise TypeError("not what a form is about")
         return found
 
 
-BLOCKS_MAX = 95  # of 100, with the inputs
+BLOCKS_MAX = 95  # Slack allows 100, including the inputs
 BYTES_MAX = 240_000  # of 250 kB
 CONFIRM_MAX = 150
-INPUT_MAX = 1_000  # less than is kept: a card holds what several people say
+INPUT_MAX = 1_000  # below the stored limit, because a card shows several users' statements
 APPROVE, PLAN, EXPLAIN, BREAK_GLASS = (
     InteractionType.APPROVE,
     "plan",
     InteractionType.EXPLAIN,
     InteractionType.BREAK_GLASS,
 )
-PREAUTHORIZED_KINDS = (APPROVE, BREAK_GLASS)  # only those whose form would not be in vain get it
+PREAUTHORIZED_KINDS = (APPROVE, BREAK_GLASS)  # opened only for users who could submit them
 KINDS = (APPROVE, PLAN, EXPLAIN, BREAK_GLASS)
 TYPED, STATEMENT, REASON = "typed", "statement", "reason"
 INPUTS = (TYPED, STATEMENT, REASON)
@@ -58,7 +53,7 @@ INPUTS = (TYPED, STATEMENT, REASON)
 
 @dataclass(frozen=True)
 class RequestMetadata(ModalMetadata):
-    """What a form is about: it travels in the view's private_metadata, and is looked at again when decided."""
+    """The request and plan that a modal showed. The approval service checks both again."""
 
     request_id: str
     plan_hash: str
@@ -72,12 +67,12 @@ class RequestMetadata(ModalMetadata):
 
 
 def render_request_modal(kind: str, request: Request, channel: str, language: Language) -> Object:
-    """A view for views.open. *channel*: where the answer will be said."""
-    meant = RequestMetadata(request.id, request.plan_hash, request.plan.confirm, channel)
+    """Render a view for views.open. The reply to its submission goes to `channel`."""
+    metadata = RequestMetadata(request.id, request.plan_hash, request.plan.confirm, channel)
     view: Object = {
         "type": "modal",
         "callback_id": f"form/{kind}",
-        "private_metadata": meant.text,
+        "private_metadata": metadata.text,
         "title": plain(TITLES[kind].render(language)),
         "close": plain(CLOSE.render(language)),
         "blocks": [*_plan_blocks(kind, request.plan, language), *_inputs(kind, request.plan, language)],
@@ -86,7 +81,7 @@ def render_request_modal(kind: str, request: Request, channel: str, language: La
 
 
 def render_error_modal(problem: Text, language: Language) -> Object:
-    """A view that only says something: where a form is not to be had, or has no place to say it."""
+    """Render a modal that shows only an error."""
     blocks: list[Json] = [
         part.block
         for part in block_kit.finding(Finding(Severity.BAD, problem.with_code("request.form-error")), language)
@@ -96,12 +91,12 @@ def render_error_modal(problem: Text, language: Language) -> Object:
 
 
 def replace_modal(view: Object) -> dict[str, Any]:
-    """The answer to a form by which *view* takes its place."""
+    """Build the submission response that replaces the open modal with `view`."""
     return {"response_action": "update", "view": view}
 
 
 def fits_in_modal(request: Request) -> bool:
-    """Whether a form can show all of the plan to anybody; what people cannot be shown, nobody can approve."""
+    """Return whether a modal can show the full plan in every language. If not, nobody can approve the plan."""
     plan = request.plan
     return len(plan.confirm) <= CONFIRM_MAX and all(_fits(plan, language) for language in LANGUAGES)
 
@@ -112,27 +107,27 @@ def _fits(plan: Plan, language: Language) -> bool:
 
 
 def validate_inputs(meant: RequestMetadata, values: Mapping[str, str], language: Language) -> dict[str, str]:
-    """What is wrong with what was entered, by block; said in the form itself, decided again afterwards."""
+    """Return errors by block ID, for immediate feedback. The approval service validates the inputs again."""
     found = {
         name: EMPTY.render(language) for name in (STATEMENT, REASON) if name in values and not values[name].strip()
     }
     for name, value in values.items():
         try:
             require_short(value)
-        except UserError as refused:
-            found[name] = refused.text.render(language)
+        except UserError as error:
+            found[name] = error.text.render(language)
     if TYPED in values and meant.confirm and values[TYPED].strip() != meant.confirm:
         found[TYPED] = MISTYPED.format(word=meant.confirm).render(language)
     return found
 
 
 def trial_interaction(kind: str, request: Request) -> Interaction:
-    """What the form would send, were all that it asks for entered well."""
+    """Build the interaction of a correctly filled modal, to check permissions before opening it."""
     return Interaction(InteractionType(kind), request.id, "modal", request.plan_hash, request.plan.confirm, "…", "…")
 
 
 def read_inputs(view: Mapping[str, Any]) -> dict[str, str]:
-    """What a person filled in, by block; of what our forms ask only."""
+    """Return the submitted values by block ID, ignoring unknown blocks."""
     values = (view.get("state") or {}).get("values") or {}
     given = {name: next(iter(values[name].values())).get("value") or "" for name in INPUTS if name in values}
     return {name: block_kit.clean(value) for name, value in given.items()}

@@ -22,5 +22,5 @@ def shorten(escaped: str, limit: int = NOTIFICATION_MAX) -> str:
 
 
 def with_short_text(payload: Mapping[str, Json]) -> Mapping[str, Json]:
-    """Without blocks the text is the message itself, and stays whole."""
+    """Shorten the text of a payload with blocks. Without blocks, the text is the message and is kept."""
     return {**payload, "text": shorten(str(payload["text"]))} if payload.get("blocks") else payload

@@ -1,4 +1,4 @@
-"""A plan as people read it, on its card, in its form, in its file: all of it, in every one of them. Pure."""
+"""Rendering of a plan. The card, the modal and the attached file all use the same content."""
 
 from __future__ import annotations
 
@@ -13,36 +13,36 @@ from bot.slack.views.block_kit import Block
 
 
 def plan_text(plan: Plan, language: Language) -> str:
-    """The whole plan for a file."""
+    """Render the full plan as plain text, for a file."""
     return "\n".join(part.text for part in render_plan(plan, language))
 
 
 def render_plan(plan: Plan, language: Language) -> list[Block]:
-    """What was seen and what follows stand before the long scripts."""
-    drawn = _overview(plan, language)
+    """Render the full plan, with findings and consequences ahead of the long scripts."""
+    blocks = _overview(plan, language)
     for step, codes in zip(plan.steps, format_steps(plan.steps, partial(_step_title, plan)), strict=True):
-        drawn += _render_step(step, codes, language)
-    return block_kit.merge_rich_text(drawn)
+        blocks += _render_step(step, codes, language)
+    return block_kit.merge_rich_text(blocks)
 
 
 def render_outline(plan: Plan, language: Language) -> list[Block]:
-    """The same, but of its steps what they are and where, without their commands and guards."""
+    """Render the plan with step titles and hosts, but without commands and guards."""
     lines = "\n".join(_step_title(plan, number, step).render(language) for number, step in enumerate(plan.steps, 1))
     return block_kit.merge_rich_text([*_overview(plan, language), *block_kit.preformatted(block_kit.clean(lines))])
 
 
 def render_overview(plan: Plan, language: Language) -> list[Block]:
-    """All but its steps."""
+    """Render the plan without its steps."""
     return block_kit.merge_rich_text(_overview(plan, language))
 
 
 def _overview(plan: Plan, language: Language) -> list[Block]:
-    drawn: list[Block] = []
+    blocks: list[Block] = []
     for found in plan.findings:
-        drawn += block_kit.finding(found, language)
+        blocks += block_kit.finding(found, language)
     if plan.before and plan.after:
-        drawn += block_kit.plain_table(_votes_table(plan.before, plan.after), language)
-    return [*drawn, *block_kit.pairs(((UNDO, plan.undo),), language)]
+        blocks += block_kit.plain_table(_votes_table(plan.before, plan.after), language)
+    return [*blocks, *block_kit.pairs(((UNDO, plan.undo),), language)]
 
 
 def _step_title(plan: Plan, number: int, step: Step) -> Text:
@@ -53,12 +53,12 @@ def _step_title(plan: Plan, number: int, step: Step) -> Text:
 
 def _render_step(step: Step, codes: tuple[CodeBlock, ...], language: Language) -> list[Block]:
     command, *guard = codes
-    drawn = block_kit.code(command, language)
+    blocks = block_kit.code(command, language)
     if step.secret:
-        drawn += block_kit.pairs(((SECRET, step.secret),), language)
+        blocks += block_kit.pairs(((SECRET, step.secret),), language)
     if step.marker:
-        drawn += block_kit.pairs(((MARKER, step.marker),), language)
-    return drawn + [part for one in guard for part in block_kit.code(one, language)]
+        blocks += block_kit.pairs(((MARKER, step.marker),), language)
+    return blocks + [part for one in guard for part in block_kit.code(one, language)]
 
 
 def _votes_table(before: Votes, after: Votes) -> Table:

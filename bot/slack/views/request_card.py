@@ -1,9 +1,4 @@
-"""MERGED
-
-What stands on a card around the plan: who asked, until when, what it waits for, who voted, what became of it. Pure.
-
-The card of a request: everything about it, drawn from what the database holds, and the buttons it has now. Pure.
-"""
+"""Rendering of a request's card: status, plan, votes, progress and buttons."""
 
 from __future__ import annotations
 
@@ -30,12 +25,12 @@ from bot.slack.views.modals import fits_in_modal
 from bot.slack.views.notification import shorten
 from bot.slack.views.plan import plan_text, render_outline, render_overview, render_plan
 
-OUTPUT_MAX = 2_000  # of what all steps printed: the end of it
-STEPS_MAX = 10  # steps with what they printed: the last ones
+OUTPUT_MAX = 2_000  # characters, shared between the steps shown
+STEPS_MAX = 10  # only the latest steps are shown
 
 
 def render_header(request: Request, now_us: int, language: Language, ahead: QueueEntry | None = None) -> list[Block]:
-    """*ahead*: the request that an approved one waits for."""
+    """Render the rows above the plan. `ahead` is the request that an approved one is queued behind."""
     title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=request.plan.words)
     rows: list[tuple[Text, Cell]] = [
         (REQUEST, f"{request.id} · /pve-cluster {request.plan.line}"),
@@ -55,7 +50,7 @@ def render_header(request: Request, now_us: int, language: Language, ahead: Queu
 
 
 def summary(request: Request, language: Language) -> str:
-    """The notification text, escaped: what, its state, where, who, and until when."""
+    """Return the escaped notification text: change, state, cluster, requester and deadline."""
     words = shorten(block_kit.escape(request.plan.words.render(language)), 110)
     title = TITLE.format(mark=STATE_ICONS[request.state], state=STATE_LABELS[request.state], words=words).render(
         language
@@ -72,12 +67,12 @@ def render_footer(request: Request, language: Language) -> list[Block]:
     is_begun = request.state is State.PENDING and request.votes_for(Verdict.APPROVE)
     if is_begun and (needed := still_needed(request)):
         rows.append((STILL_NEEDED, needed))
-    seal = block_kit.context(f"SHA-256 {request.plan_hash}")
-    return [*block_kit.pairs(tuple(rows), language), *_render_progress(request, language), seal]
+    digest = block_kit.context(f"SHA-256 {request.plan_hash}")
+    return [*block_kit.pairs(tuple(rows), language), *_render_progress(request, language), digest]
 
 
 def still_needed(request: Request) -> Text | None:
-    """Whom it still waits for, as far as the votes on record tell."""
+    """Describe the missing approvals, based on the recorded votes."""
     voters = [
         User(v.account, v.person, v.name, MembershipStatus.MEMBER, "en", v.groups)
         for v in request.votes_for(Verdict.APPROVE)
@@ -98,7 +93,7 @@ def _deadlines(request: Request, now_us: int) -> list[tuple[Text, Cell]]:
 
 
 def _running_rows(request: Request) -> list[tuple[Text, Cell]]:
-    """The step that runs now, and since when."""
+    """Describe the running step and its start time."""
     if request.state is not State.RUNNING:
         return []
     begun = (step for step in request.steps if step.progress is Progress.STARTED)
@@ -123,7 +118,7 @@ def _queue_rows(ahead: QueueEntry | None) -> list[tuple[Text, Cell]]:
 
 
 def _investigation_rows(request: Request) -> list[tuple[Text, Cell]]:
-    """Where those who are to say what happened find it."""
+    """Point to the evidence on the nodes for resolving an unknown outcome."""
     if request.state is not State.INDETERMINATE:
         return []
     begun = [step for step in request.steps if step.progress in {Progress.STARTED, Progress.UNKNOWN}]
@@ -158,25 +153,25 @@ def _vote(name: str, at_us: int, statement: str) -> str:
 
 
 def _render_progress(request: Request, language: Language) -> list[Block]:
-    """What became of each step that was started; of what they print, the end, and how much was before it."""
+    """Render the state and the output tail of the most recently started steps."""
     ran = [step for step in request.steps if step.progress is not Progress.TODO]
     shown = ran[-STEPS_MAX:]
     each = max(200, OUTPUT_MAX // max(1, len(shown)))
     of = len(request.steps)
-    # One begins when all before it are done.
+    # Steps run in order, so all earlier ones succeeded.
     earlier = [EARLIER.format(last=shown[0].number, of=of).render(language)] if len(ran) > len(shown) else []
     lines = [_describe_step(step, request.plan.steps[step.number], each, language) for step in shown]
     return block_kit.code(CodeBlock(STEPS, "\n".join([*earlier, *lines])), language) if ran else []
 
 
-def _describe_step(step: StepRun, planned: Step, most: int, language: Language) -> str:
+def _describe_step(step: StepRun, planned: Step, limit: int, language: Language) -> str:
     title = STEP.format(number=step.number + 1, progress=PROGRESS[step.progress]).render(language)
     title += f" · {planned.on} · {block_kit.clean(planned.title.render(language))}"
     if step.started_us and step.finished_us:
         title += f" · {format_elapsed(step.finished_us - step.started_us).render(language)}"
-    before = len(step.said) - most
+    before = len(step.said) - limit
     cut = [OUTPUT_OMITTED.format(count=before).render(language)] if before > 0 else []
-    return "\n".join([title, *cut, *([step.said[-most:].rstrip("\n")] if step.said else [])])
+    return "\n".join([title, *cut, *([step.said[-limit:].rstrip("\n")] if step.said else [])])
 
 
 TITLE = Text(en="{mark} {words} — {state}", fr="{mark} {words} — {state}")
@@ -241,12 +236,12 @@ _VERDICTS: Mapping[Verdict, Text] = {
 }
 
 
-PLAN_BLOCKS_MAX, PLAN_MAX = 30, 5_500  # what is around it needs its place too: 50 blocks, some 13,000 characters
+PLAN_BLOCKS_MAX, PLAN_MAX = 30, 5_500  # a whole message holds 50 blocks and about 13,000 characters
 
 
 @dataclass(frozen=True)
 class RenderedCard:
-    """*text*: for notifications. *plan_file*: the whole plan, when the message cannot hold it; else ""."""
+    """A card's notification text and blocks. `plan_file` holds the full plan if it does not fit, otherwise ""."""
 
     text: str
     blocks: list[Object]
@@ -256,12 +251,12 @@ class RenderedCard:
 def render_card(
     request: Request, now_us: int, language: Language, *, has_glass: bool = False, ahead: QueueEntry | None = None
 ) -> RenderedCard:
-    """Complete: what does not fit is in the file, and can be approved only from the form that shows it.
+    """Render a card. A plan that does not fit goes into a file, and can be approved only in the modal that shows it.
 
-    *ahead*: the request that this one waits for.
+    `ahead` is the request that this one is queued behind.
     """
     plan = render_plan(request.plan, language)
-    # By the plan alone: so its file, once there, is what the card says for as long as it hangs.
+    # Depends only on the plan, so the card stays consistent with its attached file in every state.
     is_short = _fits(plan)
     top, bottom = render_header(request, now_us, language, ahead), render_footer(request, language)
     top += [] if fits_in_modal(request) else block_kit.finding(Finding(Severity.BAD, TOO_LONG), language)
@@ -274,7 +269,7 @@ def render_card(
 
 
 def fallbacks(request: Request, language: Language, *, has_glass: bool = False) -> list[RenderedCard]:
-    """Simpler cards to try if Slack rejects the blocks. They omit the plan, so approval needs the form."""
+    """Return simpler cards to try if Slack rejects the blocks. They omit the plan, so approval needs the modal."""
     text = summary(request, language)
     shown = block_kit.context(f"{unescape(text)}\n{REJECTED.render(language)}")
     buttons = render_buttons(request, language, is_short=False, has_glass=has_glass)
@@ -289,7 +284,7 @@ def _fits(plan: list[Block]) -> bool:
 
 
 def _abridge_plan(plan: Plan, language: Language) -> list[Block]:
-    """Findings, quorum and how to undo it stay on the card of a plan whose commands are too long for it."""
+    """Render as much as fits of a long plan, keeping its findings, quorum table and undo instructions."""
     shorter = (render_outline(plan, language), render_overview(plan, language))
     return next((one for one in shorter if _fits(one)), [])
 
@@ -300,19 +295,19 @@ def _assemble(text: str, shown: list[Block], buttons: list[Object], plan_file: s
 
 
 def render_buttons(request: Request, language: Language, *, is_short: bool, has_glass: bool) -> list[Object]:
-    """Those that its card has now. *is_short*: the whole plan is seen beside them, so nothing must be opened to approve it."""
-    wanted: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
+    """Render the buttons for the current state. `is_short` means the full plan is visible, allowing direct approval."""
+    buttons: list[tuple[str, Text, str]] = list(_BUTTONS_BY_STATE.get(request.state, ()))
     if request.state is State.PENDING and fits_in_modal(request):
         needs_form = request.plan.confirm or request.plan.statement or not is_short
-        wanted.insert(
+        buttons.insert(
             0, ("form/approve", REVIEW, "primary") if needs_form else (InteractionType.APPROVE, APPROVE, "primary")
         )
-        wanted.append(("form/plan", FULL_PLAN, ""))
-        wanted += [("form/break_glass", BREAK_GLASS, "danger")] if has_glass else []
+        buttons.append(("form/plan", FULL_PLAN, ""))
+        buttons += [("form/break_glass", BREAK_GLASS, "danger")] if has_glass else []
     if request.waits_for_review:
-        wanted.append((InteractionType.REVIEW, REVIEWED, "primary"))
+        buttons.append((InteractionType.REVIEW, REVIEWED, "primary"))
     value = f"{request.id} {request.plan_hash}"
-    return [_button(action_id, label.render(language), style, value) for action_id, label, style in wanted]
+    return [_button(action_id, label.render(language), style, value) for action_id, label, style in buttons]
 
 
 def _button(action_id: str, label: str, style: str, value: str) -> Object:

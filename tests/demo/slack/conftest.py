@@ -1,4 +1,4 @@
-"""A local Slack, started."""
+"""The local Slack fixture."""
 
 from __future__ import annotations
 

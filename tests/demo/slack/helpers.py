@@ -1,4 +1,4 @@
-"""A running local Slack, and a bot on it, for any test that needs one."""
+"""Helpers to run a local Slack and connect a Bolt app to it."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ BUTTON = {"type": "button", "action_id": "go", "value": "1", "text": {"type": "p
 
 
 class SlowClock(WallClock):
-    """For a machine that does much else: one second of this clock takes four, and so does each limit of Slack."""
+    """A clock at quarter speed, which stretches Slack's deadlines for busy machines."""
 
     def __init__(self) -> None:
         self.begun = time.time()
@@ -45,13 +45,13 @@ class SlowClock(WallClock):
 
 @contextmanager
 def running_slack(**how: Any) -> Iterator[LocalSlack]:
-    """A started `LocalSlack`; *how* goes to its constructor."""
+    """Run a `LocalSlack` built with the given arguments."""
     with LocalSlack(**how) as slack:
         yield slack
 
 
 class Person:
-    """Somebody at the local Slack's page: what they do, and what they see then."""
+    """A user who acts through the control API."""
 
     def __init__(self, slack: LocalSlack, user: str = "U0ALICE", channel: str = "C0OPS") -> None:
         self.slack, self.user, self.channel = slack, user, channel
@@ -71,7 +71,7 @@ class Person:
 
 
 def sim(slack: LocalSlack, what: str, body: object = None, headers: dict[str, str] | None = None) -> Any:
-    """Ask /sim/*what*: a POST with a body, a GET without; errors are answers too."""
+    """Call a /sim endpoint: POST with a body, otherwise GET. HTTP errors are returned, not raised."""
     data = None if body is None else json.dumps(body).encode()
     asked = urllib.request.Request(f"{slack.url}/sim/{what}", data, {"X-Sim-Token": slack.sim_token} | (headers or {}))
     try:
@@ -98,13 +98,13 @@ def client_of(slack: LocalSlack) -> AsyncWebClient:
 
 
 def app_of(slack: LocalSlack) -> AsyncApp:
-    """A Bolt app without listeners, whose client talks to *slack*."""
+    """Create a Bolt app for the local Slack, without listeners."""
     return AsyncApp(client=client_of(slack), signing_secret=slack.signing_secret)
 
 
 @asynccontextmanager
 async def connected(slack: LocalSlack, app: AsyncApp, transport: str = "socket") -> AsyncIterator[None]:
-    """*app* listening to *slack*, over `socket` or `http`."""
+    """Connect an app to the local Slack over `socket` or `http`."""
     async with _socket(slack, app) if transport == "socket" else _http(slack, app):
         yield
 
@@ -140,7 +140,7 @@ async def _http(slack: LocalSlack, app: AsyncApp) -> AsyncIterator[None]:
 
 
 async def until(true: Callable[[], bool], within_s: float = 60) -> None:
-    """Wait for *true*. Raise `AssertionError` if it does not come."""
+    """Wait for a predicate. Raise `AssertionError` on timeout."""
     deadline = time.monotonic() + within_s
     while not true():
         assert time.monotonic() < deadline, "it did not come"

@@ -1,4 +1,4 @@
-"""Time for the local Slack that a test moves by hand."""
+"""A manually advanced clock for the local Slack."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from threading import Lock
 
 @dataclass
 class ManualClock:
-    """Stands still until `advance`, which may be called from any thread."""
+    """A clock that moves only on `advance`, which may be called from any thread."""
 
     at: float = 1_700_000_000.0
     _sleepers: list[tuple[float, asyncio.Future[None]]] = field(default_factory=list)
@@ -35,7 +35,7 @@ class ManualClock:
 
     @property
     def waits_s(self) -> list[float]:
-        """How long each that sleeps still does: lets a test advance only once somebody waits for it."""
+        """The remaining time of each sleeper, so that a test can wait for one before advancing."""
         with self._lock:
             return [when - self.at for when, future in self._sleepers if not future.done()]
 

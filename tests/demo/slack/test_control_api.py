@@ -1,4 +1,4 @@
-"""The page's door: who may come in, and what it shows."""
+"""Access control and responses of the /sim endpoints."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What can be made to go wrong, and what the bot and the person meet then."""
+"""The effects of each injected fault on the bot and the user."""
 
 from __future__ import annotations
 

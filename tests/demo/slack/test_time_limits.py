@@ -1,4 +1,4 @@
-"""What Slack allows for how long and how often: triggers, response_urls, acks, retries. On a clock moved by hand."""
+"""Time and usage limits of triggers, response URLs, acks and retries."""
 
 from __future__ import annotations
 

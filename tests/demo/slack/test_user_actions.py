@@ -1,4 +1,4 @@
-"""People act, a Bolt app answers, over both transports."""
+"""Simulated user actions against a Bolt app, over both transports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The Web API as the SDK and plain HTTP meet it."""
+"""The simulated Web API, called through the SDK and plain HTTP."""
 
 from __future__ import annotations
 

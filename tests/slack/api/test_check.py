@@ -1,4 +1,4 @@
-"""`check --slack`: each thing that would keep the bot from working is a line that names it, and what to do."""
+"""`check --slack` reports each problem with a fix."""
 
 from __future__ import annotations
 

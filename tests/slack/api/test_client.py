@@ -1,4 +1,4 @@
-"""What is posted is posted once, and the environment decides nothing that the configuration says."""
+"""Clients do not post twice, and environment variables do not override the configuration."""
 
 from __future__ import annotations
 

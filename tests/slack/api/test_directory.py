@@ -1,4 +1,4 @@
-"""Only full, active, internal people may use the bot, whatever kind of account asks; the others hear why."""
+"""Only full, active, internal members may use the bot. Other accounts are told why not."""
 
 from __future__ import annotations
 

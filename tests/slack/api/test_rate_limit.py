@@ -1,4 +1,4 @@
-"""Cards within what Slack takes in a minute: progress leaves room for an end, and who is refused does not go on asking."""
+"""Card updates reserve capacity for results and honour Retry-After."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Socket Mode comes back by itself, whatever happened to it, and ends without losing an acknowledgement."""
+"""Socket Mode reconnects after failures and shuts down without losing an acknowledgement."""
 
 from __future__ import annotations
 

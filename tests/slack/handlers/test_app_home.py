@@ -1,4 +1,4 @@
-"""App Home is drawn anew as often as Slack takes it, whatever happens and whoever looks; and everybody has their turn."""
+"""Home tab updates stay within the rate limit and are shared fairly between users."""
 
 from __future__ import annotations
 

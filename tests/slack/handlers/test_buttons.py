@@ -1,4 +1,4 @@
-"""People decide on cards: each press is one vote or none, and one clear sentence, over either transport."""
+"""Each click on a card records at most one vote and gets a reply, over both transports."""
 
 from __future__ import annotations
 

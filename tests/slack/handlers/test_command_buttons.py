@@ -1,4 +1,4 @@
-"""The button of a finding: it stands under it with its command, and a press is that command, typed by who pressed."""
+"""A finding's button runs its suggested command as the user who clicked."""
 
 from __future__ import annotations
 

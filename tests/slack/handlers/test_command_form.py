@@ -1,4 +1,4 @@
-"""A command without its words opens a form, and what is sent with it is the command that would have been typed."""
+"""An incomplete command opens a form, which submits the equivalent command line."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Every envelope that Slack sends is acknowledged in time, whoever is busy and whatever went wrong."""
+"""Every envelope is acknowledged in time, even under load or after an error."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The form of `corosync edit`: it shows the file of the cluster, and what is sent is a command like any other, or an error in it."""
+"""The `corosync edit` modal: loading the file, submitting it and showing errors."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Presses that come twice, late, at once, forged or after a restart change nothing twice."""
+"""Duplicate, late, concurrent and forged clicks never apply twice, even across a restart."""
 
 from __future__ import annotations
 

@@ -1,19 +1,18 @@
-"""Every listener of Slack writes down what it hears, before it acknowledges, or is known to do nothing."""
+"""Every listener records its input before acknowledging, or is known to change nothing."""
 
 from __future__ import annotations
 
 from tests.slack.harness import SlackHarness
 
-RECORDED = {"typed", "clicked", "again", "turned_over", "wished", "sent"}
-# What they do is nothing, or to show what is the same for all, or what is on the card already, or to keep somebody's own
-# draft: what comes of it is sent, and recorded then.
+RECORDED = {"on_command", "on_card_button", "on_resubmit", "on_page_button", "on_command_button", "on_submit"}
+# These do nothing, only display data, or save the user's own draft, which is recorded when it is submitted.
 UNRECORDED = {
     "other_command",
-    "opened",
-    "wanted",
-    "chosen",
-    "closed",
-    "turned_back",
+    "on_home_opened",
+    "on_modal_button",
+    "on_input",
+    "on_close",
+    "on_back",
     "_ignore",
     "_no_options",
     "_ignore_event",

@@ -1,4 +1,4 @@
-"""A form that is sent is never closed as if all were well when it is not: the reason stands in it, or comes right after."""
+"""A failed submission is always explained, in the modal or right after it closes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Commands that come while the database is writing are written together next."""
+"""Commands that arrive during a write are batched into the next one."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who closes the wizard on the way is offered to go on, where they are, with a button that opens it again."""
+"""Closing the wizard offers a button to resume it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The pictures beside cards: one at a time, however many cards hang at once, and none that fails is in a card's way."""
+"""Vote charts are rendered one at a time, and their failure does not block cards."""
 
 from __future__ import annotations
 

@@ -109,7 +109,7 @@ async def test_channel_card_shows_new_states_while_copies_wait(office):
     await file_without_cards(office)
     await office.settle()
     for _ in range(COPY_MAX):
-        office.hanging._allowance.record_call()
+        office.hanging._budget.record_call()
     for move, state in ((Trigger.APPROVE, "approved"), (Trigger.CLAIM, "running"), (Trigger.SUCCEED, "done")):
         office.moves(move)
         await office.settle()

@@ -1,4 +1,4 @@
-"""Cards and what is said about them reach those whom they concern, and never another organisation."""
+"""Cards and notices reach the people concerned, and never another organisation."""
 
 from __future__ import annotations
 

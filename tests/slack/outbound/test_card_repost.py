@@ -1,4 +1,4 @@
-"""A card that is asked for comes where it is asked for, and its old one can be pressed no more."""
+"""Reposting a card puts it where it was requested and disables the old one."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Cards hang where people are, as the database has them: through outages, restarts, and what cannot be read."""
+"""Cards follow the database through outages, restarts and corrupt requests."""
 
 from __future__ import annotations
 

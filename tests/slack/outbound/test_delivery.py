@@ -1,4 +1,4 @@
-"""Every answer reaches its reader: late when Slack says so, twice rather than never, and past what is in its way."""
+"""Outbox delivery: ordering, retries, fallbacks and at-least-once semantics."""
 
 from __future__ import annotations
 

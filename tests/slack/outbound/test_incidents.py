@@ -1,4 +1,4 @@
-"""The message of an incident: whole, within Slack's limits, and in one place."""
+"""An incident is one complete message within Slack's limits."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""People are told how it ended, and that it still waits: in the thread, and directly, each in their language."""
+"""Outcomes and reminders in threads and direct messages, in each recipient's language."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whatever a report holds, Slack takes the messages that show it, and a screen reader gets all of it."""
+"""Any report renders as valid messages with complete screen reader text."""
 
 from __future__ import annotations
 

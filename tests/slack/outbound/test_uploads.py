@@ -1,4 +1,4 @@
-"""/pve-cluster audit chart and export on a local Slack: the files reach who asked, whom they are meant for, and nobody else."""
+"""Audit charts and exports reach only their intended recipients."""
 
 from __future__ import annotations
 
@@ -262,7 +262,7 @@ async def test_too_many_events_for_a_chat_are_refused_with_the_command_for_the_s
 ) -> None:
     """A limit of ten thousand would take as many events; here it is two."""
     for module in (export_plan, export_service):
-        monkeypatch.setattr(module, "MOST", 2)
+        monkeypatch.setattr(module, "MAX_EVENTS", 2)
     happened(office, *["pve-prod"] * 3)
     async with office.open():
         told = await office.types("audit export who:bob since:yesterday --format csv")

@@ -1,4 +1,4 @@
-"""A card says what its state is about, and has the buttons of that state."""
+"""The text and buttons of a card in each state."""
 
 from __future__ import annotations
 

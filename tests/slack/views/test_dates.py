@@ -1,4 +1,4 @@
-"""Each reads times in their own zone, where Slack draws them; else they are in UTC, and say so."""
+"""Timestamps use the reader's time zone where Slack supports it, and are labelled UTC elsewhere."""
 
 from __future__ import annotations
 

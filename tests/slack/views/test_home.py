@@ -1,4 +1,4 @@
-"""App Home: what waits for somebody is decided there as on the card, and nobody sees what they may not read."""
+"""Decisions and read permissions on the Home tab."""
 
 from __future__ import annotations
 

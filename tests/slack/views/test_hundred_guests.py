@@ -1,4 +1,4 @@
-"""A node with a hundred guests: its evacuation can be shown, approved, followed on its card, and told."""
+"""The card, approval, progress and report of an evacuation with 100 guests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whatever the bot shows of 50 nodes is taken by Slack, read by a screen reader, and understood without its marks."""
+"""Output for 50 nodes fits Slack's limits, and is readable with a screen reader and without icons."""
 
 from __future__ import annotations
 

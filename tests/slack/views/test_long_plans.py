@@ -1,4 +1,4 @@
-"""A plan longer than a message is whole in a file and in its form, or nobody is asked."""
+"""A long plan appears in full in a file and a modal, or the request is refused."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A card is complete, whatever the plan and the state: nothing cut, nothing that values could turn into markup."""
+"""Cards are complete for any plan and state, and values never become markup."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The checklist before a cluster is built: every line is what `build` itself found, and none is good on a guess."""
+"""Grouping of build findings into the wizard's checklist."""
 
 from __future__ import annotations
 
@@ -16,6 +16,21 @@ from bot.slack.views.wizard.checklist import OTHER, TOPICS, UDP, build_checklist
 from tests.actions.build_cluster.helpers import Answers, args, gather_facts
 from tests.actions.create import helpers
 
+# Notes, warnings and fixes, which need no checklist topic.
+NOT_BLOCKERS = {
+    "build.even-votes",
+    "build.odd-votes",
+    "create.corosync-outdated",
+    "create.guests-kept",
+    "create.name-permanent",
+    "create.peer-unreachable",
+    "create.zero-priority-ignored",
+    "join.even-votes",
+    "join.odd-votes",
+    "join.reset-node",
+    "join.restore-quorum",
+}
+
 
 def lines(more: Answers | None = None) -> dict[str, Severity]:
     return {line.text.render("en"): line.level for line in build_checklist(check(args(), gather_facts(more)))}
@@ -23,8 +38,9 @@ def lines(more: Answers | None = None) -> dict[str, Severity]:
 
 @pytest.mark.parametrize("module", [checks, create_checks, messages], ids=lambda module: str(module.__name__))
 def test_all_that_can_forbid_it_has_its_line(module: ModuleType) -> None:
-    known = {text.code for topic in TOPICS for text in topic.of}
-    assert [name for name, text in vars(module).items() if isinstance(text, Text) and text.code not in known] == []
+    codes = {text.code for text in vars(module).values() if isinstance(text, Text) and text.code}
+    assert codes - NOT_BLOCKERS
+    assert [code for code in codes - NOT_BLOCKERS if not any(topic.covers(code) for topic in TOPICS)] == []
 
 
 def test_of_good_hosts_every_line_is_good_but_what_nobody_can_see() -> None:

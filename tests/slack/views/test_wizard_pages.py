@@ -1,4 +1,4 @@
-"""The wizard's pages: within Slack's limits whatever the hosts are, and what is entered there follows or is said to be wrong."""
+"""Size limits and input validation of the wizard's pages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Every block the local Slack takes, with its rule, and where it may stand."""
+"""Rules for each supported block type, by surface."""
 
 from __future__ import annotations
 

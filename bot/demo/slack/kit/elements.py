@@ -1,4 +1,4 @@
-"""What can be pressed, chosen or filled in, and the small objects around it."""
+"""Rules for interactive elements, inputs, images and their composition objects."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ _in_list = _option(text(75))  # checkboxes and radio buttons may use mrkdwn
 
 
 def _menu(initial: dict[str, Rule]) -> Rule:
-    """Either options or groups of them, never both."""
+    """Match a menu with either options or option groups, never both."""
     options = list_of(_in_menu, MAX_OPTIONS)
     groups = list_of(shape({"label": plain(75), "options": options}), MAX_OPTIONS)
     fields = shape({}, {**_select, **initial, "options": options, "option_groups": groups})
@@ -118,7 +118,7 @@ _image_fields = {"image_url": _URL, "slack_file": shape({}, {"id": string(255), 
 
 
 def image_of(more: dict[str, Rule]) -> Rule:
-    """An image, by its public address or as a file of Slack."""
+    """Match an image given either by URL or as a Slack file."""
     fields = shape(image, {**_image_fields, **more})
 
     def check(value: Any, at: str) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""What is wrong with a list of blocks: each block's own rule, and what holds for all of them together."""
+"""Validation of a block list: per-block rules, and rules that span blocks."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MAX_BLOCKS = {"message": 50, "modal": 100, "home": 100}
 
 
 def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]:
-    """Every rule of Slack that *blocks* break, as Slack writes them."""
+    """Return all violations, in Slack's error format."""
     found = list(list_of(by_type(BLOCKS[surface]), MAX_BLOCKS[surface], least=0)(blocks, at))
     if isinstance(blocks, list):
         named = [(f"{at}/{index}", block) for index, block in enumerate(blocks) if isinstance(block, dict)]
@@ -22,7 +22,7 @@ def lint_blocks(blocks: Any, surface: Surface, at: str = "/blocks") -> list[str]
 
 
 def _check_unique_ids(named: list[tuple[str, Object]]) -> Iterator[str]:
-    """block_id once in all, action_id once in its block."""
+    """Check that each block_id is unique in the list, and each action_id in its block."""
     seen: set[str] = set()
     for at, block in named:
         name = str(block.get("block_id", ""))

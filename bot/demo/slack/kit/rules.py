@@ -1,4 +1,4 @@
-"""The building stones of Block Kit's rules: each says what is wrong with a value, and where."""
+"""Validator combinators. A rule takes a value and its JSON pointer, and yields error messages."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def list_of(rule: Rule, most: int, least: int = 1) -> Rule:
 
 
 def shape(required: Mapping[str, Rule], optional: Mapping[str, Rule] | None = None) -> Rule:
-    """An object with these fields and no others; `type` and `block_id` are looked at elsewhere."""
+    """Match an object with only these fields. Its `type` is checked by `by_type`."""
     known = {**required, **(optional or {})}
 
     def check(value: Any, at: str) -> Iterator[str]:
@@ -82,7 +82,7 @@ def shape(required: Mapping[str, Rule], optional: Mapping[str, Rule] | None = No
 
 
 def by_type(kinds: Mapping[str, Rule]) -> Rule:
-    """An object whose `type` chooses the rule."""
+    """Match an object against the rule that its `type` selects."""
 
     def check(value: Any, at: str) -> Iterator[str]:
         kind = value.get("type") if isinstance(value, dict) else None

@@ -1,4 +1,4 @@
-"""Text objects and rich text."""
+"""Rules for text objects and rich text."""
 
 from __future__ import annotations
 
@@ -58,7 +58,7 @@ rich_text_elements = list_of(_part, 1000)
 
 
 def iter_text(value: Any) -> Iterator[str]:
-    """Every piece of text inside a table cell or a rich text."""
+    """Yield every string in a table cell or rich-text value."""
     if isinstance(value, dict):
         if isinstance(value.get("text"), str):
             yield value["text"]

@@ -1,1 +1,1 @@
-"""The Web API, method by method."""
+"""The simulated Web API methods, one module per method family."""

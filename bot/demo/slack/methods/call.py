@@ -1,4 +1,4 @@
-"""One call of a Web API method: its arguments, what it may do, how it fails."""
+"""Types shared by the simulated Web API methods."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ SCOPES = frozenset(
 
 
 class MethodError(BotError):
-    """The method answers `ok: false`. *more*: what else the answer says."""
+    """An `ok: false` response. `more` holds its additional fields."""
 
     def __init__(self, error: str, **more: object) -> None:
         super().__init__(error)
@@ -47,7 +47,7 @@ class App:
 
 @dataclass
 class MethodCall:
-    """*args*: as they came over the wire, JSON in forms decoded. *base_url*: where this Slack is."""
+    """One Web API call, with its decoded arguments. `base_url` is the local Slack's address."""
 
     args: Mapping[str, Any]
     workspace: Workspace
@@ -63,7 +63,7 @@ class MethodCall:
         return self.text(name).lower() in {"true", "1"}
 
     def json(self, name: str, error: str) -> Any:
-        """The JSON in argument *name*, None without it. Raise `Failed` with *error* if it is none."""
+        """Decode a JSON argument, or return None if it is absent. Raise `MethodError(error)` if it is invalid."""
         value = self.args.get(name)
         if not isinstance(value, str):
             return value
@@ -92,7 +92,7 @@ class MethodCall:
         return self.workspace.people[self.text(name)]
 
     def page(self, items: list[Any]) -> tuple[list[Any], Object]:
-        """The part of *items* that cursor and limit ask for, and how to get the next."""
+        """Return the page selected by cursor and limit, and the metadata with the next cursor."""
         start, limit = self._cursor(), self._limit()
         more = str(start + limit) if start + limit < len(items) else ""
         return items[start : start + limit], {"response_metadata": {"next_cursor": more}}
@@ -113,7 +113,7 @@ class MethodCall:
 
 @dataclass(frozen=True)
 class Method:
-    """*per_minute*: its tier. *scopes*: all of them are needed; what depends on arguments, *run* asks for."""
+    """A Web API method. `per_minute` is its rate tier. All `scopes` are required; `run` checks conditional ones."""
 
     name: str
     run: Callable[[MethodCall], Object]

@@ -11,8 +11,8 @@ from bot.demo.slack.workspace import Message
 def post(call: MethodCall) -> Object:
     channel = _open_channel(call)
     _check_thread(call, channel)
-    said = call.workspace.post_as_bot(channel.id, validate_message(call))
-    return {"channel": channel.id, "ts": said.ts, "message": said.to_json()}
+    message = call.workspace.post_as_bot(channel.id, validate_message(call))
+    return {"channel": channel.id, "ts": message.ts, "message": message.to_json()}
 
 
 def post_ephemeral(call: MethodCall) -> Object:
@@ -21,8 +21,8 @@ def post_ephemeral(call: MethodCall) -> Object:
         raise MethodError("user_not_in_channel")
     if len(call.text("text")) > TRUNCATED_AT:
         raise MethodError("msg_too_long")
-    said = call.workspace.post_as_bot(channel.id, validate_message(call), ephemeral_to=call.text("user"))
-    return {"message_ts": said.ts}
+    message = call.workspace.post_as_bot(channel.id, validate_message(call), ephemeral_to=call.text("user"))
+    return {"message_ts": message.ts}
 
 
 def update(call: MethodCall) -> Object:
@@ -55,7 +55,7 @@ def permalink(call: MethodCall) -> Object:
 
 
 def _open_channel(call: MethodCall) -> Channel:
-    """Where to post: a channel by id, or a person's direct messages by user id."""
+    """Resolve the target: a channel ID, or a user ID for a direct message."""
     person = call.workspace.people.get(call.text("channel"))
     if person is not None and not person.deleted:
         return call.workspace.direct(person.id)

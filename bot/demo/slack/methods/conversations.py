@@ -36,7 +36,7 @@ def list_(call: MethodCall) -> Object:
 
 
 def open_(call: MethodCall) -> Object:
-    """Only direct messages with one person: the bot has no mpim:write."""
+    """Open a direct message with one user. Group messages fail, because the bot lacks mpim:write."""
     users = [one for one in call.text("users").replace(" ", "").split(",") if one]
     if call.text("channel"):
         return {"channel": {"id": call.channel().id}}

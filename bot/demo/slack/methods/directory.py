@@ -1,4 +1,4 @@
-"""users.* and usergroups.*: who there is, and which groups they are in."""
+"""The users.* and usergroups.* methods."""
 
 from __future__ import annotations
 

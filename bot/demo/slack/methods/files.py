@@ -32,10 +32,10 @@ def complete(call: MethodCall) -> Object:
         file.title = title
         file.channel = channel.id if channel else None
     if channel:
-        said = call.workspace.post_as_bot(
+        message = call.workspace.post_as_bot(
             channel.id, {"text": call.text("initial_comment"), "thread_ts": call.text("thread_ts") or None}
         )
-        said.files = [file_json(file) for file, _ in files]
+        message.files = [file_json(file) for file, _ in files]
     call.workspace.changes.notify()
     return {"files": [file_json(file) for file, _ in files]}
 
@@ -45,11 +45,11 @@ def file_json(file: Upload) -> Object:
     return about | {"mimetype": file.kind} | ({"alt_txt": file.alt} if file.alt else {})
 
 
-def _uploaded(call: MethodCall, asked: Any) -> tuple[Upload, str]:
-    file = call.workspace.files.get(asked.get("id", "")) if isinstance(asked, dict) else None
+def _uploaded(call: MethodCall, entry: Any) -> tuple[Upload, str]:
+    file = call.workspace.files.get(entry.get("id", "")) if isinstance(entry, dict) else None
     if file is None or file.content is None:
         raise MethodError("file_not_found")
-    return file, str(asked.get("title") or file.name)
+    return file, str(entry.get("title") or file.name)
 
 
 def _channel(call: MethodCall) -> Channel | None:

@@ -24,7 +24,7 @@ def open_connection(call: MethodCall) -> Object:
 
 
 def validate_blocks(call: MethodCall) -> Object:
-    """blocks.validate, which needs no scope: what is wrong with blocks, without posting them."""
+    """Validate blocks without posting them. This method needs no scope."""
     blocks = call.json("blocks", "invalid_blocks_format")
     if blocks is None:
         raise invalid_arguments("missing required field: blocks")

@@ -53,7 +53,7 @@ def _new_view(call: MethodCall, kind: str) -> Object:
 
 
 def _take_trigger(call: MethodCall) -> Trigger:
-    """A trigger_id works for three seconds, once."""
+    """Consume a trigger_id, which is valid once and for three seconds."""
     if not call.text("trigger_id"):
         raise invalid_arguments("missing required field: trigger_id")
     trigger = call.workspace.triggers.get(call.text("trigger_id"))

@@ -1,1 +1,1 @@
-"""The form of `wizard`: from hosts that stand alone to the `build` line that asks for approval."""
+"""Listeners for the wizard that turns standalone hosts into a `build` request."""

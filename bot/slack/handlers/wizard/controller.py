@@ -1,4 +1,4 @@
-"""The listeners of `wizard`: a page at a time, every choice kept before the next one; in the end a command like any other."""
+"""Opening the wizard, storing its drafts and loading the data for its pages."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from bot.slack.views.wizard.draft import Draft, Inventory, Page
 log = structlog.get_logger()
 Body = dict[str, Any]
 RunCommand = Callable[[InboundCommand], Response]
-"""Has a read done and recorded, as if it was typed. It asks nodes, so it takes its time."""
+"""Runs and audits a read-only command as if it were typed. It blocks while nodes are queried."""
 
 
 class DraftRepository(Protocol):
@@ -46,28 +46,28 @@ class Wizard:
     drafts: DraftRepository
 
     async def on_command(self, body: Body) -> None:
-        """Where *body* is a typed `wizard`; the command itself is recorded and answered as any other."""
+        """Open the wizard if a slash command asks for it. The command is also recorded and answered as usual."""
         account = Account(body["team_id"], body["user_id"], body.get("enterprise_id") or "")
         await self.open(body["trigger_id"], body.get("text") or "", account, body["channel_id"])
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
-        """A trigger is good for three seconds: the window comes at once, and is filled when the hosts have answered."""
+        """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
         if not self._is_wizard_command(line):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
-        asked = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
+        command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
         try:
             shown = await self.app.client.views_open(trigger_id=trigger_id, view=pages.render_loading(language))
-            await self.update_view(shown["view"]["id"], lambda: self._render_first_page(asked, language), language)
-        except CALL_ERRORS as error:  # the answer to the command says what else to type
+            await self.update_view(shown["view"]["id"], lambda: self._render_first_page(command, language), language)
+        except CALL_ERRORS as error:  # the command's reply suggests an alternative
             log.warning("the wizard was not opened", error=str(error)[:200])
 
     async def update_view(self, view_id: str, draw: Callable[[], Object], language: Language) -> None:
-        """Who closed the window meanwhile has lost nothing."""
+        """Render a page in a thread and show it. Nothing is lost if the user has closed the modal meanwhile."""
         try:
             view = await asyncio.to_thread(draw)
-        except UserError as refused:
-            view = render_error_modal(refused.text, language)
+        except UserError as error:
+            view = render_error_modal(error.text, language)
         except Exception:
             log.exception("a page of the wizard was not drawn")
             view = render_error_modal(FAILED, language)
@@ -77,9 +77,9 @@ class Wizard:
             log.info("a page of the wizard was not shown", error=str(error)[:200])
 
     async def offer_resume(self, draft: Draft, account: Account, language: Language) -> None:
-        """To them alone: where they began, or else directly, as when that was in App Home."""
-        drawn = pages.render_resume_offer(draft.cluster, language)
-        text, blocks = escape("\n".join(part.text for part in drawn)), [part.block for part in drawn]
+        """Privately offer to resume: in the original channel if there is one, otherwise by direct message."""
+        rendered = pages.render_resume_offer(draft.cluster, language)
+        text, blocks = escape("\n".join(part.text for part in rendered)), [part.block for part in rendered]
         client = self.app.client
         try:
             if draft.channel:
@@ -96,20 +96,20 @@ class Wizard:
         except UserError:
             return False
 
-    def _render_first_page(self, asked: InboundCommand, language: Language) -> Object:
-        """Where they were, on what the hosts say now."""
-        answer = self.ask(asked)
+    def _render_first_page(self, command: InboundCommand, language: Language) -> Object:
+        """Query the hosts, then resume the user's draft or start a new one."""
+        answer = self.ask(command)
         report = answer.report
         if report is None or answer.cluster is None or not report.data.get("networks"):
             return render_error_modal(report.headline if report else answer.refusal or FAILED, language)
-        offer, kept = Inventory.of(report.data), self.load_draft(asked.account, answer.cluster)
-        new = Draft(answer.cluster, asked.channel or "", offer, name=answer.cluster)
-        draft = replace(kept.with_inventory(offer), channel=new.channel) if kept else new
-        self.save_draft(asked.account, draft)
-        return self.render_page(draft, asked.account, language)
+        offer, saved = Inventory.of(report.data), self.load_draft(command.account, answer.cluster)
+        new = Draft(answer.cluster, command.channel or "", offer, name=answer.cluster)
+        draft = replace(saved.with_inventory(offer), channel=new.channel) if saved else new
+        self.save_draft(command.account, draft)
+        return self.render_page(draft, command.account, language)
 
     def load_draft(self, account: Account, cluster: str) -> Draft | None:
-        """None also for what another version wrote."""
+        """Return the saved draft, or None if it is missing or in an incompatible format."""
         try:
             return Draft.read(self.drafts.get(account, cluster))
         except (ValueError, TypeError, KeyError):
@@ -119,11 +119,11 @@ class Wizard:
         self.drafts.put(account, draft.cluster, draft.text)
 
     def render_page(self, draft: Draft, account: Account, language: Language) -> Object:
-        """The hosts are asked again for the checklist: that takes its time."""
+        """Render the draft's current page. The checklist blocks while it queries the hosts again."""
         if draft.page is Page.CHECKLIST:
             key, now_us = f"wizard/{self.reception.now_us()}", self.reception.now_us()
-            asked = InboundCommand(key, f"{draft.line} --dry-run", account, "slack", now_us, draft.channel)
-            view = pages.render_checklist(draft, self.ask(asked), language)
+            command = InboundCommand(key, f"{draft.line} --dry-run", account, "slack", now_us, draft.channel)
+            view = pages.render_checklist(draft, self.ask(command), language)
         elif not draft.offer.available_hosts(draft.name):
             return render_error_modal(NO_HOST_AVAILABLE, language)
         else:

@@ -1,4 +1,4 @@
-"""What happens when a page of the wizard is sent or turned back: the choice is kept, then acknowledged, then the next page is drawn."""
+"""Listeners for the wizard's pages. A submission is saved, then acknowledged, then the next page is rendered."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ from bot.slack.views.wizard.inputs import ACTION_PREFIX, read_inputs
 CALLBACK_IDS = re.compile(r"\Awizard/")
 BACK_ACTION_IDS = re.compile(rf"\A{pages.BACK}/")
 INPUT_ACTION_IDS = re.compile(rf"\A{ACTION_PREFIX}")
-DATABASE_TIMEOUT_S = 1.0  # for the database, before the acknowledgement
+DATABASE_TIMEOUT_S = 1.0  # spent before the acknowledgement
 Body = dict[str, Any]
 
 
 @dataclass(frozen=True)
 class Sender:
-    """Who sent a page, and of which cluster it is."""
+    """The user who submitted a page, and the cluster it belongs to."""
 
     account: Account
     cluster: str
@@ -40,20 +40,20 @@ class Sender:
 
 
 def register_wizard_handlers(wizard: Wizard) -> None:
-    """Registered before the listener that ignores everything else."""
+    """Register the listeners. Call this before registering the catch-all listeners."""
     _register_close(wizard)
     _register_inputs(wizard)
 
     @wizard.app.view(CALLBACK_IDS)
-    async def sent(ack: AsyncAck, body: Body, view: Body) -> None:
+    async def on_submit(ack: AsyncAck, body: Body, view: Body) -> None:
         sender = await _sender(wizard, body, view)
         try:
             if view["callback_id"] == pages.DEVICE:
                 await ack(**await _submit_qdevice(wizard, sender, body, view))
                 return
             draft = await _save_page(wizard, sender, view)
-        except InvalidInputError as wrong:
-            await ack(**_error_response(wrong, sender.language))
+        except InvalidInputError as error:
+            await ack(**_error_response(error, sender.language))
         except (UserError, TimeoutError, KeyError):
             await ack(**replace_modal(render_error_modal(NOT_SAVED, sender.language)))
         else:
@@ -61,17 +61,17 @@ def register_wizard_handlers(wizard: Wizard) -> None:
 
 
 def _register_inputs(wizard: Wizard) -> None:
-    """What is chosen on a page is kept at once; from it one turns back."""
+    """Register the listeners that save each input change and handle the back buttons."""
 
     @wizard.app.action(INPUT_ACTION_IDS)
-    async def chosen(ack: AsyncAck, body: Body) -> None:
+    async def on_input(ack: AsyncAck, body: Body) -> None:
         await ack()
         view = body.get("view") or {}
         sender = await _sender(wizard, body, view)
         await asyncio.to_thread(_autosave, wizard, sender, view)
 
     @wizard.app.action(BACK_ACTION_IDS)
-    async def turned_back(ack: AsyncAck, body: Body, action: Body) -> None:
+    async def on_back(ack: AsyncAck, body: Body, action: Body) -> None:
         await ack()
         view = body.get("view") or {}
         sender = await _sender(wizard, body, view)
@@ -80,10 +80,10 @@ def _register_inputs(wizard: Wizard) -> None:
 
 
 def _register_close(wizard: Wizard) -> None:
-    """Who closes the window on the way is told how to go on."""
+    """Register the listener that offers to resume a closed wizard."""
 
     @wizard.app.view_closed(CALLBACK_IDS)
-    async def closed(ack: AsyncAck, body: Body, view: Body) -> None:
+    async def on_close(ack: AsyncAck, body: Body, view: Body) -> None:
         await ack()
         sender = await _sender(wizard, body, view)
         draft = await asyncio.to_thread(wizard.load_draft, sender.account, sender.cluster)
@@ -98,12 +98,15 @@ async def _sender(wizard: Wizard, body: Body, view: Body) -> Sender:
 
 
 async def _save_page(wizard: Wizard, sender: Sender, view: Body) -> Draft:
-    """The draft with what was entered, kept. Raise `Wrong`, or `Refused`, `TimeoutError` or `KeyError` where it is not kept."""
+    """Apply a page's inputs and save the draft.
+
+    Raise `InvalidInputError` for bad input, and `UserError`, `TimeoutError` or `KeyError` if saving fails.
+    """
 
     def keep() -> Draft:
-        now = apply_inputs(view["callback_id"], _require_draft(wizard, sender), read_inputs(view))
-        wizard.save_draft(sender.account, now)
-        return now
+        updated = apply_inputs(view["callback_id"], _require_draft(wizard, sender), read_inputs(view))
+        wizard.save_draft(sender.account, updated)
+        return updated
 
     async with asyncio.timeout(DATABASE_TIMEOUT_S):
         return await asyncio.to_thread(keep)
@@ -130,39 +133,39 @@ async def _advance(wizard: Wizard, sender: Sender, draft: Draft, ack: AsyncAck, 
 
 
 async def _submit_build(wizard: Wizard, sender: Sender, draft: Draft, body: Body) -> Body:
-    """Through the same door as a typed command; the draft stays, for a run that breaks off."""
-    reception = wizard.reception
-    problem = await reception.receive(
-        command_from_form(body, body["view"], draft.line, reception.now_us(), draft.channel)
+    """Record the `build` command as if it were typed. The draft is kept in case the run fails."""
+    receiver = wizard.reception
+    problem = await receiver.receive(
+        command_from_form(body, body["view"], draft.line, receiver.now_us(), draft.channel)
     )
     return _error_response(InvalidInputError(pages.REASON, problem), sender.language) if problem else {}
 
 
 async def _submit_qdevice(wizard: Wizard, sender: Sender, body: Body, view: Body) -> Body:
-    """Raise `Wrong` for what is no address."""
+    """Record a `qdevice setup` command. Raise `InvalidInputError` for an invalid address."""
     typed = next(iter(read_inputs(view).get(pages.ADDRESS, ())), "")
     try:
         address = DeviceAddress(typed)
-    except UserError as refused:
-        raise InvalidInputError(pages.ADDRESS, refused.text) from None
+    except UserError as error:
+        raise InvalidInputError(pages.ADDRESS, error.text) from None
     async with asyncio.timeout(DATABASE_TIMEOUT_S):
         draft = await asyncio.to_thread(_require_draft, wizard, sender)
     line = shlex.join(["qdevice", "setup", address, "--cluster", sender.cluster])
-    reception = wizard.reception
-    problem = await reception.receive(command_from_form(body, view, line, reception.now_us(), draft.channel))
+    receiver = wizard.reception
+    problem = await receiver.receive(command_from_form(body, view, line, receiver.now_us(), draft.channel))
     return _error_response(InvalidInputError(pages.ADDRESS, problem), sender.language) if problem else {}
 
 
-def _error_response(wrong: InvalidInputError, language: Language) -> Body:
-    return {"response_action": "errors", "errors": {wrong.name: wrong.text.render(language)}}
+def _error_response(error: InvalidInputError, language: Language) -> Body:
+    return {"response_action": "errors", "errors": {error.name: error.text.render(language)}}
 
 
 def _autosave(wizard: Wizard, sender: Sender, view: Body) -> None:
-    """What is chosen on a page that is not sent yet, as soon as it makes sense."""
+    """Save the inputs of an unsubmitted page if they are valid."""
     with suppress(InvalidInputError, UserError, KeyError):
         draft = _require_draft(wizard, sender)
-        now = apply_inputs(view["callback_id"], draft, read_inputs(view))
-        wizard.save_draft(sender.account, replace(now, page=draft.page))
+        updated = apply_inputs(view["callback_id"], draft, read_inputs(view))
+        wizard.save_draft(sender.account, replace(updated, page=draft.page))
 
 
 def _go_back(wizard: Wizard, sender: Sender, page: Page) -> Body:

@@ -1,4 +1,4 @@
-"""From what was entered on a page to the draft that follows from it. Pure."""
+"""Validation of a wizard page's inputs, and their application to the draft."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ InputValues = Mapping[str, tuple[str, ...]]
 
 
 class InvalidInputError(BotError):
-    """*name*: the input beside which *text* is said."""
+    """An invalid value. `text` is shown next to the input called `name`."""
 
     def __init__(self, name: str, text: Text) -> None:
         super().__init__(text.render("en"))
@@ -24,15 +24,15 @@ class InvalidInputError(BotError):
 
 
 def apply_inputs(callback: str, draft: Draft, values: InputValues) -> Draft:
-    """Raise `Wrong` for what cannot be, `KeyError` for a page that there is not."""
+    """Return the updated draft. Raise `InvalidInputError` for a bad value, or `KeyError` for an unknown page."""
     return PAGE_HANDLERS[callback](draft, values)
 
 
 def _apply_hosts(draft: Draft, values: InputValues) -> Draft:
     try:
         name = ClusterName(_first_value(values, NAME))
-    except UserError as refused:
-        raise InvalidInputError(NAME, refused.text) from None
+    except UserError as error:
+        raise InvalidInputError(NAME, error.text) from None
     first, chosen = _first_value(values, FIRST), values.get(HOSTS, ())
     if first not in chosen:
         raise InvalidInputError(FIRST, NOT_CHOSEN)
@@ -48,7 +48,7 @@ def _apply_networks(draft: Draft, values: InputValues) -> Draft:
     if len({*links}) < len(links):
         raise InvalidInputError(LINK1, SAME_NETWORK)
     if not links or not {*links} <= {each.network for each in draft.offer.shared_networks(draft.hosts)}:
-        raise KeyError(links)  # no page of ours offers that
+        raise KeyError(links)  # the page never offered these networks
     return replace(draft, links=links, page=Page.CHECKLIST)
 
 
@@ -56,8 +56,8 @@ def _apply_reason(draft: Draft, values: InputValues) -> Draft:
     reason, ticket = _first_value(values, REASON), _first_value(values, TICKET)
     try:
         require_short(reason, ticket)
-    except UserError as refused:
-        raise InvalidInputError(REASON, refused.text) from None
+    except UserError as error:
+        raise InvalidInputError(REASON, error.text) from None
     return replace(draft, reason=" ".join(reason.split()), ticket=ticket)
 
 

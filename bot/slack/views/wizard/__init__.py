@@ -1,0 +1,1 @@
+"""The cluster wizard's pages and the draft they are rendered from."""

@@ -1,4 +1,4 @@
-"""What was found of the hosts, line by line as people go through it before they build a cluster."""
+"""Grouping of the findings of `build --dry-run` into the wizard's checklist."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bot.core.i18n import Text
 
 @dataclass(frozen=True)
 class ChecklistItem:
-    """*level*: GOOD where nothing was found, else that of the worst. *found*: with what mends it."""
+    """One checklist line. `level` is the worst severity among the findings in `found`, or GOOD if there are none."""
 
     text: Text
     level: Severity
@@ -24,7 +24,7 @@ class ChecklistItem:
 
 @dataclass(frozen=True)
 class ChecklistTopic:
-    """*of*: the sentences that belong to it, as they are before they are filled in."""
+    """A checklist heading and its findings, given as message templates (`of`) or as finding `codes`."""
 
     text: Text
     of: tuple[Text, ...]
@@ -35,9 +35,9 @@ class ChecklistTopic:
 
 
 def build_checklist(found: Sequence[Finding]) -> tuple[ChecklistItem, ...]:
-    """Every line; what belongs to none tells of the result, or is in a line of its own where it forbids something."""
+    """Return an item per topic. Blockers that match no topic get an extra item; other unmatched findings are omitted."""
     reachable, *more = (_build_item(topic, found) for topic in TOPICS)
-    if reachable.level is Severity.BAD:  # then the rest is not known of all hosts
+    if reachable.level is Severity.BAD:  # the other checks lack data from some hosts
         more = [each if each.found else ChecklistItem(each.text, Severity.UNKNOWN) for each in more]
     rest = tuple(each for each in found if each.blocks and not any(topic.covers(each.text.code) for topic in TOPICS))
     return (
@@ -56,7 +56,7 @@ def _build_item(topic: ChecklistTopic, found: Iterable[Finding]) -> ChecklistIte
 
 
 ALREADY_COMPLETE = "build.already-complete"
-_WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # a note is no objection
+_WORST_FIRST = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING)  # notes do not affect the checklist
 OTHER = Text(en="What else stands in the way", fr="Ce qui gêne encore")
 UDP = Text(
     en="UDP 5405-5412 passes between them, which cannot be seen before corosync runs",

@@ -1,4 +1,4 @@
-"""What a person has chosen so far, and what there was to choose from. Pure."""
+"""The wizard's saved state: the available hosts and networks, and the user's choices."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ class Page(StrEnum):
 
 @dataclass(frozen=True)
 class Network:
-    """As `wizard` tells of it. *addresses* and *interfaces*: by host."""
+    """A network reported by the `wizard` command. `addresses` and `interfaces` are keyed by host."""
 
     network: str
     is_management: bool
@@ -30,7 +30,12 @@ class Network:
 
 @dataclass(frozen=True)
 class Inventory:
-    """*hosts*: those that answer, with the cluster that each is in, "" for none. *silent*: the others."""
+    """The discovered hosts and networks.
+
+    Attributes:
+        hosts: Maps each responding host to its cluster, or to "" if it is standalone.
+        silent: The hosts that did not respond.
+    """
 
     hosts: Mapping[str, str]
     networks: tuple[Network, ...]
@@ -38,20 +43,27 @@ class Inventory:
 
     @classmethod
     def of(cls, data: Mapping[str, Any]) -> Self:
+        """Read the JSON data of the `wizard` command's report."""
         return cls(dict(data["hosts"]), tuple(Network(**each) for each in data["networks"]), tuple(data["silent"]))
 
     def available_hosts(self, name: str) -> tuple[str, ...]:
-        """Who can be in the cluster *name*: who is alone, or in it already."""
+        """Return the hosts that are standalone or already in the cluster `name`."""
         return tuple(host for host, cluster in self.hosts.items() if cluster in {"", name})
 
     def shared_networks(self, hosts: tuple[str, ...]) -> tuple[Network, ...]:
-        """Those in which each of *hosts* has an address, the best for corosync first."""
+        """Return the networks in which all `hosts` have an address, the best for corosync first."""
         return tuple(each for each in self.networks if all(host in each.addresses for host in hosts))
 
 
 @dataclass(frozen=True)
 class Draft:
-    """*cluster*: the one of the configuration. *hosts*: the first one makes the cluster. *links*: networks, link 0 first."""
+    """A user's choices so far.
+
+    Attributes:
+        cluster: The cluster's name in the configuration.
+        hosts: The selected hosts. The first one creates the cluster.
+        links: The selected networks, link 0 first.
+    """
 
     cluster: str
     channel: str
@@ -69,7 +81,7 @@ class Draft:
 
     @classmethod
     def read(cls, text: str) -> Self:
-        """Raise `ValueError`, `TypeError` or `KeyError` if another version wrote it."""
+        """Parse a stored draft. Raise `ValueError`, `TypeError` or `KeyError` if its format is incompatible."""
         found = json.loads(text)
         networks = tuple(Network(**each) for each in found["offer"]["networks"])
         offer = Inventory(found["offer"]["hosts"], networks, tuple(found["offer"]["silent"]))
@@ -77,11 +89,10 @@ class Draft:
         return cls(**{**found, **chosen, "offer": offer})
 
     def with_inventory(self, offer: Inventory) -> Draft:
-        """On what the hosts say now; a choice that is no more goes back to the page where it was made."""
+        """Apply a fresh inventory. If a choice is no longer valid, go back to the page where it was made."""
         if not {*self.hosts}.isdisjoint(offer.silent):
-            return replace(
-                self, offer=offer, page=Page.HOSTS
-            )  # it may be back soon: as after a build that broke with it
+            # Keep the selection: the host may return soon, for example after a failed build.
+            return replace(self, offer=offer, page=Page.HOSTS)
         hosts, known = (
             tuple(host for host in self.hosts if host in offer.available_hosts(self.name)),
             offer.shared_networks(self.hosts),
@@ -100,9 +111,9 @@ class Draft:
 
     @property
     def line(self) -> str:
-        """The command that all of this stands for."""
+        """The equivalent `build` command."""
         by_name = {each.network: each for each in self.offer.networks}
         nodes = (f"{host}={','.join(by_name[link].addresses[host] for link in self.links)}" for host in self.hosts)
-        said = {"--reason": self.reason, "--ticket": self.ticket}
-        more = [word for option, words in said.items() if words for word in (option, words)]
+        options = {"--reason": self.reason, "--ticket": self.ticket}
+        more = [word for option, words in options.items() if words for word in (option, words)]
         return shlex.join(["build", self.name, *nodes, "--cluster", self.cluster, *more])

@@ -1,4 +1,4 @@
-"""The inputs of the wizard's pages, and what was entered into them. Pure."""
+"""Input blocks for the wizard's pages, and reading of their values."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def make_optional(block: Object, hint: Text, language: Language) -> Object:
 
 
 def _input(name: str, label: str, element: Object) -> Object:
-    """Each choice is told at once, so that a closed window takes nothing with it."""
+    """Build an input that reports every change, so that closing the modal loses nothing."""
     action: Object = {"action_id": f"{ACTION_PREFIX}{name}"}
     return {
         "type": "input",
@@ -55,7 +55,7 @@ def _input(name: str, label: str, element: Object) -> Object:
 
 
 def read_inputs(view: Mapping[str, Any]) -> dict[str, tuple[str, ...]]:
-    """By input, all values that were entered or chosen: none for one that was left out."""
+    """Return the values by block ID. An empty input has an empty tuple."""
     values = (view.get("state") or {}).get("values") or {}
     return {str(name): _values(next(iter(actions.values()))) for name, actions in values.items() if actions}
 

@@ -1,4 +1,4 @@
-"""The pages of the wizard, each drawn from the draft and what the hosts said. Pure."""
+"""Rendering of the wizard's pages from a draft."""
 
 from __future__ import annotations
 
@@ -48,7 +48,7 @@ def render_hosts(draft: Draft, language: Language) -> Object:
 
 
 def render_networks(draft: Draft, language: Language) -> Object:
-    """The best are chosen already; which they are is said."""
+    """Render the network page, with the recommended networks preselected."""
     shared, chosen = draft.offer.shared_networks(draft.hosts), draft.links or draft.recommended_links
     options = [option(each.network, _kind(each).render(language)) for each in shared]
     second = menu(LINK1, SECOND.render(language), options, chosen[1] if len(chosen) > 1 else "")
@@ -63,7 +63,7 @@ def render_networks(draft: Draft, language: Language) -> Object:
 
 
 def render_checklist(draft: Draft, answer: Response, language: Language) -> Object:
-    """*answer*: of `build … --dry-run`."""
+    """Render the checklist page from the response to `build --dry-run`."""
     found = answer.report.findings if answer.report else ()
     if any(each.text.code == ALREADY_COMPLETE for each in found):
         return _render_complete(found, language)
@@ -80,38 +80,38 @@ def render_checklist(draft: Draft, answer: Response, language: Language) -> Obje
     return _modal(blocks, language) | _submit(ASK if may_ask else AGAIN, SEND if may_ask else LOOK_AGAIN, language)
 
 
-def _limit_blocks(drawn: list[Block], language: Language) -> list[Json]:
-    """A window holds 250 kB; what does not fit is said to be left out."""
-    packed = block_kit.merge_rich_text(drawn)
+def _limit_blocks(rendered: list[Block], language: Language) -> list[Json]:
+    """Truncate the blocks, with a notice, to stay within a modal's 250 kB."""
+    packed = block_kit.merge_rich_text(rendered)
     cut = block_kit.finding(Finding(Severity.WARNING, LEFT_OUT), language) if len(packed) > BLOCKS_MAX else []
     return _blocks([*packed[:BLOCKS_MAX], *cut])
 
 
 def _render_item(line: ChecklistItem, language: Language) -> Iterator[Block]:
-    """Its state in words too: not everybody sees the mark."""
-    said = STATES[line.level].format(line=line.text).with_code("wizard.checklist-item")
-    yield from block_kit.finding(Finding(line.level, said), language)
+    """Render a checklist item. Its state is spelled out for users who cannot see the icon."""
+    label = STATES[line.level].format(line=line.text).with_code("wizard.checklist-item")
+    yield from block_kit.finding(Finding(line.level, label), language)
     for each in line.found:
         yield from block_kit.finding(each, language)
 
 
 def _summary(answer: Response, draft: Draft, language: Language) -> list[Block]:
-    """What would be done, by the plan's own words, and what the votes would be; or why it cannot be said."""
+    """Render the plan's summary and resulting votes, or the reason why there is no plan."""
     report = answer.report or Report(Severity.BAD, answer.refusal or FAILED)
-    drawn = block_kit.headline(report.level, report.headline, language)
+    rendered = block_kit.headline(report.level, report.headline, language)
     for each in report.findings:
         if each.text.code in {EVEN_VOTES, ODD_VOTES}:
-            drawn += block_kit.finding(replace(each, fix=None), language)
-    return [*drawn, *block_kit.code(CodeBlock(TYPED, f"{SLASH} {draft.line}"), language)]
+            rendered += block_kit.finding(replace(each, fix=None), language)
+    return [*rendered, *block_kit.code(CodeBlock(TYPED, f"{SLASH} {draft.line}"), language)]
 
 
 def _render_complete(found: tuple[Finding, ...], language: Language) -> Object:
-    """The cluster stands. Where its votes are an even number, a QDevice comes next."""
-    drawn = block_kit.title(COMPLETE_STEP, language)
+    """Render the page for a finished cluster, offering a QDevice if the vote count is even."""
+    rendered = block_kit.title(COMPLETE_STEP, language)
     for each in found:
         is_good = each.text.code == ALREADY_COMPLETE
-        drawn += block_kit.finding(Finding(Severity.GOOD if is_good else each.level, each.text), language)
-    blocks = _blocks(drawn)
+        rendered += block_kit.finding(Finding(Severity.GOOD if is_good else each.level, each.text), language)
+    blocks = _blocks(rendered)
     if not any(each.text.code == EVEN_VOTES for each in found):
         return _modal([*blocks, _back(language, Page.HOSTS)], language)
     blocks.append(_back(language, Page.HOSTS))
@@ -123,8 +123,8 @@ def _notice(text: Text, language: Language) -> list[Json]:
     return _blocks(block_kit.finding(Finding(Severity.NOTE, text.with_code("wizard.notice")), language))
 
 
-def _blocks(drawn: list[Block]) -> list[Json]:
-    return [part.block for part in drawn]
+def _blocks(rendered: list[Block]) -> list[Json]:
+    return [part.block for part in rendered]
 
 
 def _kind(each: Network) -> Text:
@@ -132,7 +132,7 @@ def _kind(each: Network) -> Text:
 
 
 def _address_table(draft: Draft, shared: tuple[Network, ...]) -> str:
-    """Where each host is in each network: its address, and the interface that has it."""
+    """List each host's address and interface in each network."""
     lines = []
     for each in shared:
         lines.append(each.network)
@@ -172,7 +172,7 @@ def _back(language: Language, *pages: Page) -> Object:
 
 
 def render_resume_offer(cluster: str, language: Language) -> list[Block]:
-    """What is said to who closed the window on the way, with the button that opens it again."""
+    """Render the message and button that reopen a closed wizard."""
     return [
         *block_kit.finding(Finding(Severity.NOTE, DRAFT_SAVED.format(cluster=cluster)), language),
         *block_kit.command_button("wizard", cluster, language, RESUME),

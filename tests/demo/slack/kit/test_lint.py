@@ -1,4 +1,4 @@
-"""Blocks that Slack takes, and blocks that it refuses, each for one reason."""
+"""Valid blocks, and invalid blocks that each break one rule."""
 
 from __future__ import annotations
 
