@@ -13,7 +13,7 @@ from bot.services.clock import now_us
 from bot.store import upgrade
 from tests.chaos.crash_points import POINTS
 from tests.chaos.kill_in_lab import check_lab_crash, lab_deployment
-from tests.chaos.kill_server import POINTS as SERVED
+from tests.chaos.kill_server import POINTS as SERVER_POINTS
 from tests.chaos.kill_server import check_server_crash
 from tests.chaos.kill_worker import check_worker_crash
 from tests.chaos.lab_cluster import lab_target
@@ -25,20 +25,20 @@ from tests.store.postgres import Server, running_postgres
 
 
 def main() -> None:
-    words = argparse.ArgumentParser(prog="python -m tests.chaos", description=__doc__)
-    words.add_argument("--times", type=int, default=20, help="a bot is killed so often at each point")
-    words.add_argument(
+    parser = argparse.ArgumentParser(prog="python -m tests.chaos", description=__doc__)
+    parser.add_argument("--times", type=int, default=20, help="a bot is killed so often at each point")
+    parser.add_argument(
         "--serve-times", type=int, default=3, help="the whole of `serve` is killed so often at each point"
     )
-    words.add_argument("--seeds", type=int, default=5, help="so many tortures on each database")
-    words.add_argument("--for-s", type=float, default=120, help="seconds that each torture takes")
-    words.add_argument("--seed", type=int, default=1, help="the first of the seeds")
-    asked = words.parse_args()
+    parser.add_argument("--seeds", type=int, default=5, help="so many tortures on each database")
+    parser.add_argument("--for-s", type=float, default=120, help="seconds that each torture takes")
+    parser.add_argument("--seed", type=int, default=1, help="the first of the seeds")
+    args = parser.parse_args()
     with running_postgres() as server:
-        _run_tortures(server, range(asked.seed, asked.seed + asked.seeds), asked.for_s)
-        _kill_workers(server, asked.times)
-        _kill_servers(server, asked.serve_times)
-    _kill_in_lab(asked.times, asked.serve_times)
+        _run_tortures(server, range(args.seed, args.seed + args.seeds), args.for_s)
+        _kill_workers(server, args.times)
+        _kill_servers(server, args.serve_times)
+    _kill_in_lab(args.times, args.serve_times)
 
 
 def _run_tortures(server: Server, seeds: range, for_s: float) -> None:
@@ -65,15 +65,15 @@ def _kill_workers(server: Server, times: int) -> None:
 
 def _kill_servers(server: Server, times: int) -> None:
     """Crash `serve` at every point on SQLite, and at a sample on PostgreSQL, where each takeover is slow."""
-    for point in SERVED:
+    for point in SERVER_POINTS:
         for transport in ("socket", "http"):
             for _ in range(times):
-                with _folder() as folder, simulated_target(folder) as ground:
-                    check_server_crash(point, folder, _sqlite(folder), ground, transport)
+                with _folder() as folder, simulated_target(folder) as target:
+                    check_server_crash(point, folder, _sqlite(folder), target, transport)
         _report(f"killed serve {times} times {point}, over each transport")
-    for number, point in enumerate(SERVED[:: max(1, len(SERVED) // (4 * times))]):
-        with _folder() as folder, simulated_target(folder) as ground:
-            check_server_crash(point, folder, _postgres(server, f"s{number}"), ground)
+    for number, point in enumerate(SERVER_POINTS[:: max(1, len(SERVER_POINTS) // (4 * times))]):
+        with _folder() as folder, simulated_target(folder) as target:
+            check_server_crash(point, folder, _postgres(server, f"s{number}"), target)
         _report(f"killed serve {point}, on PostgreSQL")
 
 
@@ -85,15 +85,15 @@ def _kill_in_lab(times: int, serve_times: int) -> None:
         lab.up(1, links=1)
         for point in POINTS:
             for _ in range(times):
-                with _folder() as folder, lab_deployment(lab, folder) as one:
-                    check_lab_crash(one, lab, point)
+                with _folder() as folder, lab_deployment(lab, folder) as harness:
+                    check_lab_crash(harness, lab, point)
             _report(f"killed {times} times {point}, with a real node")
     with Lab("bot-chaos") as lab:
         lab.up(2, links=1, token=1000)
-        for point in SERVED:
+        for point in SERVER_POINTS:
             for _ in range(serve_times):
-                with _folder() as folder, lab_target(lab, folder) as ground:
-                    check_server_crash(point, folder, _sqlite(folder), ground)
+                with _folder() as folder, lab_target(lab, folder) as target:
+                    check_server_crash(point, folder, _sqlite(folder), target)
             _report(f"killed serve {serve_times} times {point}, with real nodes")
 
 

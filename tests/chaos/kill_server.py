@@ -19,7 +19,7 @@ from bot.store import SqlRequestRepository, open_engine
 from bot.store.db.engine import read_tx
 from bot.store.db.tables import card, inbox, outbox
 from tests.chaos.crash_injector import CrashPoint
-from tests.chaos.crash_points import around as both
+from tests.chaos.crash_points import around
 from tests.chaos.kill_worker import assert_recorded_once
 from tests.chaos.target_cluster import HELD, SURVIVOR, TargetCluster
 from tests.cli.server import RunningServer, secrets, slack_table, start_server, tables
@@ -33,22 +33,22 @@ NODES = (HELD, SURVIVOR, HELD)  # where the steps run: hold corosync, set expect
 # Updates of a three-step request: 1 vote, 2 claim, 3, 5, 7 step starts, 4, 6, 8 step ends, 9 report.
 # Messages: 1 the reply to the approver, then the outcome in the thread and to the requester.
 POINTS = (
-    *both("put", 1),
+    *around("put", 1),
     CrashPoint("take", 1, "after"),
-    *both("change", 1),
-    *both("finish", 1),
-    *both("ask", 1),
-    *both("change", 2),
+    *around("change", 1),
+    *around("finish", 1),
+    *around("ask", 1),
+    *around("change", 2),
     CrashPoint("boot_id", 1, "after"),
-    *both("change", 3),
-    *both("start", 1),
-    *both("trace", 1),
-    *both("change", 4, 5),
-    *both("start", 2),
-    *both("change", 6, 7),
-    *both("start", 3),
-    *both("change", 8, 9),
-    *both("sent", 1, 2),
+    *around("change", 3),
+    *around("start", 1),
+    *around("trace", 1),
+    *around("change", 4, 5),
+    *around("start", 2),
+    *around("change", 6, 7),
+    *around("start", 3),
+    *around("change", 8, 9),
+    *around("sent", 1, 2),
 )
 NEVER_STARTED = {
     CrashPoint("change", 3, "after"): 0,
@@ -59,7 +59,7 @@ NEVER_STARTED = {
     CrashPoint("start", 3, "before"): 2,
 }
 # Both outcome messages are sent concurrently. One that was delivered but not yet marked as sent is repeated.
-MAY_REPEAT = frozenset(both("sent", 2))
+MAY_REPEAT = frozenset(around("sent", 2))
 CARDS = 3  # the channel and two approvers, one of whom reads French
 EXIT_TIMEOUT_S, SETTLE_TIMEOUT_S = 60, 180  # a takeover on PostgreSQL needs 20 s without a heartbeat
 
@@ -98,7 +98,9 @@ class ServerEnvironment:
 
     def _no_rows_match(self, *waits: ColumnElement[bool]) -> bool:
         with read_tx(self.engine) as connection:
-            return not any(connection.execute(select(func.count()).where(one)).scalar_one() for one in waits)
+            return not any(
+                connection.execute(select(func.count()).where(condition)).scalar_one() for condition in waits
+            )
 
 
 def check_server_crash(
@@ -108,14 +110,14 @@ def check_server_crash(
 
     `folder` holds the cluster's SSH keys.
     """
-    with server_environment(folder, url, ground, transport) as one:
-        shown, form = _approve_and_crash(one, point)
-        with start_server(one.shell) as second:
-            one.hears(second)
+    with server_environment(folder, url, ground, transport) as environment:
+        shown, form = _approve_and_crash(environment, point)
+        with start_server(environment.shell) as second:
+            environment.hears(second)
             if form:  # resubmit, as a user would after an error
-                assert shown.send(form, "U0BOB", one.ground.cluster)["ack"]["ok"]
-            until(lambda: one.request().state not in OPEN and one.is_quiet(), SETTLE_TIMEOUT_S)
-            _assert_ended(one, point, shown)
+                assert shown.send(form, "U0BOB", environment.ground.cluster)["ack"]["ok"]
+            until(lambda: environment.request().state not in OPEN and environment.is_quiet(), SETTLE_TIMEOUT_S)
+            _assert_ended(environment, point, shown)
             shut_down(second)
 
 
@@ -133,29 +135,29 @@ def server_environment(folder: Path, url: str, ground: TargetCluster, transport:
             engine.dispose()
 
 
-def _approve_and_crash(one: ServerEnvironment, point: CrashPoint) -> tuple[Card, str]:
+def _approve_and_crash(environment: ServerEnvironment, point: CrashPoint) -> tuple[Card, str]:
     """Return Alice's card, and Bob's form if its submission was not acknowledged."""
-    with start_server(one.shell, "tests.chaos.crashing_bot", str(point)) as first:
-        one.hears(first)
-        shown = submit_request(Demo(one.shell.folder, first.process), LINE)
-        until(one.is_answered)
+    with start_server(environment.shell, "tests.chaos.crashing_bot", str(point)) as first:
+        environment.hears(first)
+        shown = submit_request(Demo(environment.shell.folder, first.process), LINE)
+        until(environment.is_answered)
         form = shown.open_form("U0BOB")
-        is_taken = shown.send(form, "U0BOB", one.ground.cluster)["ack"]["ok"]
+        is_taken = shown.send(form, "U0BOB", environment.ground.cluster)["ack"]["ok"]
         assert first.process.wait(EXIT_TIMEOUT_S) == -signal.SIGKILL, "it was not killed: there is no such point"
     return shown, "" if is_taken else form
 
 
-def _assert_ended(one: ServerEnvironment, point: CrashPoint, shown: Card) -> None:
-    request, ran = one.request(), NEVER_STARTED.get(point, len(NODES))
+def _assert_ended(environment: ServerEnvironment, point: CrashPoint, shown: Card) -> None:
+    request, ran = environment.request(), NEVER_STARTED.get(point, len(NODES))
     assert request.state is (State.ABORTED if point in NEVER_STARTED else State.SUCCEEDED), request.why
     tickets = [f"{request.id}-{number}" for number in range(ran)]
-    assert one.ground.sent(request.id) == tickets
-    assert one.ground.ran(request.id) == dict(zip(tickets, NODES, strict=False))
-    assert_recorded_once(one.engine, request)
-    states, name = [hung.state for hung in one.cards(shown.demo)], STATE_LABELS[request.state]
+    assert environment.ground.sent(request.id) == tickets
+    assert environment.ground.ran(request.id) == dict(zip(tickets, NODES, strict=False))
+    assert_recorded_once(environment.engine, request)
+    states, name = [posted.state for posted in environment.cards(shown.demo)], STATE_LABELS[request.state]
     assert len(states) == CARDS
     assert {*states} <= {name.en, name.fr}
-    reports = [said for said in shown.thread if REPORTS[request.state] in said]
+    reports = [message for message in shown.thread if REPORTS[request.state] in message]
     assert len(reports) == 1 or (point in MAY_REPEAT and len(reports) == 2), shown.thread
 
 

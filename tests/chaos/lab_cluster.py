@@ -26,11 +26,11 @@ CHUNK, CONNECT_S = 65_536, 5.0
 def lab_target(lab: Lab, folder: Path) -> Iterator[TargetCluster]:
     """Break quorum in a two-node lab, and restore it afterwards."""
     shutil.copy(lab.key, folder / KEY)
-    with ExitStack() as last:
-        ports = {node: last.enter_context(_relay(lab, node)) for node in lab.members}
+    with ExitStack() as stack:
+        ports = {node: stack.enter_context(_relay(lab, node)) for node in lab.members}
         (folder / KNOWN_HOSTS).write_text("".join(_known_hosts_line(lab, node, port) for node, port in ports.items()))
         lab.exec(HELD, "systemctl", "stop", "corosync", check=True)
-        last.callback(_restore, lab)
+        stack.callback(_restore, lab)
         lab.wait_members(1, [SURVIVOR], quorate=False)
         yield TargetCluster(CLUSTER, ports, partial(_sent, lab), partial(_ran, lab))
 
@@ -51,16 +51,16 @@ def _sent(lab: Lab, id_: str) -> list[str]:
     found = []
     for node in lab.members:
         journal = "journalctl --sync && journalctl --output=short-unix _PID=1"
-        said = lab.exec(node, "sh", "-c", journal, check=True).stdout
+        output = lab.exec(node, "sh", "-c", journal, check=True).stdout
         begun = rf"^([\d.]+) .*: Starting {unit_name(id_)}-(\d+)\.service"
-        found += [(float(at), f"{id_}-{number}") for at, number in re.findall(begun, said, re.MULTILINE)]
+        found += [(float(at), f"{id_}-{number}") for at, number in re.findall(begun, output, re.MULTILINE)]
     return [ticket for _, ticket in sorted(found)]
 
 
 def _ran(lab: Lab, id_: str) -> dict[str, str]:
     wanted = f"cd {NODE_STATE_DIR} && grep -lx 'success exited 0' {id_}-*.result || true"
-    said = {node: lab.exec(node, "sh", "-c", wanted, check=True).stdout.split() for node in lab.members}
-    return {name.removesuffix(".result"): node for node, names in said.items() for name in names}
+    output = {node: lab.exec(node, "sh", "-c", wanted, check=True).stdout.split() for node in lab.members}
+    return {name.removesuffix(".result"): node for node, names in output.items() for name in names}
 
 
 @contextmanager
@@ -84,11 +84,11 @@ def _relay(lab: Lab, node: str) -> Iterator[int]:
             server.shutdown()
 
 
-def _pump(one: socket.socket, other: socket.socket) -> None:
+def _pump(source: socket.socket, target: socket.socket) -> None:
     """Copy data until either socket closes, then shut down both."""
     with suppress(OSError):
-        while data := one.recv(CHUNK):
-            other.sendall(data)
-    for each in (one, other):
+        while data := source.recv(CHUNK):
+            target.sendall(data)
+    for each in (source, target):
         with suppress(OSError):
             each.shutdown(socket.SHUT_RDWR)

@@ -27,14 +27,14 @@ class FileAnchor:
         try:
             with self.path.open("rb") as file:
                 file.seek(max(0, os.fstat(file.fileno()).st_size - TAIL_BYTES))
-                *whole, _cut_off = file.read().split(b"\n")
-            return parse_checkpoint(whole[-1].decode()) if whole else None
+                *complete, _cut_off = file.read().split(b"\n")
+            return parse_checkpoint(complete[-1].decode()) if complete else None
         except FileNotFoundError:
             return None
         except OSError as error:
             raise UserError(READ_FAILED.format(path=self.path, why=error.strerror)) from None
         except ValueError:
-            return max(self.all(), key=lambda one: one.checkpoint.number, default=None)  # names the bad line
+            return max(self.all(), key=lambda entry: entry.checkpoint.number, default=None)  # names the bad line
 
     def all(self) -> Iterator[SignedCheckpoint]:
         """Yield all checkpoints, ignoring an incomplete last line. Raise `UserError` for any other bad line."""
@@ -53,20 +53,20 @@ class FileAnchor:
 
     def append(self, signed: Sequence[SignedCheckpoint]) -> None:
         """Append and sync all checkpoints, or append none and raise `UserError`."""
-        text = "".join(f"{one.line}\n" for one in signed).encode()
+        text = "".join(f"{entry.line}\n" for entry in signed).encode()
         try:
-            made = not self.path.exists()
+            is_new = not self.path.exists()
             with self.path.open("a+b") as file:
-                whole = _end_of_lines(file.fileno())
+                complete = _end_of_lines(file.fileno())
                 try:
-                    os.ftruncate(file.fileno(), whole)
+                    os.ftruncate(file.fileno(), complete)
                     file.write(text)
                     file.flush()
                     os.fsync(file.fileno())
                 except OSError:
-                    os.ftruncate(file.fileno(), whole)
+                    os.ftruncate(file.fileno(), complete)
                     raise
-            if made:
+            if is_new:
                 _sync_directory(self.path.parent)
         except OSError as error:
             raise UserError(WRITE_FAILED.format(path=self.path, why=error.strerror)) from None

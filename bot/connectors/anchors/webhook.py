@@ -21,20 +21,20 @@ class WebhookAnchor:
 
     def post(self, signed: SignedCheckpoint) -> None:
         """Post a checkpoint. Raise `UserError` unless the server accepts it."""
-        done = post(self.url, signed.line.encode(), {"Content-Type": "application/json"})
-        if done.status is None:
-            raise UserError(NO_RESPONSE.format(host=done.host, why=done.why))
-        if not done.is_success:
-            raise UserError(REJECTED.format(host=done.host, status=done.status))
+        result = post(self.url, signed.line.encode(), {"Content-Type": "application/json"})
+        if result.status is None:
+            raise UserError(NO_RESPONSE.format(host=result.host, why=result.why))
+        if not result.is_success:
+            raise UserError(REJECTED.format(host=result.host, status=result.status))
 
 
 def fetch_checkpoints(url: str) -> list[SignedCheckpoint]:
     """Download checkpoints in JSON lines. Raise `UserError` on failure."""
     host = urlsplit(url).hostname or "?"
     try:
-        answer = requests.get(url, timeout=TIMEOUT_S)
-        answer.raise_for_status()
-        return [parse_checkpoint(line) for line in answer.content.decode().split("\n") if line]
+        response = requests.get(url, timeout=TIMEOUT_S)
+        response.raise_for_status()
+        return [parse_checkpoint(line) for line in response.content.decode().split("\n") if line]
     except (requests.RequestException, ValueError) as error:
         raise UserError(FETCH_FAILED.format(host=host, why=type(error).__name__)) from None
 

@@ -31,9 +31,9 @@ LABEL_WIDTH = 0.36  # as a fraction of the longest bar
 
 def draw(given: dict[str, Any]) -> Figure:
     """Draw the chart from the localized data that `bot.services.audit` builds."""
-    own = iter(COLOURS)
-    colours = [OTHERS if one["is_rest"] else next(own) for one in given["people"]]
-    legend = _layout_legend([drop_missing_glyphs(one["name"]) for one in given["people"]], colours)
+    palette = iter(COLOURS)
+    colours = [OTHERS if item["is_rest"] else next(palette) for item in given["people"]]
+    legend = _layout_legend([drop_missing_glyphs(item["name"]) for item in given["people"]], colours)
     top_in, bars_in = TOP_IN + ROW_IN * len(legend), BAR_IN * len(given["what"])
     high_in = top_in + COLUMNS_IN + BETWEEN_IN + bars_in + BOTTOM_IN
     figure = new_figure(high_in)
@@ -52,12 +52,12 @@ def _layout_legend(names: list[str], colours: list[str]) -> list[list[tuple[floa
     rows: list[list[tuple[float, str, str]]] = [[]]
     from_ = LEFT
     for name, colour in zip(names, colours, strict=True):
-        wide = SWATCH_WIDTH + text_width_in(name, 12) / WIDTH_IN
-        if rows[-1] and from_ + wide > RIGHT:
+        width = SWATCH_WIDTH + text_width_in(name, 12) / WIDTH_IN
+        if rows[-1] and from_ + width > RIGHT:
             rows.append([])
             from_ = LEFT
         rows[-1].append((from_, name, colour))
-        from_ += wide + 0.028
+        from_ += width + 0.028
     return rows
 
 
@@ -85,13 +85,13 @@ def _draw_columns(axes: Axes, when: dict[str, Any], colours: list[str]) -> None:
 def _draw_bars(axes: Axes, what: list[dict[str, Any]], colours: list[str]) -> None:
     remove_frame(axes)
     rows = range(len(what))
-    _draw_stacked(axes.barh, rows, [one["counts"] for one in what], colours, "left", 0.62)
-    most = max(sum(one["counts"]) for one in what)
-    for row, one in zip(rows, what, strict=True):
-        axes.text(-LABEL_WIDTH * most, row, drop_missing_glyphs(one["name"]), ha="left", va="center", color=INK)
-        count = sum(one["counts"])
-        axes.text(count + 0.012 * most, row, f"{count}", ha="left", va="center", color=FAINT)
-    axes.set_xlim(-LABEL_WIDTH * most, 1.1 * most)
+    _draw_stacked(axes.barh, rows, [item["counts"] for item in what], colours, "left", 0.62)
+    maximum = max(sum(item["counts"]) for item in what)
+    for row, item in zip(rows, what, strict=True):
+        axes.text(-LABEL_WIDTH * maximum, row, drop_missing_glyphs(item["name"]), ha="left", va="center", color=INK)
+        count = sum(item["counts"])
+        axes.text(count + 0.012 * maximum, row, f"{count}", ha="left", va="center", color=FAINT)
+    axes.set_xlim(-LABEL_WIDTH * maximum, 1.1 * maximum)
     axes.set_ylim(len(what) - 0.5, -0.5)
     axes.set_xticks([])
     axes.set_yticks([])
@@ -101,6 +101,6 @@ def _draw_stacked(bar: Any, at: range, counts: list[list[int]], colours: list[st
     """Draw bars with one stacked segment per user."""
     below = [0] * len(counts)
     for person, colour in enumerate(colours):
-        own = [each[person] for each in counts]
-        bar(at, own, thick, color=colour, edgecolor=PAPER, linewidth=0.7, **{on: below})
-        below = [one + more for one, more in zip(below, own, strict=True)]
+        values = [each[person] for each in counts]
+        bar(at, values, thick, color=colour, edgecolor=PAPER, linewidth=0.7, **{on: below})
+        below = [total + more for total, more in zip(below, values, strict=True)]

@@ -34,10 +34,10 @@ def draw(given: dict[str, Any]) -> Figure:
 def draw_bar(axes: Axes, top: float, votes: dict[str, Any], most: int = 0) -> None:
     """Draw a bar `top` inches from the top edge. `most` is the number of votes that fills the width."""
     unit, at = (RIGHT_IN - LEFT_IN) / (most or _scale(votes)), LEFT_IN
-    for one in votes["voters"]:
-        wide = one["votes"] * unit
-        _draw_voter(axes, at, top, wide, one)
-        at += wide
+    for voter in votes["voters"]:
+        width = voter["votes"] * unit
+        _draw_voter(axes, at, top, width, voter)
+        at += width
     line = LEFT_IN + votes["needed"] * unit
     axes.plot(
         [line, line],
@@ -47,21 +47,21 @@ def draw_bar(axes: Axes, top: float, votes: dict[str, Any], most: int = 0) -> No
         solid_capstyle="butt",
     )
     is_left = line > (LEFT_IN + RIGHT_IN) / 2
-    beside, side = (-0.06, "right") if is_left else (0.06, "left")
-    axes.text(line + beside, top + BAR_IN + 0.18, votes["line"], size=11, color=NEEDED, va="center", ha=side)
+    offset, side = (-0.06, "right") if is_left else (0.06, "left")
+    axes.text(line + offset, top + BAR_IN + 0.18, votes["line"], size=11, color=NEEDED, va="center", ha=side)
 
 
 def _scale(votes: dict[str, Any]) -> int:
-    return max(sum(int(one["votes"]) for one in votes["voters"]), int(votes["needed"]), 1)
+    return max(sum(int(voter["votes"]) for voter in votes["voters"]), int(votes["needed"]), 1)
 
 
-def _draw_voter(axes: Axes, at: float, top: float, wide: float, one: dict[str, Any]) -> None:
+def _draw_voter(axes: Axes, at: float, top: float, width: float, voter: dict[str, Any]) -> None:
     """Draw one segment. A missing vote is an empty outline, recognizable without colour."""
-    face, edge, how = (CAST, PAPER, "-") if one["is_cast"] else (PAPER, FAINT, ":")
-    inset = min(0.02, wide / 8)
-    box = Rectangle((at + inset, top), wide - 2 * inset, BAR_IN, facecolor=face, edgecolor=edge, linestyle=how)
+    face, edge, linestyle = (CAST, PAPER, "-") if voter["is_cast"] else (PAPER, FAINT, ":")
+    inset = min(0.02, width / 8)
+    box = Rectangle((at + inset, top), width - 2 * inset, BAR_IN, facecolor=face, edgecolor=edge, linestyle=linestyle)
     axes.add_patch(box)
-    name = fit_text(one["name"], 10, wide - 0.14)
-    if len(name) > 2 or name == one["name"]:
-        colour = PAPER if one["is_cast"] else INK
-        axes.text(at + wide / 2, top + BAR_IN / 2, name, size=10, color=colour, ha="center", va="center")
+    name = fit_text(voter["name"], 10, width - 0.14)
+    if len(name) > 2 or name == voter["name"]:
+        colour = PAPER if voter["is_cast"] else INK
+        axes.text(at + width / 2, top + BAR_IN / 2, name, size=10, color=colour, ha="center", va="center")

@@ -58,12 +58,12 @@ class EventForwarder:
     monotonic: Callable[[], float] = time.monotonic
     why: str = field(default="", init=False)
     _failures: int = field(default=0, init=False)
-    _rests_until: float = field(default=float("-inf"), init=False)
+    _retry_at: float = field(default=float("-inf"), init=False)
 
     def round(self) -> bool:
         """Send the next batch unless backing off. Return whether more events may be waiting."""
         try:
-            if self.monotonic() < self._rests_until or not self._send_next_batch():
+            if self.monotonic() < self._retry_at or not self._send_next_batch():
                 return False
         except UserError as reason:
             self._record_failure(str(reason))
@@ -77,28 +77,28 @@ class EventForwarder:
 
     def _send_next_batch(self) -> bool:
         """Send a batch, and return whether there was one."""
-        place = self.books.place(self.name)
-        records = _limit_batch(self.books.after(place, MAX_BATCH_EVENTS))
+        cursor = self.books.place(self.name)
+        records = _limit_batch(self.books.after(cursor, MAX_BATCH_EVENTS))
         if not records:
             return False
         try:
             self.receiver.send(records)
         except SinkError:
-            self.books.move(self.name, place, place.rewound)
+            self.books.move(self.name, cursor, cursor.rewound)
             raise
-        self.books.move(self.name, place, place.advance(records[-1], is_kept=self.receiver.says_what_it_keeps))
+        self.books.move(self.name, cursor, cursor.advance(records[-1], is_kept=self.receiver.says_what_it_keeps))
         return True
 
     def _record_success(self) -> None:
         if self._failures:
             log.info("events of the ledger are sent again", feed=self.name)
-        self.why, self._failures, self._rests_until = "", 0, float("-inf")
+        self.why, self._failures, self._retry_at = "", 0, float("-inf")
 
     def _record_failure(self, why: str) -> None:
         if why != self.why:
             log.warning("events of the ledger wait: they cannot be sent", feed=self.name, why=why)
         self.why, self._failures = why, self._failures + 1
-        self._rests_until = self.monotonic() + min(MAX_BACKOFF_S, 2.0 ** min(self._failures, 10))
+        self._retry_at = self.monotonic() + min(MAX_BACKOFF_S, 2.0 ** min(self._failures, 10))
 
 
 def _limit_batch(records: Sequence[Record]) -> Sequence[Record]:

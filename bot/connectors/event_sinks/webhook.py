@@ -30,11 +30,11 @@ class WebhookSink:
         headers = {"Content-Type": "application/x-ndjson", SEQUENCE_HEADER: f"{records[0].seq}-{records[-1].seq}"}
         if self.authorization:
             headers["Authorization"] = self.authorization.reveal()
-        done = post(self.url, body, headers)
-        if done.status is None:
-            raise SinkError(NO_RESPONSE.format(host=done.host, why=done.why))
-        if not done.is_success:
-            raise SinkError(REJECTED.format(host=done.host, status=done.status))
+        result = post(self.url, body, headers)
+        if result.status is None:
+            raise SinkError(NO_RESPONSE.format(host=result.host, why=result.why))
+        if not result.is_success:
+            raise SinkError(REJECTED.format(host=result.host, status=result.status))
 
 
 NO_RESPONSE = Text(en="{host} does not answer ({why})", fr="{host} ne répond pas ({why})")

@@ -1,8 +1,8 @@
 """The command line that runs several reads in one SSH exec, and the frames in which their results return.
 
-A Perl supervisor gives each read its own pipes and is the only writer to the channel. It prints `GREETING`, then one frame
-as each read ends: `INDEX STATUS STARTED_MS STDOUT_BYTES STDERR_BYTES`, a newline, and that many bytes. Output is counted,
-never scanned, so it cannot forge a frame. See docs/ssh.md.
+A Perl supervisor gives each read its own pipes and is the only writer to the channel. It prints `GREETING`, then one
+frame as each read ends: `INDEX STATUS STARTED_MS STDOUT_BYTES STDERR_BYTES`, a newline, and that many bytes. Output is
+counted, never scanned, so it cannot forge a frame. See docs/ssh.md.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ from itertools import islice
 from bot.connectors.ssh.command_line import KILL_AFTER_S, NO_STDIN, SUDO, wrap_with_timeout
 from bot.connectors.ssh.session import MAX_OUTPUT_BYTES
 from bot.core.action import RemoteCommand
+from bot.core.errors import BotError
 
 GREETING = b"pve-cluster-bot batch 1\n"
 TIMED_OUT, SIGNALLED = -1, -2  # in place of an exit code
@@ -112,7 +113,7 @@ _PERL = "env -u PERL_UNICODE -u PERLIO -u PERL5OPT LC_ALL=C perl"
 _PREFIX = f"exec {_PERL} -e {shlex.quote(_ONE_LINE)} {_STREAM_BYTES} {SLOTS} {SLOT_S} {KILL_AFTER_S}"
 
 
-class FramingError(Exception):
+class FramingError(BotError):
     """The node sent something that the supervisor does not write."""
 
 

@@ -24,7 +24,7 @@ RSA_SIGNATURES = ("rsa-sha2-512", "rsa-sha2-256")  # signature algorithms for ss
 
 @dataclass(frozen=True)
 class HostKey:
-    """A public host key. `type` as in known_hosts: `ssh-ed25519`, `ssh-rsa` …"""
+    """A public host key. `type` is its name in known_hosts, such as `ssh-ed25519`."""
 
     type: str
     blob: bytes

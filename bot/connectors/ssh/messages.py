@@ -13,8 +13,14 @@ from bot.core.i18n import Text, verbatim
 def unreachable_error(text: Text, login: Login, **values: object) -> NodeUnreachableError:
     """Build an error from a message, filling in the login's details."""
     known_hosts = verbatim(str(login.known_hosts)) if login.known_hosts else KNOWN_HOSTS_FILE
-    own = {"host": login.host, "port": login.port, "user": login.user, "key": login.key, "known_hosts": known_hosts}
-    return NodeUnreachableError(text.format(**(own | values)))
+    defaults = {
+        "host": login.host,
+        "port": login.port,
+        "user": login.user,
+        "key": login.key,
+        "known_hosts": known_hosts,
+    }
+    return NodeUnreachableError(text.format(**(defaults | values)))
 
 
 def connect_error(error: OSError, login: Login) -> NodeUnreachableError:

@@ -106,9 +106,9 @@ class SshNodes:
         self._names = tuple(logins)
         self._router = Router(connect or connect_tcp, now_us)
         self._now_us = now_us
-        every = {**logins, **(beside or {})}
-        self._lanes = {
-            node: NodeClient(node, login, self._router.route(login), now_us) for node, login in every.items()
+        all_logins = {**logins, **(beside or {})}
+        self._clients = {
+            node: NodeClient(node, login, self._router.route(login), now_us) for node, login in all_logins.items()
         }
         self._closing = threading.Event()
         self._sweeper: threading.Thread | None = None
@@ -128,12 +128,12 @@ class SshNodes:
         reads = [PendingRead(call) for call in calls]
         by_node: dict[NodeName, list[PendingRead]] = {}
         for read in reads:
-            if read.call.node in self._lanes:
+            if read.call.node in self._clients:
                 by_node.setdefault(read.call.node, []).append(read)
             else:
                 read.answer.set_result(_not_configured(read.call.node))
-        for node, own in by_node.items():
-            self._lanes[node].start_reads(own)
+        for node, node_reads in by_node.items():
+            self._clients[node].start_reads(node_reads)
         return [read.answer for read in reads]
 
     def host(self, node: NodeName) -> Host:
@@ -153,45 +153,45 @@ class SshNodes:
 
     def tunnel(self, node: NodeName) -> Connect | None:
         """Return a function that connects to the node's other ports, if it is behind a jump host."""
-        lane = self._client(node)
-        return lane.connect if lane.login.jump else None
+        client = self._client(node)
+        return client.connect if client.login.jump else None
 
     def probes(self) -> list[SshProbe]:
         """Probe all hosts concurrently, each on a new connection."""
-        asked = [
-            lane.threads.submit(probe_node, node, lane.login, lane.connect, self._now_us)
-            for node, lane in self._lanes.items()
+        futures = [
+            client.threads.submit(probe_node, node, client.login, client.connect, self._now_us)
+            for node, client in self._clients.items()
         ]
-        return [future.result() for future in asked]
+        return [future.result() for future in futures]
 
     def close(self) -> None:
         """Close all connections and threads. Pending commands return a shutdown error."""
         self._closing.set()
-        for lane in self._lanes.values():
-            lane.threads.shutdown(wait=False, cancel_futures=True)
-            lane.connection.close()
+        for client in self._clients.values():
+            client.threads.shutdown(wait=False, cancel_futures=True)
+            client.connection.close()
         self._router.close()
-        for lane in self._lanes.values():
-            lane.threads.shutdown(wait=True)
+        for client in self._clients.values():
+            client.threads.shutdown(wait=True)
         if self._sweeper is not None:
             self._sweeper.join()
 
     def _client(self, node: NodeName) -> NodeClient:
-        if node not in self._lanes:
+        if node not in self._clients:
             raise _not_configured(node)
-        return self._lanes[node]
+        return self._clients[node]
 
     def _start_sweeper(self) -> None:
         with self._lock:
-            if self._sweeper is None and self._lanes and not self._closing.is_set():
+            if self._sweeper is None and self._clients and not self._closing.is_set():
                 self._sweeper = threading.Thread(target=self._sweep, name="ssh-idle", daemon=True)
                 self._sweeper.start()
 
     def _sweep(self) -> None:
-        every_s = min(lane.login.idle_s for lane in self._lanes.values()) / 2
+        every_s = min(client.login.idle_s for client in self._clients.values()) / 2
         while not self._closing.wait(every_s):
-            for lane in self._lanes.values():
-                lane.connection.close_if_idle()
+            for client in self._clients.values():
+                client.connection.close_if_idle()
             self._router.close_if_idle()
 
 

@@ -63,11 +63,11 @@ class PersistentConnection:
     def read(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         """Run a read-only command, reconnecting once if a reused connection turns out to be dead."""
         try:
-            borrowed = self._acquire()
+            lease = self._acquire()
             try:
-                return self._run(borrowed, call)
+                return self._run(lease, call)
             except ConnectionLostError:
-                if not borrowed.is_kept or self._is_closed:
+                if not lease.is_kept or self._is_closed:
                     raise
             return self._run(self._acquire(), call)
         except ConnectionLostError:
@@ -80,11 +80,11 @@ class PersistentConnection:
     def read_batch(self, reads: Sequence[PendingRead]) -> None:
         """Answer `reads` from one exec, reconnecting like `read`. Those left unanswered must be sent one by one."""
         try:
-            borrowed = self._acquire()
+            lease = self._acquire()
             try:
-                self._run_batch(borrowed, reads)
+                self._run_batch(lease, reads)
             except ConnectionLostError:
-                if not borrowed.is_kept or self._is_closed:
+                if not lease.is_kept or self._is_closed:
                     raise
                 if rest := unanswered(reads):
                     self._run_batch(self._acquire(), rest)
@@ -105,14 +105,14 @@ class PersistentConnection:
         There is no retry after a lost connection, because the command may have started.
         """
         try:
-            borrowed = self._acquire()
-            offered = _fingerprint(borrowed.transport)
+            lease = self._acquire()
+            offered = _fingerprint(lease.transport)
             if offered != fingerprint:
-                self._release(borrowed.transport, is_sound=True)
+                self._release(lease.transport, is_healthy=True)
                 return unreachable_error(
                     messages.HOST_KEY_NOT_APPROVED, self._login, expected=fingerprint, offered=offered
                 )
-            return self._run(borrowed, call, stdin)
+            return self._run(lease, call, stdin)
         except ConnectionLostError:
             return unreachable_error(messages.CLOSED if self._is_closed else messages.LOST, self._login)
         except SessionTimeoutError as hung:
@@ -122,66 +122,64 @@ class PersistentConnection:
 
     def fingerprint(self) -> str:
         """Return the host key's fingerprint, connecting if needed. Raise `NodeUnreachableError` on failure."""
-        borrowed = self._acquire()
+        lease = self._acquire()
         try:
-            return _fingerprint(borrowed.transport)
+            return _fingerprint(lease.transport)
         finally:
-            self._release(borrowed.transport, is_sound=True)
+            self._release(lease.transport, is_healthy=True)
 
     def forward(self, host: str, port: int, timeout_s: float) -> socket.socket:
         """Connect through this jump host. Raise `NodeUnreachableError` if the login fails, else as `open_tunnel`."""
-        borrowed = self._acquire()
+        lease = self._acquire()
         # Otherwise a dead connection to the jump host would look like a target that does not answer.
-        if borrowed.is_kept and not cast("Transport", borrowed.transport).responds(self._login.connect_timeout_s):
-            self._release(borrowed.transport, is_sound=False)
-            borrowed = self._acquire()
-        release = partial(self._release, borrowed.transport, is_sound=True)
-        return open_tunnel(cast("Transport", borrowed.transport), host, port, timeout_s, release)
+        if lease.is_kept and not cast("Transport", lease.transport).responds(self._login.connect_timeout_s):
+            self._release(lease.transport, is_healthy=False)
+            lease = self._acquire()
+        release = partial(self._release, lease.transport, is_healthy=True)
+        return open_tunnel(cast("Transport", lease.transport), host, port, timeout_s, release)
 
     def close_if_idle(self) -> None:
         """Close the connection if it has been unused for the login's `idle_s`."""
         with self._lock:
             is_idle = not self._users and time.monotonic() - self._used_at >= self._login.idle_s
-            kept = self._detach() if is_idle else None
-        if kept is not None:
-            close_transport(kept)
+            current = self._detach() if is_idle else None
+        if current is not None:
+            close_transport(current)
 
     def close(self) -> None:
         """Close all connections, including those in use, and refuse further commands."""
         with self._lock:
             self._is_closed = True
-            kept = self._detach()
-            all_ = {*self._users, *([kept] if kept else [])}
-        for transport in all_:
+            current = self._detach()
+            transports = {*self._users, *([current] if current else [])}
+        for transport in transports:
             close_transport(transport)
 
-    def _run(self, borrowed: ConnectionLease, call: RemoteCommand, stdin: bytes = b"") -> CommandResult:
-        is_sound = False
+    def _run(self, lease: ConnectionLease, call: RemoteCommand, stdin: bytes = b"") -> CommandResult:
+        is_healthy = False
         try:
-            output = Session(self._login, call, self._now_us, stdin).run(
-                borrowed.transport, is_new=not borrowed.is_kept
-            )
-            is_sound = True
+            output = Session(self._login, call, self._now_us, stdin).run(lease.transport, is_new=not lease.is_kept)
+            is_healthy = True
         except NodeUnreachableError:
-            is_sound = True
+            is_healthy = True
             raise
         else:
             return output
         finally:
-            self._release(borrowed.transport, is_sound=is_sound)
+            self._release(lease.transport, is_healthy=is_healthy)
 
-    def _run_batch(self, borrowed: ConnectionLease, reads: Sequence[PendingRead]) -> None:
-        is_sound = True
+    def _run_batch(self, lease: ConnectionLease, reads: Sequence[PendingRead]) -> None:
+        is_healthy = True
         try:
-            if borrowed.transport is not self._without_batches:
-                BatchSession(self._login, reads, self._now_us).run_all(borrowed.transport, is_new=not borrowed.is_kept)
+            if lease.transport is not self._without_batches:
+                BatchSession(self._login, reads, self._now_us).run_all(lease.transport, is_new=not lease.is_kept)
                 if unanswered(reads):
-                    self._without_batches = borrowed.transport
+                    self._without_batches = lease.transport
         except (ConnectionLostError, SessionTimeoutError):
-            is_sound = False
+            is_healthy = False
             raise
         finally:
-            self._release(borrowed.transport, is_sound=is_sound)
+            self._release(lease.transport, is_healthy=is_healthy)
 
     def _acquire(self) -> ConnectionLease:
         with self._lock:
@@ -202,11 +200,11 @@ class PersistentConnection:
         return ConnectionLease(transport, is_kept)
 
     def _open(self, opening: Future[paramiko.Transport]) -> None:
-        begun = time.monotonic()
+        started = time.monotonic()
         try:
             transport = open_connection(self._login, self._connect)
         except BaseException as error:  # noqa: BLE001 - handed on to everyone who waits for this connection
-            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, begun)))
+            self._cache_failure(opening, CachedFailure(error, self._retry_at(error, started)))
             opening.set_exception(error)
             return
         with self._lock:
@@ -216,13 +214,13 @@ class PersistentConnection:
             close_transport(transport)
         opening.set_result(transport)
 
-    def _retry_at(self, error: BaseException, begun: float) -> float:
+    def _retry_at(self, error: BaseException, started: float) -> float:
         now = time.monotonic()
         if not isinstance(error, LoginAbortedError):
-            return _failure_expiry(begun, now)
+            return _failure_expiry(started, now)
         pause_s = LOGIN_PAUSES_S[min(self._failed_logins, len(LOGIN_PAUSES_S) - 1)]
         self._failed_logins += 1
-        return max(now + pause_s, _failure_expiry(begun, now))
+        return max(now + pause_s, _failure_expiry(started, now))
 
     def _cache_failure(self, opening: Future[paramiko.Transport], failure: CachedFailure) -> None:
         with self._lock:
@@ -230,16 +228,16 @@ class PersistentConnection:
             if self._opening is opening:
                 self._opening = None
 
-    def _release(self, transport: paramiko.Transport, *, is_sound: bool) -> None:
+    def _release(self, transport: paramiko.Transport, *, is_healthy: bool) -> None:
         with self._lock:
             self._used_at = time.monotonic()
             self._users[transport] -= 1
             if not self._users[transport]:
                 del self._users[transport]
-            if not is_sound and self._is_current(transport):
+            if not is_healthy and self._is_current(transport):
                 self._opening = None
-            is_over = transport not in self._users and not self._is_current(transport)
-        if is_over:
+            is_unused = transport not in self._users and not self._is_current(transport)
+        if is_unused:
             close_transport(transport)
 
     def _is_current(self, transport: paramiko.Transport) -> bool:
@@ -261,7 +259,7 @@ def _fingerprint(transport: paramiko.Transport) -> str:
     return HostKey(key.get_name(), key.asbytes()).fingerprint
 
 
-def _failure_expiry(begun: float, now: float) -> float:
+def _failure_expiry(started: float, now: float) -> float:
     """Cache a slow failure for as long as it took, to spare other callers the wait. Do not cache a fast one."""
-    took_s = now - begun
+    took_s = now - started
     return now + took_s if took_s >= FAST_FAILURE_S else now

@@ -25,10 +25,10 @@ def check_prerequisites(login: Login, output: CommandResult) -> Iterator[Text]:
     if output.exit != 0 or not clock.isdecimal():
         yield CHECK_FAILED.format(host=login.host, said=(output.stderr or output.stdout).strip()[:200])
         return
-    for one in missing:
-        yield (NOT_WRITABLE if one.startswith("/") else NO_PROGRAM).format(host=login.host, what=one)
-    if abs(off_s := int(clock[:12]) - (output.sent_at_us + output.took_us // 2) // 1_000_000) > MAX_CLOCK_SKEW_S:
-        yield (CLOCK_AHEAD if off_s > 0 else CLOCK_BEHIND).format(host=login.host, seconds=abs(off_s))
+    for item in missing:
+        yield (NOT_WRITABLE if item.startswith("/") else NO_PROGRAM).format(host=login.host, what=item)
+    if abs(skew_s := int(clock[:12]) - (output.sent_at_us + output.took_us // 2) // 1_000_000) > MAX_CLOCK_SKEW_S:
+        yield (CLOCK_AHEAD if skew_s > 0 else CLOCK_BEHIND).format(host=login.host, seconds=abs(skew_s))
 
 
 CHECK_FAILED = Text(

@@ -52,33 +52,33 @@ def probe_node(node: NodeName, login: Login, connect: Connect, now_us: Callable[
         close_transport(handshake.transport)
 
 
-def _probe_login(found: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
+def _probe_login(result: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
     try:
         handshake.log_in()
-        found = replace(found, shell_us=_measure_shell_us(found.node, handshake, now_us))
-        return _probe_privileges(found, handshake, now_us)
+        result = replace(result, shell_us=_measure_shell_us(result.node, handshake, now_us))
+        return _probe_privileges(result, handshake, now_us)
     except NodeUnreachableError as reason:
-        return replace(found, problem=reason.text)
+        return replace(result, problem=reason.text)
     except SessionTimeoutError as hung:
-        return replace(found, problem=hung.reason.text)
+        return replace(result, problem=hung.reason.text)
     except ConnectionLostError:
-        return replace(found, problem=unreachable_error(messages.LOST, handshake.login).text)
+        return replace(result, problem=unreachable_error(messages.LOST, handshake.login).text)
 
 
 def _measure_shell_us(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> int:
-    nothing = RemoteCommand(node, ("true",), TIMEOUT_S)
-    return round(median(_run_without_sudo(nothing, handshake, now_us)[1] for _ in range(LATENCY_SAMPLES)))
+    no_op = RemoteCommand(node, ("true",), TIMEOUT_S)
+    return round(median(_run_without_sudo(no_op, handshake, now_us)[1] for _ in range(LATENCY_SAMPLES)))
 
 
-def _probe_privileges(found: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
+def _probe_privileges(result: SshProbe, handshake: Handshake, now_us: Callable[[], int]) -> SshProbe:
     login = handshake.login
-    said, _ = _run_without_sudo(RemoteCommand(found.node, ("id", "-u"), TIMEOUT_S), handshake, now_us)
-    if not said.strip().isdecimal():
-        return replace(found, problem=unreachable_error(NO_UID, login, said=said.strip()[:60]).text)
-    found = replace(found, uid=int(said))
-    if found.uid != 0 and not login.sudo:
-        return replace(found, problem=unreachable_error(NOT_ROOT, login).text)
-    return replace(found, obstacles=_probe_prerequisites(found.node, handshake, now_us))
+    stdout, _ = _run_without_sudo(RemoteCommand(result.node, ("id", "-u"), TIMEOUT_S), handshake, now_us)
+    if not stdout.strip().isdecimal():
+        return replace(result, problem=unreachable_error(NO_UID, login, said=stdout.strip()[:60]).text)
+    result = replace(result, uid=int(stdout))
+    if result.uid != 0 and not login.sudo:
+        return replace(result, problem=unreachable_error(NOT_ROOT, login).text)
+    return replace(result, obstacles=_probe_prerequisites(result.node, handshake, now_us))
 
 
 def _probe_prerequisites(node: NodeName, handshake: Handshake, now_us: Callable[[], int]) -> tuple[Text, ...]:

@@ -17,6 +17,7 @@ from bot.connectors.ssh.messages import unreachable_error
 from bot.connectors.ssh.sudoers import is_sudo_refusal, strip_sudo_warnings
 from bot.connectors.ssh.transport import open_channels
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.errors import BotError
 from bot.core.names import truncate
 from bot.core.redact import redact
 
@@ -30,11 +31,11 @@ CHUNK = 1 << 16
 TIMED_OUT, KILLED = 124, 137  # timeout(1); 137 also after its KILL
 
 
-class ConnectionLostError(Exception):
+class ConnectionLostError(BotError):
     """The connection closed before the result was complete."""
 
 
-class SessionTimeoutError(Exception):
+class SessionTimeoutError(BotError):
     """The connection stayed open, but the node did not answer in time."""
 
     def __init__(self, reason: NodeUnreachableError) -> None:
@@ -98,14 +99,14 @@ class Session:
         deadline = time.monotonic() + self.login.connect_timeout_s
         queue_deadline = time.monotonic() + QUEUE_LIMIT_S
         while True:
-            begun = time.monotonic()
+            started = time.monotonic()
             try:
                 return transport.open_session(timeout=limit_s)
             except (EOFError, OSError) as error:
                 raise ConnectionLostError from error
             except paramiko.SSHException as error:
                 # paramiko shares one error slot among all threads, so the exception's class is unreliable.
-                is_refused = transport.is_active() and time.monotonic() - begun < limit_s
+                is_refused = transport.is_active() and time.monotonic() - started < limit_s
                 if not is_refused:
                     raise ConnectionLostError from error
                 if time.monotonic() < queue_deadline and (running := open_channels(transport)):
@@ -124,9 +125,9 @@ class Session:
         line = self._line()
         # paramiko waits without limit for the node to confirm; closing the channel ends that wait.
         is_given_up = threading.Event()
-        giving_up = threading.Timer(limit_s, _give_up, (channel, is_given_up))
-        giving_up.daemon = True
-        giving_up.start()
+        timer = threading.Timer(limit_s, _give_up, (channel, is_given_up))
+        timer.daemon = True
+        timer.start()
         try:
             channel.exec_command(line.encode())
             self._write(channel)
@@ -135,8 +136,8 @@ class Session:
                 raise SessionTimeoutError(self._timeout_error()) from error
             raise ConnectionLostError from error
         finally:
-            giving_up.cancel()
-            giving_up.join()
+            timer.cancel()
+            timer.join()
 
     def _write(self, channel: paramiko.Channel) -> None:
         """Send stdin without an EOF; the command knows how many bytes to expect.
@@ -152,24 +153,24 @@ class Session:
                 raise
 
     def _read(self, channel: paramiko.Channel, deadline: float) -> None:
-        ends = [
+        streams = [
             (channel.recv, channel.recv_ready, self.stdout),
             (channel.recv_stderr, channel.recv_stderr_ready, self.stderr),
         ]
-        while ends:
-            receive, _, stream = ends[0]
+        while streams:
+            receive, _, stream = streams[0]
             channel.settimeout(self._poll_timeout(deadline))
             try:
                 chunk = receive(CHUNK)
             except TimeoutError:
                 # Drain the other stream, or it could fill the shared window and block this one.
-                for other, is_ready, into in ends[1:]:
+                for other, is_ready, into in streams[1:]:
                     while is_ready():
                         into.add(other(CHUNK))
                 continue
             stream.add(chunk)
             if not chunk:
-                ends.pop(0)
+                streams.pop(0)
 
     def _poll_timeout(self, deadline: float) -> float:
         left = deadline - time.monotonic()
@@ -191,8 +192,8 @@ class Session:
     def _build_result(self, exit_: int, sent_at_us: int, took_s: float) -> CommandResult:
         if exit_ in {TIMED_OUT, KILLED} and took_s >= self.call.timeout_s:
             raise self._timeout_error()
-        said = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
-        stderr = redact(said)  # stderr is shown to users; stdout is parsed and must stay unchanged
+        raw_stderr = strip_sudo_warnings(self.stderr.text) if self.login.sudo else self.stderr.text
+        stderr = redact(raw_stderr)  # stderr is shown to users; stdout is parsed and must stay unchanged
         if self.login.sudo and is_sudo_refusal(exit_, self.stdout.text, stderr):
             raise unreachable_error(messages.SUDO_REFUSED, self.login, error=truncate(stderr.strip(), 200))
         truncated = self.stdout.truncated or self.stderr.truncated

@@ -73,7 +73,7 @@ def start_command(ticket: StepTicket) -> tuple[tuple[str, ...], bytes]:
     """Return the command that starts a step, and its stdin: the guard, the step's command and the secret."""
     guard, command = ticket.guard.encode(), f"exec {shlex.join(ticket.argv)}\n".encode()
     secret = ticket.secret.reveal().encode() if ticket.secret else b""
-    sizes = (str(len(each)) for each in (guard, command, secret))
+    sizes = (str(len(part)) for part in (guard, command, secret))
     return ("sh", "-c", _START_SCRIPT, "sh", ticket.id, *sizes, *_systemd_run_argv(ticket)), guard + command + secret
 
 
@@ -93,18 +93,18 @@ def parse_status(output: CommandResult) -> StepStatus:
         raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
     boot_id, unit, spent, result = lines
     out, _, err = rest.partition("\n--err\n")
-    said, ended = "\n".join(line[1:] for line in out.split("\n")), _parse_result(result)
-    most = FINAL_OUTPUT_BYTES if ended else LIVE_OUTPUT_BYTES
+    text, ended = "\n".join(line[1:] for line in out.split("\n")), _parse_result(result)
+    limit = FINAL_OUTPUT_BYTES if ended else LIVE_OUTPUT_BYTES
     is_there, is_active = _exists(spent, "directory"), _is_active(unit)
     return StepStatus(
-        boot_id, is_there, is_active, ended, _drop_partial_line(said, most), _drop_partial_line(err, most)
+        boot_id, is_there, is_active, ended, _drop_partial_line(text, limit), _drop_partial_line(err, limit)
     )
 
 
-def _drop_partial_line(said: str, most: int) -> str:
+def _drop_partial_line(text: str, limit: int) -> str:
     """Drop the first line of truncated output, because redaction would miss half a secret."""
-    is_cut = len(said.encode(errors="surrogateescape")) >= most
-    return said.partition("\n")[2] if is_cut and "\n" in said else said
+    is_cut = len(text.encode(errors="surrogateescape")) >= limit
+    return text.partition("\n")[2] if is_cut and "\n" in text else text
 
 
 def parse_revocation(output: CommandResult) -> bool:
@@ -117,8 +117,8 @@ def parse_revocation(output: CommandResult) -> bool:
 
 
 def _systemd_run_argv(ticket: StepTicket) -> tuple[str, ...]:
-    wanted = (word for one in _properties(ticket) for word in ("-p", one))
-    unit = ("systemd-run", "--quiet", "--no-block", f"--unit={unit_name(ticket.id)}", *wanted)
+    options = (word for setting in _properties(ticket) for word in ("-p", setting))
+    unit = ("systemd-run", "--quiet", "--no-block", f"--unit={unit_name(ticket.id)}", *options)
     # Run a file instead of the argv. daemon-reload rereads the transient unit file, and systemd 252 does not restore
     # escaped characters ($ ; " and newlines) correctly. For the same reason, the properties avoid escapes.
     return (*unit, "--", "/bin/sh", f"{NODE_STATE_DIR}/{ticket.id}.run")
@@ -145,22 +145,22 @@ def _properties(ticket: StepTicket) -> tuple[str, ...]:
     )
 
 
-def _exists(said: str, kind: str) -> bool:
-    if said == kind:
+def _exists(text: str, kind: str) -> bool:
+    if text == kind:
         return True
-    if said.endswith(_ENOENT):
+    if text.endswith(_ENOENT):
         return False
-    raise ParseError(f"cannot tell whether the ticket is burnt: {said[:200]!r}")
+    raise ParseError(f"cannot tell whether the ticket is burnt: {text[:200]!r}")
 
 
-def _is_active(said: str) -> bool:
-    fields = dict(word.partition("=")[::2] for word in said.split())
+def _is_active(text: str) -> bool:
+    fields = dict(word.partition("=")[::2] for word in text.split())
     if "ActiveState" not in fields:
-        raise ParseError(f"cannot tell whether the unit runs: {said[:200]!r}")
+        raise ParseError(f"cannot tell whether the unit runs: {text[:200]!r}")
     return fields.get("ActiveState") in _ACTIVE or bool(fields.get("Job"))
 
 
-def _parse_result(said: str) -> str:
-    if said.endswith(_ENOENT):
+def _parse_result(text: str) -> str:
+    if text.endswith(_ENOENT):
         return ""
-    return said.strip()
+    return text.strip()

@@ -71,8 +71,8 @@ def copy_database(
         raise UserError(WRONG_BACKENDS)
     require_current_schema(source_url)
     with _temporary_engine(source_url) as source, _temporary_engine(target_url) as target:
-        sole = ProcessLock.of(source)
-        with sole.held() if sole else nullcontext():
+        lock = ProcessLock.of(source)
+        with lock.held() if lock else nullcontext():
             require_not_moved(source)
             _require_intact(source, trust)
             return _copy_and_close_source(source, target, _CopyContext(actor, now_us, trust))
@@ -92,12 +92,14 @@ def _require_intact(source: Engine, trust: TrustSources) -> None:
         raise UserError(LEDGER_ALTERED.format(database=display_url(source.url), problem=problem))
 
 
-def _copy_and_close_source(source: Engine, target: Engine, taking: _CopyContext) -> CopyResult:
+def _copy_and_close_source(source: Engine, target: Engine, context: _CopyContext) -> CopyResult:
     # Hold the source's write lock throughout, so that no event is left behind.
     with write_tx(source) as old:
-        copied = _find_earlier_copy(old, target) or _copy_to_target(old, target, taking)
+        copied = _find_earlier_copy(old, target) or _copy_to_target(old, target, context)
         detail: dict[str, Json] = {"to": copied.to, "events": copied.events, "hash": copied.hash}
-        append_event(old, Event(EventType.LEDGER_MOVED, taking.actor, outcome="moved", detail=detail), taking.now_us())
+        append_event(
+            old, Event(EventType.LEDGER_MOVED, context.actor, outcome="moved", detail=detail), context.now_us()
+        )
     return copied
 
 
@@ -116,7 +118,7 @@ def _find_earlier_copy(old: Connection, target: Engine) -> CopyResult | None:
     )
 
 
-def _copy_to_target(old: Connection, target: Engine, taking: _CopyContext) -> CopyResult:
+def _copy_to_target(old: Connection, target: Engine, context: _CopyContext) -> CopyResult:
     found = inspect_schema(target.url.render_as_string(hide_password=False))
     if isinstance(found, UnknownSchema):
         raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
@@ -126,7 +128,7 @@ def _copy_to_target(old: Connection, target: Engine, taking: _CopyContext) -> Co
             if not isinstance(found, EmptySchema):
                 _require_fresh(new, target)
             bring_to_head(new)
-            return _fill_and_verify(old, new, target, taking)
+            return _fill_and_verify(old, new, target, context)
     except StorageError as refused:
         raise UserError(NOTHING_COPIED.format(database=display_url(target.url), why=refused.text)) from None
 
@@ -134,7 +136,7 @@ def _copy_to_target(old: Connection, target: Engine, taking: _CopyContext) -> Co
 def _require_fresh(new: Connection, target: Engine) -> None:
     """Raise `UserError` if the target holds more than `db upgrade` creates."""
     rows = {table.name: _count(new, table) for table in metadata.sorted_tables if _table_exists(new, table)}
-    if {name for name, many in rows.items() if many} - {"audit_head", "audit_event"} or rows["audit_event"] > 1:
+    if {name for name, count in rows.items() if count} - {"audit_head", "audit_event"} or rows["audit_event"] > 1:
         raise UserError(NOT_EMPTY.format(database=display_url(target.url)))
 
 
@@ -146,7 +148,7 @@ def _count(new: Connection, table: Table) -> int:
     return int(new.execute(select(func.count()).select_from(table)).scalar_one())
 
 
-def _fill_and_verify(old: Connection, new: Connection, target: Engine, taking: _CopyContext) -> CopyResult:
+def _fill_and_verify(old: Connection, new: Connection, target: Engine, context: _CopyContext) -> CopyResult:
     with _triggers_disabled(new):
         for table in reversed(metadata.sorted_tables):
             new.execute(delete(table))
@@ -154,22 +156,24 @@ def _fill_and_verify(old: Connection, new: Connection, target: Engine, taking: _
         _advance_sequences(new)
     if missing := find_trigger_mismatches(new):
         raise UserError(TRIGGERS_INVALID.format(database=display_url(target.url), guards=", ".join(missing)))
-    verdict = verify_in_transaction(new, taking.trust)
+    result = verify_in_transaction(new, context.trust)
     head = _read_head(old)
-    if verdict.problem or _read_head(new) != head:
+    if result.problem or _read_head(new) != head:
         raise UserError(
-            LEDGER_ALTERED.format(database=display_url(target.url), problem=verdict.problem or "another head")
+            LEDGER_ALTERED.format(database=display_url(target.url), problem=result.problem or "another head")
         )
     _enqueue_approved(new)
     copied = CopyResult(display_url(target.url), head.events, head.hash, rows)
-    _record_copy(old, new, copied, taking)
+    _record_copy(old, new, copied, context)
     return copied
 
 
-def _record_copy(old: Connection, new: Connection, copied: CopyResult, taking: _CopyContext) -> None:
+def _record_copy(old: Connection, new: Connection, copied: CopyResult, context: _CopyContext) -> None:
     detail: dict[str, Json] = {"from": display_url(old.engine.url), "events": copied.events, "hash": copied.hash}
-    event = Event(EventType.LEDGER_COPIED, taking.actor, outcome="copied", detail={**detail, "rows": dict(copied.rows)})
-    append_event(new, event, taking.now_us())
+    event = Event(
+        EventType.LEDGER_COPIED, context.actor, outcome="copied", detail={**detail, "rows": dict(copied.rows)}
+    )
+    append_event(new, event, context.now_us())
 
 
 def _read_head(connection: Connection) -> CopyResult:
@@ -180,29 +184,31 @@ def _read_head(connection: Connection) -> CopyResult:
 @contextmanager
 def _triggers_disabled(new: Connection) -> Iterator[None]:
     """Disable the triggers within this transaction. They expect rows one by one, in their original order."""
-    own = [guard for guard in expected_triggers("postgresql") if guard.create[0].startswith("CREATE TRIGGER")]
-    for table in sorted({_table_of(guard) for guard in own}):
+    triggers = [
+        trigger for trigger in expected_triggers("postgresql") if trigger.create[0].startswith("CREATE TRIGGER")
+    ]
+    for table in sorted({_table_of(trigger) for trigger in triggers}):
         new.exec_driver_sql(f"ALTER TABLE {table} DISABLE TRIGGER USER")
     yield
-    for guard in own:
-        new.exec_driver_sql(guard.create[1])
+    for trigger in triggers:
+        new.exec_driver_sql(trigger.create[1])
 
 
-def _table_of(guard: DbTrigger) -> str:
-    return guard.body.split(" ", 1)[0]
+def _table_of(trigger: DbTrigger) -> str:
+    return trigger.body.split(" ", 1)[0]
 
 
 def _copy_table(old: Connection, new: Connection, table: Table) -> int:
-    many, query = 0, select(table).order_by(*table.primary_key)
+    count, query = 0, select(table).order_by(*table.primary_key)
     try:
         with old.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
-            for some in rows.mappings().partitions(BATCH_SIZE):
-                new.execute(insert(table), [dict(row) for row in some])
-                many += len(some)
+            for batch in rows.mappings().partitions(BATCH_SIZE):
+                new.execute(insert(table), [dict(row) for row in batch])
+                count += len(batch)
     except (DataError, IntegrityError, ValueError) as error:
-        why = str(getattr(error, "orig", error)).partition("\n")[0]
-        raise UserError(ROW_REJECTED.format(table=table.name, after=many, why=why)) from None
-    return many
+        reason = str(getattr(error, "orig", error)).partition("\n")[0]
+        raise UserError(ROW_REJECTED.format(table=table.name, after=count, why=reason)) from None
+    return count
 
 
 def _advance_sequences(new: Connection) -> None:
@@ -217,8 +223,8 @@ def _advance_sequences(new: Connection) -> None:
 def _enqueue_approved(new: Connection) -> None:
     """Queue a job for each approved request. The next bot to start resumes the running ones."""
     jobs = JobQueue()
-    for one in load_queue(new):
-        if one.state is State.APPROVED and (request := load_request(new, one.id)):
+    for entry in load_queue(new):
+        if entry.state is State.APPROVED and (request := load_request(new, entry.id)):
             jobs.on_approved(new, request)
 
 

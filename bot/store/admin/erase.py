@@ -38,18 +38,18 @@ def erase_output(engine: Engine, what: str, why: str, actor: str, now_us: Callab
         UserError: The output is under legal hold or absent, or the request is still running.
     """
     with write_tx(engine) as connection:
-        meant = _resolve_target(connection, what)
-        cluster = _require_erasable(connection, meant.request)
-        printed = select(request_step.c.number).where(meant.steps, request_step.c.said != "")
+        target = _resolve_target(connection, what)
+        cluster = _require_erasable(connection, target.request)
+        printed = select(request_step.c.number).where(target.steps, request_step.c.said != "")
         steps: list[Json] = [*connection.execute(printed.order_by(request_step.c.number)).scalars()]
         if not steps:
             raise UserError(NOTHING_TO_ERASE.format(what=what))
         event = Event(
-            EventType.OUTPUT_ERASED, actor, cluster, None, meant.request, "erased", {"steps": steps, "why": why}
+            EventType.OUTPUT_ERASED, actor, cluster, None, target.request, "erased", {"steps": steps, "why": why}
         )
         append_event(connection, event, now_us())
-        _overwrite(connection, meant)
-        mark_cards_stale(connection, meant.request, now_us())
+        _overwrite(connection, target)
+        mark_cards_stale(connection, target.request, now_us())
     return _truncate_wal(engine)
 
 
@@ -57,8 +57,8 @@ def _resolve_target(connection: Connection, what: str) -> _Target:
     if not what.isdecimal():
         return _Target(what, request_step.c.request_id == what, audit_blob.c.request_id == what)
     column = audit_event.c
-    own = (column.chain == CHAIN) & (column.seq == int(what)) & (column.kind == EventType.RUN_FINISHED)
-    event = connection.execute(select(column.request_id, column.body).where(own)).one_or_none()
+    condition = (column.chain == CHAIN) & (column.seq == int(what)) & (column.kind == EventType.RUN_FINISHED)
+    event = connection.execute(select(column.request_id, column.body).where(condition)).one_or_none()
     if event is None:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
     detail = json.loads(event.body)["detail"]
@@ -82,12 +82,12 @@ def _require_erasable(connection: Connection, id_: str) -> str | None:
     return found.cluster if found else None
 
 
-def _overwrite(connection: Connection, meant: _Target) -> None:
+def _overwrite(connection: Connection, target: _Target) -> None:
     at_us = select(audit_head.c.at_us).where(audit_head.c.chain == CHAIN).scalar_subquery()  # the erasure event
-    there = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
+    not_erased = audit_blob.c.erased_us.is_(None) & (audit_blob.c.size > 0)
     erased = {"salt": None, "content": None, "erased_us": at_us}
-    connection.execute(update(audit_blob).where(meant.outputs, there).values(erased))
-    connection.execute(update(request_step).where(meant.steps).values(said=""))
+    connection.execute(update(audit_blob).where(target.outputs, not_erased).values(erased))
+    connection.execute(update(request_step).where(target.steps).values(said=""))
     connection.execute(delete(outbox).where(outbox.c.done_us.is_not(None)))  # sent replies may quote it
 
 

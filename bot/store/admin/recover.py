@@ -39,7 +39,7 @@ class Recovery:
         Raises:
             UserError: The signer does not trust the newest anchor. Nothing is changed.
         """
-        last = max(self.anchors, key=lambda one: one.checkpoint.number)
+        last = max(self.anchors, key=lambda entry: entry.checkpoint.number)
         require_trusted_anchor(last, signer.keyring)
         for request in self.docket.find(tuple(OPEN), limit=MAX_ROWS):
             if request.state in CLOSING_TRIGGERS:
@@ -60,15 +60,17 @@ class Recovery:
 
     def _last_common_checkpoint(self) -> int:
         """Return the number of the last checkpoint that both the database and the anchors have."""
-        own = {one.checkpoint.number: one for one in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_ROWS)}
-        both = [one.checkpoint.number for one in self.anchors if own.get(one.checkpoint.number) == one]
+        stored = {
+            entry.checkpoint.number: entry for entry in SqlCheckpoints(self.engine, self.now_us).since(0, MAX_ROWS)
+        }
+        both = [entry.checkpoint.number for entry in self.anchors if stored.get(entry.checkpoint.number) == entry]
         return max(both, default=0)
 
 
 def _close_request(request: Request, actor: str) -> RequestUpdate | None:
-    move = CLOSING_TRIGGERS.get(request.state)
+    trigger = CLOSING_TRIGGERS.get(request.state)
     # The request may have run after the backup, so a break-glass request needs a review.
-    return RequestUpdate(actor, Transition(move, RESTORED_FROM_BACKUP, {"reviewed_by": ""})) if move else None
+    return RequestUpdate(actor, Transition(trigger, RESTORED_FROM_BACKUP, {"reviewed_by": ""})) if trigger else None
 
 
 RESTORED_FROM_BACKUP = Text(

@@ -41,8 +41,8 @@ def _moved_to(connection: Connection) -> str | None:
     """Return where the ledger moved, or None. Only SQLite databases move; a copy may hold old move events."""
     if connection.dialect.name != "sqlite":
         return None
-    turns = select(audit_event.c.kind, audit_event.c.body).where(audit_event.c.kind.in_(RELOCATION_EVENTS))
-    last = connection.execute(turns.order_by(audit_event.c.seq.desc()).limit(1)).one_or_none()
+    query = select(audit_event.c.kind, audit_event.c.body).where(audit_event.c.kind.in_(RELOCATION_EVENTS))
+    last = connection.execute(query.order_by(audit_event.c.seq.desc()).limit(1)).one_or_none()
     if last is None or last.kind != EventType.LEDGER_MOVED:
         return None
     return str(json.loads(last.body)["detail"]["to"])

@@ -29,7 +29,7 @@ def head(connection: Connection) -> str | None:
 
 
 def known(connection: Connection) -> frozenset[str]:
-    return frozenset(one.revision for one in ScriptDirectory.from_config(_config(connection)).walk_revisions())
+    return frozenset(script.revision for script in ScriptDirectory.from_config(_config(connection)).walk_revisions())
 
 
 def _config(connection: Connection) -> Config:

@@ -38,10 +38,13 @@ def _read_sqlite(connection: Connection) -> list[CatalogEntry]:
 
 
 def _read_postgres(connection: Connection) -> list[CatalogEntry]:
-    own = {"at_home": PINNED_MARKER, "tables": [*metadata.tables]}
-    found = [CatalogEntry(*row) for query in (_FUNCTIONS, _TRIGGERS, _RULES) for row in connection.execute(query, own)]
+    parameters = {"at_home": PINNED_MARKER, "tables": [*metadata.tables]}
+    found = [
+        CatalogEntry(*row) for query in (_FUNCTIONS, _TRIGGERS, _RULES) for row in connection.execute(query, parameters)
+    ]
     return found + [
-        CatalogEntry(name, _CASTS_AND_PARENTHESES.sub(r"\1", made)) for name, made in connection.execute(_INDEXES)
+        CatalogEntry(name, _CASTS_AND_PARENTHESES.sub(r"\1", definition))
+        for name, definition in connection.execute(_INDEXES)
     ]
 
 

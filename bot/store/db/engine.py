@@ -77,9 +77,9 @@ def parse_url(url: str) -> URL:
 
 def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
     """Return the driver's positional and keyword arguments, for code that opens its own connections."""
-    places, names = engine.dialect.create_connect_args(engine.url)
-    names.pop("context", None)  # SQLAlchemy's own types
-    return places, {**names, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
+    args, kwargs = engine.dialect.create_connect_args(engine.url)
+    kwargs.pop("context", None)  # SQLAlchemy's own types
+    return args, {**kwargs, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
 
 
 @contextmanager

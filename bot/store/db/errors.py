@@ -29,8 +29,8 @@ def translate_errors(url: URL) -> Iterator[None]:
 
 def describe_decode_error(error: DBAPIError) -> str | None:
     """Return SQLite's message about invalid UTF-8, without the cell's content, or None for other errors."""
-    problem, is_so, _ = str(error.orig).partition(" with text ")
-    return problem if is_so and problem.startswith("Could not decode to UTF-8") else None
+    problem, separator, _ = str(error.orig).partition(" with text ")
+    return problem if separator and problem.startswith("Could not decode to UTF-8") else None
 
 
 def display_url(url: URL) -> str:
@@ -43,14 +43,16 @@ def _select_message(error: SQLAlchemyError) -> Text:
         return BUSY
     if not isinstance(error, DBAPIError):
         return OTHER
-    said = str(error.orig)
+    message = str(error.orig)
     state = getattr(error.orig, "sqlstate", None)
     by_state = {"25006": READ_ONLY, "42501": READ_ONLY, "53100": FULL, "55P03": BUSY, "57014": BUSY, "25P03": BUSY}
     if state in by_state:
         return by_state[state]
-    if "unsupported startup parameter" in said:  # PgBouncer 1.18
+    if "unsupported startup parameter" in message:  # PgBouncer 1.18
         return POOLER_OPTIONS
-    return next((why for words, why in _SQLITE_ERRORS.items() if words in said), _fallback_message(error))
+    return next(
+        (template for fragment, template in _SQLITE_ERRORS.items() if fragment in message), _fallback_message(error)
+    )
 
 
 def _fallback_message(error: DBAPIError) -> Text:
@@ -60,8 +62,8 @@ def _fallback_message(error: DBAPIError) -> Text:
 
 
 def _reason(error: SQLAlchemyError, url: URL) -> str:
-    said = str(error.orig) if isinstance(error, DBAPIError) else type(error).__name__
-    first = said.partition("\n")[0]
+    message = str(error.orig) if isinstance(error, DBAPIError) else type(error).__name__
+    first = message.partition("\n")[0]
     return first.replace(str(url.password), "***") if url.password else first
 
 

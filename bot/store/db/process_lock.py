@@ -53,8 +53,8 @@ class ProcessLock:
         descriptor = _open(self.path)
         try:
             if not _try_lock(descriptor):
-                by = os.read(descriptor, 20).decode(errors="replace").strip() or "?"
-                raise DatabaseInUseError(IN_USE.format(database=self.database, process=by, file=self.path))
+                holder = os.read(descriptor, 20).decode(errors="replace").strip() or "?"
+                raise DatabaseInUseError(IN_USE.format(database=self.database, process=holder, file=self.path))
             os.ftruncate(descriptor, 0)
             os.write(descriptor, f"{os.getpid()}\n".encode())
             yield

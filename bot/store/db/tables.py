@@ -38,7 +38,11 @@ metadata = MetaData(
 
 
 def include_in_migrations(
-    _object: object, name: str | None, kind: str, _is_reflected: bool, _compared_to: object
+    _object: object,
+    name: str | None,
+    kind: str,
+    _is_reflected: bool,  # noqa: FBT001 - as Alembic calls it
+    _compared_to: object,
 ) -> bool:
     """Tell Alembic to ignore procrastinate's tables, which migrations create but this module does not describe."""
     return not (kind == "table" and (name or "").startswith("procrastinate_"))

@@ -45,8 +45,8 @@ def pinned_function(name: str, body: str) -> DbTrigger:
     It can use unqualified table names, so its queries are planned once per session. `EXECUTE` plans them on every
     call, which took a fifth of the time of an append.
     """
-    made = f"CREATE OR REPLACE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT"
-    return DbTrigger(name, body + PINNED_MARKER, (_PIN_SEARCH_PATH, f"{made} AS $guard${body}$guard$"))
+    header = f"CREATE OR REPLACE FUNCTION {name}() RETURNS trigger LANGUAGE plpgsql SET search_path FROM CURRENT"
+    return DbTrigger(name, body + PINNED_MARKER, (_PIN_SEARCH_PATH, f"{header} AS $guard${body}$guard$"))
 
 
 # pg_trigger.tgtype, as bits: 1 row, 2 before, 4 insert, 8 delete, 16 update, 32 truncate.

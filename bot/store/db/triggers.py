@@ -17,11 +17,11 @@ from bot.store.db.triggers_checkpoint import checkpoint_triggers
 
 def expected_triggers(dialect: str) -> tuple[DbTrigger, ...]:
     """Return the current definitions. A later definition replaces an earlier one of the same name."""
-    made = (
+    defined = (
         ledger_triggers(dialect) + request_triggers(dialect) + checkpoint_triggers(dialect) + archive_triggers(dialect)
     )
-    made += append_triggers(dialect)
-    return tuple({guard.name: guard for guard in made}.values())
+    defined += append_triggers(dialect)
+    return tuple({trigger.name: trigger for trigger in defined}.values())
 
 
 def ledger_triggers(dialect: str) -> tuple[DbTrigger, ...]:
@@ -40,11 +40,11 @@ def find_trigger_mismatches(connection: Connection) -> list[str]:
     Foreign triggers and rules on the bot's tables follow as TABLE.NAME, because they could silently discard writes.
     """
     dialect, found = connection.dialect.name, read_catalog(connection)
-    ours = {guard.name: guard.body for guard in expected_triggers(dialect)} | {**lock_indexes(dialect)}
-    as_made = {(one.name, one.made) for one in found}
-    missing = [name for name, body in ours.items() if (name, body) not in as_made]
-    acting = [one for one in found if one.table and ours.get(one.name) != one.made]
-    return missing + [f"{one.table}.{one.name}" for one in acting if one.name not in missing]
+    expected = {trigger.name: trigger.body for trigger in expected_triggers(dialect)} | {**lock_indexes(dialect)}
+    actual = {(entry.name, entry.made) for entry in found}
+    missing = [name for name, body in expected.items() if (name, body) not in actual]
+    unexpected = [entry for entry in found if entry.table and expected.get(entry.name) != entry.made]
+    return missing + [f"{entry.table}.{entry.name}" for entry in unexpected if entry.name not in missing]
 
 
 _NOT_NEXT = "audit_event: not the next link"

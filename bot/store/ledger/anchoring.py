@@ -60,14 +60,14 @@ class SqlAnchoring:
     now_us: Callable[[], int]
     altered: dict[str, Text] = field(default_factory=dict, init=False, repr=False, compare=False)
     _seen: dict[str, int] = field(default_factory=dict, init=False, repr=False, compare=False)
-    _rests: dict[str, tuple[int, int]] = field(default_factory=dict, init=False, repr=False, compare=False)
+    _backoff: dict[str, tuple[int, int]] = field(default_factory=dict, init=False, repr=False, compare=False)
 
     def cursor_if_due(self, target: str, *, start: int = 0) -> int | None:
         """Return the last number delivered to the target, or None while it is backing off.
 
         A new target begins at `start`. A cursor beyond the last existing number is reset and reported.
         """
-        if self._rests.get(target, (0, 0))[1] > self.now_us():
+        if self._backoff.get(target, (0, 0))[1] > self.now_us():
             return None
         number, last = audit_anchor.c.number, _max_cursor(target)
         query = select(number, last.label("last"), (number > last).label("is_ahead"))
@@ -80,20 +80,20 @@ class SqlAnchoring:
 
     def mark_delivered(self, target: str, number: int, letters: Sequence[OutboundMessage] = ()) -> None:
         """Advance the cursor to `number`, and queue the messages in `letters` in the same transaction."""
-        self._rests.pop(target, None)
-        own = (audit_anchor.c.target == target) & (audit_anchor.c.number < number)
+        self._backoff.pop(target, None)
+        condition = (audit_anchor.c.target == target) & (audit_anchor.c.number < number)
         with write_tx(self.engine) as connection:
-            is_first = connection.execute(update(audit_anchor).where(own).values(number=number)).rowcount
-            if is_first and letters:
-                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
-        if is_first:
+            advanced = connection.execute(update(audit_anchor).where(condition).values(number=number)).rowcount
+            if advanced and letters:
+                connection.execute(insert(outbox), [encode_message(message) for message in letters])
+        if advanced:
             self._seen[target] = number
 
     def back_off(self, target: str) -> None:
         """Postpone the target after a failure, doubling the delay each time."""
-        failures, _ = self._rests.get(target, (0, 0))
+        failures, _ = self._backoff.get(target, (0, 0))
         wait_s = min(FIRST_WAIT_S * 2 ** min(failures, 10), MAX_WAIT_S)
-        self._rests[target] = (failures + 1, self.now_us() + wait_s * SECOND_US)
+        self._backoff[target] = (failures + 1, self.now_us() + wait_s * SECOND_US)
 
     def run_ends(self, after: int) -> tuple[list[RunEnd], int]:
         """Return the runs that ended after event `after`, and the number of the newest event."""
@@ -109,10 +109,10 @@ class SqlAnchoring:
     def has_unsigned_outcome(self) -> bool:
         """Return whether any request ended after the last checkpoint."""
         sizes = select(audit_checkpoint.c.size).order_by(audit_checkpoint.c.number.desc()).limit(1)
-        own = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
+        condition = (audit_event.c.chain == CHAIN) & (audit_event.c.seq > func.coalesce(sizes.scalar_subquery(), 0))
         query = (
             select(audit_event.c.seq)
-            .where(own, audit_event.c.kind.in_(REQUEST_END_EVENTS))
+            .where(condition, audit_event.c.kind.in_(REQUEST_END_EVENTS))
             .order_by(audit_event.c.seq)
             .limit(1)
         )
@@ -127,12 +127,12 @@ class SqlAnchoring:
 
     def _reset_cursor(self, target: str, number: object, last: int) -> int:
         """Restore the last value that this process saw, or 0 so that everything is sent again."""
-        was = min(self._seen.get(target, 0), last)
+        restored = min(self._seen.get(target, 0), last)
         with write_tx(self.engine) as connection:
-            connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=was))
+            connection.execute(update(audit_anchor).where(audit_anchor.c.target == target).values(number=restored))
         self.altered[target] = CURSOR_ALTERED.format(target=target, number=number, last=last)
         log.error("somebody altered how far checkpoints are", why=self.altered[target].render("en"))
-        return was
+        return restored
 
 
 def _max_cursor(target: str) -> ScalarSelect[int]:

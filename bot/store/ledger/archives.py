@@ -20,6 +20,8 @@ from bot.store.db.tables import audit_archive, audit_checkpoint
 
 COLUMNS = ("seq", "event_id", "at_us", "kind", "actor", "cluster", "action", "request_id", "outcome")
 CHUNK_BYTES = 1 << 20
+SIGNATURE_PREFIX = b"pve-audit-archive/1\0"
+NO_SEAL_EVENT = "no event says that it was sealed so"
 
 
 @dataclass(frozen=True)
@@ -67,10 +69,10 @@ class Archive:
         """Yield the events as database rows. Raise `ValueError` or `KeyError` if the file is not an export."""
         with Path(self.location).open("rb") as file:
             for line in file:
-                told = json.loads(line)
-                if told["type"] == "event":
-                    body = json.loads(told["body"])
-                    yield (*(body[name] for name in COLUMNS), told["body"], told["prev_hash"], told["hash"])
+                payload = json.loads(line)
+                if payload["type"] == "event":
+                    body = json.loads(payload["body"])
+                    yield (*(body[name] for name in COLUMNS), payload["body"], payload["prev_hash"], payload["hash"])
 
 
 @dataclass(frozen=True)
@@ -103,12 +105,9 @@ def frontier_at(connection: Connection, size: int) -> Frontier:
 def hash_file(path: Path) -> str:
     found = sha256()
     with path.open("rb") as file:
-        while some := file.read(CHUNK_BYTES):
-            found.update(some)
+        while chunk := file.read(CHUNK_BYTES):
+            found.update(chunk)
     return found.hexdigest()
-
-
-SIGNATURE_PREFIX = b"pve-audit-archive/1\0"
 
 
 @dataclass(frozen=True)
@@ -132,8 +131,8 @@ class ArchiveSeal:
     @property
     def signed(self) -> bytes:
         """The signed bytes. They include `previous`, so the seal cannot be replayed, even after a restore."""
-        told = {name: value for name, value in self.detail.items() if name != "signature"}
-        return SIGNATURE_PREFIX + canonical({"v": 1, "prev_hash": self.previous, "detail": told}).encode()
+        payload = {name: value for name, value in self.detail.items() if name != "signature"}
+        return SIGNATURE_PREFIX + canonical({"v": 1, "prev_hash": self.previous, "detail": payload}).encode()
 
     def problem(self, archive: Archive, keyring: Keyring, earlier: Collection[str]) -> str | None:
         """Return why the seal does not cover the archive, or None. `earlier` lists requests created before it."""
@@ -143,17 +142,14 @@ class ArchiveSeal:
             return "nobody signed that it was sealed"
         if problem := keyring.signature_error(self.detail["key_id"], self.detail["signature"], self.signed):
             return problem
-        taken = sorted(what for what in self.held if _contains(archive, what, earlier))
-        return f"{taken[0]} was held when it was sealed" if taken else None
-
-
-NO_SEAL_EVENT = "no event says that it was sealed so"
+        violations = sorted(what for what in self.held if _contains(archive, what, earlier))
+        return f"{violations[0]} was held when it was sealed" if violations else None
 
 
 def _describe_archive(archive: Archive) -> dict[str, Json]:
-    own: dict[str, Json] = {"from": archive.from_seq, "to": archive.to_seq, "root": archive.root}
-    own |= {"file_sha256": archive.file_sha256, "file": archive.location}
-    return {**own, "carried_sha256": archive.carried_sha256}
+    detail: dict[str, Json] = {"from": archive.from_seq, "to": archive.to_seq, "root": archive.root}
+    detail |= {"file_sha256": archive.file_sha256, "file": archive.location}
+    return {**detail, "carried_sha256": archive.carried_sha256}
 
 
 def _contains(archive: Archive, what: str, earlier: Collection[str]) -> bool:

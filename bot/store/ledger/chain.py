@@ -77,8 +77,8 @@ def check_head(engine: Engine) -> Text | None:
     event, head = audit_event.c, audit_head.c
     last = select(event.seq, event.hash).where(event.chain == CHAIN).order_by(event.seq.desc()).limit(1)
     with read_tx(engine) as connection:
-        led = connection.execute(select(head.seq, head.hash).where(head.chain == CHAIN)).one_or_none()
-        is_last = led is not None and connection.execute(last).one_or_none() == led
+        stored_head = connection.execute(select(head.seq, head.hash).where(head.chain == CHAIN)).one_or_none()
+        is_last = stored_head is not None and connection.execute(last).one_or_none() == stored_head
     return None if is_last else HEAD_MISMATCH
 
 
@@ -98,12 +98,12 @@ def append_event(connection: Connection, event: Event, now_us: int) -> int:
     body |= {"kind": str(event.kind), "actor": event.actor, "cluster": event.cluster, "action": event.action}
     body |= {"request_id": event.request_id, "outcome": event.outcome}
     text = canonical({"v": 1, **body, "detail": dict(event.detail)})
-    new = chain_hash(head.hash, text)
+    new_hash = chain_hash(head.hash, text)
     added = connection.execute(
-        _INSERT_EVENT, {"chain": CHAIN, "body": text, "prev_hash": head.hash, "hash": new, **body}
+        _INSERT_EVENT, {"chain": CHAIN, "body": text, "prev_hash": head.hash, "hash": new_hash, **body}
     )
-    followed = connection.execute(_UPDATE_HEAD, {"seq": body["seq"], "hash": new, "at_us": body["at_us"]})
-    if (added.rowcount, followed.rowcount) != (1, 1):
+    updated = connection.execute(_UPDATE_HEAD, {"seq": body["seq"], "hash": new_hash, "at_us": body["at_us"]})
+    if (added.rowcount, updated.rowcount) != (1, 1):
         raise StorageError(WRITE_DISCARDED.format(database=display_url(connection.engine.url)))
     return int(head.seq) + 1
 

@@ -94,16 +94,16 @@ class SqlCheckpoints:
             last = _verify_latest(connection, signer.keyring)
             if self._is_recent(connection, last, every_us):
                 return None
-            tail = _verify_new_rows(connection, _signed_prefix(connection, last))
+            prefix = _verify_new_rows(connection, _signed_prefix(connection, last))
         with write_tx(self.engine) as connection, _translate_decode_errors():
             connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update()).one()
             last = _verify_latest(connection, signer.keyring)
             if self._is_recent(connection, last, every_us):
                 return None  # another bot was faster
             self._record_key_change(connection, last, signer)
-            signed = self._insert_checkpoint(connection, signer, _verify_new_rows(connection, tail), after)
+            signed = self._insert_checkpoint(connection, signer, _verify_new_rows(connection, prefix), after)
             if letters := announce(signed):
-                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+                connection.execute(insert(outbox), [encode_message(message) for message in letters])
             return signed
 
     def receipt(self, seq: int) -> Receipt | None:
@@ -117,14 +117,14 @@ class SqlCheckpoints:
             earlier = select(audit_checkpoint).where(column.size < seq, column.number < found.number)
             before = connection.execute(earlier.order_by(column.number.desc()).limit(1)).one_or_none()
             frontier = decode_frontier(before) if before else Frontier()
-            its = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
-            if its is None:  # it is in an archive
+            event_row = connection.execute(select_rows().where(audit_event.c.seq == seq)).one_or_none()
+            if event_row is None:  # it is in an archive
                 return None
             leaves = leaves_between(connection, frontier.size, found.size)
             path = AuditPaths.of(frontier, leaves, found.size, [seq - 1]).path(seq - 1)
-        row = decode_row(its)
+        row = decode_row(event_row)
         body = sha256(row.body.encode()).hexdigest()
-        return Receipt(seq, row.prev_hash, body, tuple(one.hex() for one in path), decode_checkpoint(found))
+        return Receipt(seq, row.prev_hash, body, tuple(item.hex() for item in path), decode_checkpoint(found))
 
     def _is_recent(self, connection: Connection, last: SqlRow[Any] | None, every_us: int) -> bool:
         return bool(last and every_us and self._clock.read(connection, last.at_us) < last.at_us + every_us)
@@ -138,20 +138,20 @@ class SqlCheckpoints:
         append_event(connection, Event(EventType.AUDIT_KEY_CHANGED, "bot", detail=detail), self._clock.read(connection))
 
     def _insert_checkpoint(
-        self, connection: Connection, signer: Signer, tail: _VerifiedPrefix, after: int
+        self, connection: Connection, signer: Signer, prefix: _VerifiedPrefix, after: int
     ) -> SignedCheckpoint:
         last = _latest_row(connection)
         checkpoint = Checkpoint(
             deployment=_deployment_id(connection),
             number=max(last.number if last else 0, after) + 1,
-            size=tail.frontier.size,
-            root=tail.frontier.root.hex(),
-            head_hash=tail.hash,
+            size=prefix.frontier.size,
+            root=prefix.frontier.root.hex(),
+            head_hash=prefix.hash,
             at_us=self._clock.read(connection, last.at_us if last else 0),
             key_id=signer.key_id,
         )
         signed = signer.sign(checkpoint)
-        frontier = json.dumps([one.hex() for one in tail.frontier.hashes])
+        frontier = json.dumps([item.hex() for item in prefix.frontier.hashes])
         connection.execute(
             insert(audit_checkpoint).values(**asdict(checkpoint), signature=signed.signature, frontier=frontier)
         )
@@ -170,7 +170,7 @@ def decode_frontier(row: SqlRow[Any]) -> Frontier:
 
 def decode_checkpoint(row: SqlRow[Any]) -> SignedCheckpoint:
     return SignedCheckpoint(
-        Checkpoint(**{one.name: getattr(row, one.name) for one in fields(Checkpoint)}), row.signature
+        Checkpoint(**{item.name: getattr(row, item.name) for item in fields(Checkpoint)}), row.signature
     )
 
 
@@ -220,10 +220,10 @@ def _signed_prefix(connection: Connection, last: SqlRow[Any] | None) -> _Verifie
     return _VerifiedPrefix(frontier, last.head_hash, row.at_us)
 
 
-def _verify_new_rows(connection: Connection, tail: _VerifiedPrefix) -> _VerifiedPrefix:
-    query = select_rows().where(audit_event.c.seq > tail.frontier.size).order_by(audit_event.c.seq)
+def _verify_new_rows(connection: Connection, prefix: _VerifiedPrefix) -> _VerifiedPrefix:
+    query = select_rows().where(audit_event.c.seq > prefix.frontier.size).order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": 1000}) as rows:
-        return tail.extend(decode_row(row) for row in rows)
+        return prefix.extend(decode_row(row) for row in rows)
 
 
 def leaves_between(connection: Connection, after: int, until: int) -> Iterator[bytes]:
@@ -231,4 +231,4 @@ def leaves_between(connection: Connection, after: int, until: int) -> Iterator[b
     numbers = (audit_event.c.seq > after) & (audit_event.c.seq <= until) & (audit_event.c.chain == CHAIN)
     query = select(audit_event.c.hash).where(numbers).order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": 1000}) as rows:
-        yield from (merkle_leaf(one) for one in rows.scalars())
+        yield from (merkle_leaf(item) for item in rows.scalars())

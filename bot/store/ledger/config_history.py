@@ -43,13 +43,13 @@ def _require_busy_nodes_unmoved(connection: Connection, now: FlatConfig) -> None
 def _configs_since_claim(connection: Connection, request_id: str) -> list[FlatConfig]:
     """Return every configuration in force since the run was claimed. The latest may lack its cluster."""
     column, configured = audit_event.c, audit_event.c.kind == EventType.CONFIG_CHANGED
-    own = select(func.min(column.seq)).where(column.request_id == request_id, column.kind == EventType.RUN_CLAIMED)
+    claimed = select(func.min(column.seq)).where(column.request_id == request_id, column.kind == EventType.RUN_CLAIMED)
     first = connection.execute(
-        select(func.max(column.seq)).where(configured, column.seq < own.scalar_subquery())
+        select(func.max(column.seq)).where(configured, column.seq < claimed.scalar_subquery())
     ).scalar()
     bodies = connection.execute(select(column.body).where(configured, column.seq >= (first or 0))).scalars()
     found = [parse_config_summary(body) for body in bodies]
-    return [one for one in (*found, None if first else _archived_config(connection)) if one]
+    return [summary for summary in (*found, None if first else _archived_config(connection)) if summary]
 
 
 def _latest_config(connection: Connection) -> FlatConfig | None:
@@ -72,10 +72,10 @@ def _archived_config(connection: Connection) -> FlatConfig | None:
 def parse_config_summary(text: str | None, *names: str) -> FlatConfig | None:
     """Extract the configuration at the JSON path `names`, by default that of a `config.changed` body."""
     try:
-        told = json.loads(text or "")
+        parsed = json.loads(text or "")
         for name in names or ("detail", "now"):
-            told = told[name]
-        return {str(key): str(value) for key, value in told.items()}
+            parsed = parsed[name]
+        return {str(key): str(value) for key, value in parsed.items()}
     except (ValueError, TypeError, LookupError, AttributeError):  # malformed: treat every setting as new
         return None
 

@@ -27,6 +27,8 @@ from bot.store.ledger.chain import LedgerRow, decode_row, select_rows
 from bot.store.ledger.checkpoints import leaves_between
 from bot.store.ledger.outputs import export_output
 
+VERIFIER = "verify_audit.py"
+
 
 @dataclass(frozen=True)
 class SignedExport:
@@ -57,12 +59,12 @@ class SignedExport:
         yield _json_line({"type": "end", "events": events})
 
     def _header(self, first: ChainStart) -> dict[str, Json]:
-        one = self.signed.checkpoint
+        checkpoint = self.signed.checkpoint
         selection = "range" if self.only is None else "some"
-        tree: list[Json] = [each.hex() for each in first.frontier.hashes]
+        tree: list[Json] = [digest.hex() for digest in first.frontier.hashes]
         before: dict[str, Json] = {"from_seq": first.frontier.size + 1, "prev_hash": first.hash, "frontier": tree}
-        own: dict[str, Json] = {"type": "header", "format": FORMAT, "selection": selection, **before}
-        return {**own, "to_seq": one.size, "deployment": one.deployment, "public": self.public.hex()}
+        header: dict[str, Json] = {"type": "header", "format": FORMAT, "selection": selection, **before}
+        return {**header, "to_seq": checkpoint.size, "deployment": checkpoint.deployment, "public": self.public.hex()}
 
     def _range_lines(self, engine: Engine) -> Iterator[str]:
         for row in self._rows(engine, true()):
@@ -72,7 +74,7 @@ class SignedExport:
         condition = self.only if self.only is not None else true()
         paths = self._paths(engine, condition)
         for row in self._rows(engine, condition):
-            yield _json_line({**self._event(engine, row), "path": [one.hex() for one in paths.path(row.seq - 1)]})
+            yield _json_line({**self._event(engine, row), "path": [digest.hex() for digest in paths.path(row.seq - 1)]})
 
     def _paths(self, engine: Engine, only: ColumnElement[bool]) -> AuditPaths:
         size = self.signed.checkpoint.size
@@ -83,12 +85,12 @@ class SignedExport:
             return AuditPaths.of(before, leaves_between(connection, before.size, size), size, indexes)
 
     def _event(self, engine: Engine, row: LedgerRow) -> dict[str, Json]:
-        told: dict[str, Json] = {"type": "event", "seq": row.seq, "prev_hash": row.prev_hash, "hash": row.hash}
-        told["body"] = row.body
+        payload: dict[str, Json] = {"type": "event", "seq": row.seq, "prev_hash": row.prev_hash, "hash": row.hash}
+        payload["body"] = row.body
         if self.has_outputs and row.kind == EventType.RUN_FINISHED:
             with read_tx(engine) as connection:
-                told |= export_output(connection, row.detail)
-        return told
+                payload |= export_output(connection, row.detail)
+        return payload
 
     def _rows(self, engine: Engine, only: ColumnElement[bool]) -> Iterator[LedgerRow]:
         query = select_rows().where(audit_event.c.seq <= self.signed.checkpoint.size, only).order_by(audit_event.c.seq)
@@ -108,11 +110,8 @@ def stream_records(engine: Engine, only: ColumnElement[bool]) -> Iterator[Record
             yield Record(row.seq, row.body, row.prev_hash, row.hash)
 
 
-def _json_line(told: dict[str, Json]) -> str:
-    return json.dumps(told, separators=(",", ":"), ensure_ascii=True)
-
-
-VERIFIER = "verify_audit.py"
+def _json_line(payload: dict[str, Json]) -> str:
+    return json.dumps(payload, separators=(",", ":"), ensure_ascii=True)
 
 
 def write_signed(engine: Engine, path: Path, export: SignedExport) -> int:
@@ -122,46 +121,46 @@ def write_signed(engine: Engine, path: Path, export: SignedExport) -> int:
 
 def write_plain(engine: Engine, path: Path, form: str, only: ColumnElement[bool]) -> int:
     """Write an export with sequence numbers and hashes but no proofs, and return the event count."""
-    found = stream_records(engine, only)
+    records = stream_records(engine, only)
     if form == "csv":
-        return write_atomically(path, (line.removesuffix("\r\n") for line in csv_lines(found)), end="\r\n") - 1
-    return write_atomically(path, _format_records(found, form))
+        return write_atomically(path, (line.removesuffix("\r\n") for line in csv_lines(records)), end="\r\n") - 1
+    return write_atomically(path, _format_records(records, form))
 
 
-def _format_records(found: Iterable[Record], form: str) -> Iterator[str]:
-    return (FORMATTERS[form](record) for record in found)
+def _format_records(records: Iterable[Record], form: str) -> Iterator[str]:
+    return (FORMATTERS[form](record) for record in records)
 
 
 def write_atomically(path: Path, lines: Iterable[str], *, end: str = "\n", verifier: bool = False) -> int:
     """Write all lines or none, and return their count. Raise `UserError` if the path exists or writing fails."""
-    part, beside = (path.with_name(f"{name}.part") for name in (path.name, VERIFIER))
+    part, verifier_part = (path.with_name(f"{name}.part") for name in (path.name, VERIFIER))
     try:
         if path.exists():
             raise UserError(FILE_EXISTS.format(path=path))
         try:
-            many = _write_lines(part, lines, end)
+            count = _write_lines(part, lines, end)
             if verifier:
                 # Copy and rename, so that a failure cannot damage the verifier of an earlier export.
-                shutil.copyfile(verify_audit.__file__, beside)
-                beside.rename(path.parent / VERIFIER)
+                shutil.copyfile(verify_audit.__file__, verifier_part)
+                verifier_part.rename(path.parent / VERIFIER)
             part.rename(path)
         finally:
             part.unlink(missing_ok=True)
-            beside.unlink(missing_ok=True)
+            verifier_part.unlink(missing_ok=True)
     except OSError as error:
         raise UserError(NOT_WRITTEN.format(path=path, why=error.strerror)) from None
-    return many
+    return count
 
 
 def _write_lines(path: Path, lines: Iterable[str], end: str) -> int:
-    many = 0
+    count = 0
     with path.open("x", encoding="utf-8", newline="") as file:
         for line in lines:
             file.write(f"{line}{end}")
-            many += 1
+            count += 1
         file.flush()
         os.fsync(file.fileno())
-    return many
+    return count
 
 
 FILE_EXISTS = Text(en="{path} is already there: name another file", fr="{path} existe déjà : indiquez un autre fichier")

@@ -55,8 +55,8 @@ def _replay_holds(connection: Connection) -> dict[str, int]:
 
 def _first_event(connection: Connection, what: str) -> int:
     column = audit_event.c
-    own = column.seq == int(what) if what.isdecimal() else column.request_id == what
-    query = select(func.min(column.seq)).where(column.chain == CHAIN, own)
+    condition = column.seq == int(what) if what.isdecimal() else column.request_id == what
+    query = select(func.min(column.seq)).where(column.chain == CHAIN, condition)
     return int(connection.execute(query).scalar_one() or 0)
 
 

@@ -67,24 +67,24 @@ def _load_blob(connection: Connection, digest: str) -> Row[Any] | None:
     return connection.execute(select(audit_blob).where(audit_blob.c.digest == digest)).one_or_none()
 
 
-def _check_blob(blob: Row[Any] | None, told: Mapping[str, Any], said: str) -> str | None:
+def _check_blob(blob: Row[Any] | None, recorded: Mapping[str, Any], tail: str) -> str | None:
     """Compare a blob with its event and with the output tail in the step's row."""
     if blob is None:
         return "is missing"
-    if blob.erased_us != told.get("erased_us"):
+    if blob.erased_us != recorded.get("erased_us"):
         return "was erased, and no event says so" if blob.erased_us else "is there, but an event erased it"
     text = _verified_text(blob)
-    is_so = text is not None and said == text[-TAIL_CHARS:] and blob.size == told["bytes"]
-    return None if is_so else "is not as it was kept"
+    is_intact = text is not None and tail == text[-TAIL_CHARS:] and blob.size == recorded["bytes"]
+    return None if is_intact else "is not as it was kept"
 
 
 def _verified_text(blob: Row[Any]) -> str | None:
     """Return the blob's text: empty if it was erased, None if it was altered."""
     if blob.erased_us:
         return "" if blob.salt is blob.content is None else None
-    is_so = isinstance(blob.salt, bytes) and isinstance(blob.content, bytes)
-    is_so = is_so and len(blob.salt) == SALT_BYTES  # or the start of the text could be moved into the salt
-    return blob.content.decode() if is_so and _digest(blob.salt, blob.content) == blob.digest else None
+    is_intact = isinstance(blob.salt, bytes) and isinstance(blob.content, bytes)
+    is_intact = is_intact and len(blob.salt) == SALT_BYTES  # or the start of the text could be moved into the salt
+    return blob.content.decode() if is_intact and _digest(blob.salt, blob.content) == blob.digest else None
 
 
 def _digest(salt: bytes, content: bytes) -> str:

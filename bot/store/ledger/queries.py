@@ -79,8 +79,8 @@ class IndexScan:
     def _until(self, end: tuple[int, int] | None) -> tuple[Condition, ...]:
         if end is None:
             return ()
-        here = tuple_(c.at_us, c.seq)
-        return (here <= end if self.is_up else here >= end,)
+        position = tuple_(c.at_us, c.seq)
+        return (position <= end if self.is_up else position >= end,)
 
     @property
     def _order(self) -> tuple[ColumnElement[int], ...]:
@@ -105,50 +105,50 @@ class SqlRecords:
     ) -> Page:
         is_up = after is not None
         with read_tx(self.engine) as connection:
-            ways = _plan_scans(inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
-            rows, end = _merge_scans(connection, ways, limit + 1)
+            scans = _plan_scans(inquiry, self.looks_at, _cursor_filter(connection, before, after), is_up=is_up)
+            rows, end = _merge_scans(connection, scans, limit + 1)
             looked_back_us = _at_us(connection, end) if end is not None else None
         shown, more = rows[:limit], len(rows) > limit
         last = shown[-1].seq if shown else None
-        on = last if more else end
+        next_cursor = last if more else end
         shown = shown[::-1] if is_up else shown
         newest = shown[0].seq if shown else None
         oldest = shown[-1].seq if shown else None
         if is_up:
-            return Page(tuple(map(_to_entry, shown)), older=oldest, newer=on, looked_back_us=None)
+            return Page(tuple(map(_to_entry, shown)), older=oldest, newer=next_cursor, looked_back_us=None)
         newer = newest if before is not None else None
-        return Page(tuple(map(_to_entry, shown)), on, newer, None if more else looked_back_us)
+        return Page(tuple(map(_to_entry, shown)), next_cursor, newer, None if more else looked_back_us)
 
     def count(self, inquiry: AuditQuery, most: int) -> int:
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
-            for way in _plan_scans(inquiry, self.looks_at):
-                seen.update(way.fetch_seqs(connection, most + 1))
+            for scan in _plan_scans(inquiry, self.looks_at):
+                seen.update(scan.fetch_seqs(connection, most + 1))
         return min(len(seen), most + 1)
 
     def extent(self, inquiry: AuditQuery, most: int) -> int | None:
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
-            for way in _plan_scans(inquiry, self.looks_through):
-                if way.rest and way.end(connection) is not None:
+            for scan in _plan_scans(inquiry, self.looks_through):
+                if scan.rest and scan.end(connection) is not None:
                     return None
-                seen.update(way.fetch_seqs(connection, most + 1))
+                seen.update(scan.fetch_seqs(connection, most + 1))
         return min(len(seen), most + 1)
 
     def activity(self, inquiry: AuditQuery, most: int) -> Activity:
         """Count events by time, actor and action. An event that several scans find counts once."""
-        deeds: Counter[ActivityKey] = Counter()
+        counts: Counter[ActivityKey] = Counter()
         seen: set[int] = set()
         with read_tx(self.engine) as connection:
-            ways = _plan_scans(inquiry, most)
-            ends = [end for way in ways if (end := way.end(connection)) is not None]
-            for row in (row for way in ways for row in way.fetch_activity(connection, max(ends, default=None))):
-                if len(ways) > 1 and row.seq in seen:
+            scans = _plan_scans(inquiry, most)
+            ends = [end for scan in scans if (end := scan.end(connection)) is not None]
+            for row in (row for scan in scans for row in scan.fetch_activity(connection, max(ends, default=None))):
+                if len(scans) > 1 and row.seq in seen:
                     continue
-                seen.update((row.seq,) if len(ways) > 1 else ())
+                seen.update((row.seq,) if len(scans) > 1 else ())
                 if row.kind != EventType.COMMAND_RECEIVED or row.kind in inquiry.kinds:  # count only the outcome
-                    deeds[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
-        return Activity(deeds, max(ends)[0] if ends else None)
+                    counts[ActivityKey(row.at_us - row.at_us % QUARTER_US, row.actor, row.action or row.kind)] += 1
+        return Activity(counts, max(ends)[0] if ends else None)
 
     def entry(self, seq: int) -> Entry | None:
         row = SqlLedger(self.engine, _no_clock).row(seq)
@@ -182,13 +182,13 @@ def _no_clock() -> int:
     raise TypeError("who only reads needs no clock")
 
 
-def _merge_scans(connection: Connection, ways: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:
+def _merge_scans(connection: Connection, scans: Sequence[IndexScan], limit: int) -> tuple[list[LedgerRow], int | None]:
     """Merge the matches up to where the shortest scan stopped, and return them with that event number."""
     found: dict[int, LedgerRow] = {}
     ends: list[int] = []
-    is_up = any(way.is_up for way in ways)
-    for way in ways:
-        rows, end = way.fetch_rows(connection, limit)
+    is_up = any(scan.is_up for scan in scans)
+    for scan in scans:
+        rows, end = scan.fetch_rows(connection, limit)
         found |= {row.seq: row for row in rows}
         ends += [end] if end is not None and len(rows) < limit else []
     stop = (min(ends) if is_up else max(ends)) if ends else None
@@ -200,24 +200,24 @@ def _merge_scans(connection: Connection, ways: Sequence[IndexScan], limit: int) 
 
 def query_condition(inquiry: AuditQuery) -> Condition:
     """Return the whole query as one condition, for callers that can afford a full scan."""
-    return and_(true(), *(or_(*one) for one in _filters(inquiry).values()), *_window(inquiry))
+    return and_(true(), *(or_(*options) for options in _filters(inquiry).values()), *_window(inquiry))
 
 
 def _plan_scans(
     inquiry: AuditQuery, looks_at: int, start: tuple[Condition, ...] = (), *, is_up: bool = False
 ) -> list[IndexScan]:
     """Plan one index scan for each value of the most selective filter."""
-    asked = _filters(inquiry)
-    name = next((name for name in asked if name in INDEXED_FILTERS), None)
-    rest = tuple(or_(*one) for other, one in asked.items() if other != name)
+    filters = _filters(inquiry)
+    name = next((name for name in filters if name in INDEXED_FILTERS), None)
+    rest = tuple(or_(*options) for other, options in filters.items() if other != name)
     window = (*_window(inquiry), *start)
-    drivers = asked[name] if name else (true(),)
+    drivers = filters[name] if name else (true(),)
     return [IndexScan(driver, rest, window, looks_at // len(drivers), is_up) for driver in drivers]
 
 
 def _filters(inquiry: AuditQuery) -> dict[str, tuple[Condition, ...]]:
     """Return the filters, most selective first. Each is a tuple of alternatives."""
-    asked: dict[str, tuple[Condition, ...]] = {
+    filters: dict[str, tuple[Condition, ...]] = {
         "request": _equals_any(c.request_id, {inquiry.request} - {""}),
         "actor": _equals_any(c.actor, inquiry.actors),
         "outcome": _equals_any(c.outcome, inquiry.outcomes),
@@ -228,7 +228,7 @@ def _filters(inquiry: AuditQuery) -> dict[str, tuple[Condition, ...]]:
         "node": (c.body.contains(f'"node":{json.dumps(inquiry.node)}', autoescape=True),) if inquiry.node else (),
         "text": (contains_text(c.body, inquiry.text),) if inquiry.text else (),
     }
-    return {name: alternatives for name, alternatives in asked.items() if alternatives}
+    return {name: alternatives for name, alternatives in filters.items() if alternatives}
 
 
 def _equals_any(column: ColumnElement[Any], values: Collection[str]) -> tuple[Condition, ...]:
@@ -244,11 +244,11 @@ def _exclusion_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
 
 def _scope_filter(inquiry: AuditQuery) -> tuple[Condition, ...]:
     """Restrict the query to what the user may see, unless its own filters already do."""
-    reach = inquiry.reach
-    is_own = bool(inquiry.actors) and inquiry.actors <= reach.accounts
-    if reach.is_all or is_own or inquiry.cluster in reach.clusters:
+    scope = inquiry.reach
+    is_own = bool(inquiry.actors) and inquiry.actors <= scope.accounts
+    if scope.is_all or is_own or inquiry.cluster in scope.clusters:
         return ()
-    return (*_equals_any(c.actor, reach.accounts), *_equals_any(c.cluster, reach.clusters)) or (false(),)
+    return (*_equals_any(c.actor, scope.accounts), *_equals_any(c.cluster, scope.clusters)) or (false(),)
 
 
 def _window(inquiry: AuditQuery) -> Iterator[Condition]:
@@ -266,8 +266,8 @@ def _cursor_filter(connection: Connection, before: int | None, after: int | None
     at_us = _at_us(connection, seq)
     if at_us is None:
         return (true(),) if before is None else (c.seq < seq,)
-    here = tuple_(c.at_us, c.seq)
-    return (here < (at_us, seq),) if before is not None else (here > (at_us, seq),)
+    position = tuple_(c.at_us, c.seq)
+    return (position < (at_us, seq),) if before is not None else (position > (at_us, seq),)
 
 
 def _at_us(connection: Connection, seq: int) -> int | None:
@@ -287,8 +287,8 @@ def _distinct_values(connection: Connection, column: ColumnElement[str | None]) 
 
 def _display_name(connection: Connection, actor: str) -> str:
     query = select(c.body).where(c.actor == actor).order_by(c.at_us.desc(), c.seq.desc()).limit(NAME_LOOKBACK)
-    said = (_parse_detail(body).get("name") for body in connection.execute(query).scalars())
-    return next((name for name in said if isinstance(name, str) and name), "")
+    names = (_parse_detail(body).get("name") for body in connection.execute(query).scalars())
+    return next((name for name in names if isinstance(name, str) and name), "")
 
 
 def _to_entry(row: LedgerRow) -> Entry:
@@ -299,8 +299,8 @@ def _to_entry(row: LedgerRow) -> Entry:
 def _parse_detail(body: str) -> dict[str, Json]:
     """Return an event's detail, or an empty dict if the body is malformed."""
     try:
-        told = json.loads(body)
+        parsed = json.loads(body)
     except (ValueError, TypeError, RecursionError):
         return {}
-    detail = told.get("detail") if isinstance(told, dict) else None
+    detail = parsed.get("detail") if isinstance(parsed, dict) else None
     return detail if isinstance(detail, dict) else {}

@@ -33,7 +33,7 @@ class SqlLedger:
         """Commit an event with the messages in `letters`, and return its number. Raise `StorageError` on failure."""
         with write_tx(self.engine) as connection:
             if letters:
-                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+                connection.execute(insert(outbox), [encode_message(message) for message in letters])
             return self.append(event, connection)
 
     def page(
@@ -51,8 +51,8 @@ class SqlLedger:
     ) -> list[LedgerRow]:
         """Return the newest `limit` matches, oldest first. `until_us` and the event number `before` are exclusive."""
         column = audit_event.c
-        same = {"kind": kind, "actor": actor, "cluster": cluster, "action": action, "request_id": request}
-        query = select_rows().where(*(column[name] == value for name, value in same.items() if value is not None))
+        filters = {"kind": kind, "actor": actor, "cluster": cluster, "action": action, "request_id": request}
+        query = select_rows().where(*(column[name] == value for name, value in filters.items() if value is not None))
         if since_us is not None:
             query = query.where(column.at_us >= since_us)
         if until_us is not None:
@@ -73,8 +73,8 @@ class SqlLedger:
         if problem := self._check_link(row):
             return problem
         with read_tx(self.engine) as connection:
-            is_so = load_output(connection, row.detail) is not None
-        return None if is_so else "what it printed is not as it was kept"
+            is_intact = load_output(connection, row.detail) is not None
+        return None if is_intact else "what it printed is not as it was kept"
 
     def _check_link(self, row: LedgerRow) -> str | None:
         before = self.row(row.seq - 1)

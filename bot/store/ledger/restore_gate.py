@@ -67,9 +67,11 @@ class RestoreGate:
         return anchor
 
     def _compare_anchor(self, anchor: SignedCheckpoint) -> Text | None:
-        one = anchor.checkpoint
-        [*found] = SqlCheckpoints(self.engine, lambda: 0).since(one.number - 1, 1)
-        return None if found == [anchor] else DATABASE_BEHIND_ANCHOR.format(number=one.number, size=one.size)
+        checkpoint = anchor.checkpoint
+        [*found] = SqlCheckpoints(self.engine, lambda: 0).since(checkpoint.number - 1, 1)
+        return (
+            None if found == [anchor] else DATABASE_BEHIND_ANCHOR.format(number=checkpoint.number, size=checkpoint.size)
+        )
 
 
 READ_ONLY = Text(

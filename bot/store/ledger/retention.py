@@ -67,12 +67,12 @@ class SqlPruning:
         """Return the longest prunable segment before a time. If there is none, raise `UserError` with the reason."""
         with read_tx(self.engine) as connection:
             first = load_chain_start(connection).frontier.size + 1
-            kept, why = min(self._retention_limits(connection), key=lambda one: one[0])
-            signed = _last_checkpoint(connection, min(kept, _last_seq_before(connection, before_us)), first)
+            limit, reason = min(self._retention_limits(connection), key=lambda entry: entry[0])
+            signed = _last_checkpoint(connection, min(limit, _last_seq_before(connection, before_us)), first)
             if signed is not None:
                 return Segment(first, signed)
             limited = _last_checkpoint(connection, _last_seq_before(connection, before_us), first) is not None
-        raise UserError(NOTHING_PRUNED.format(why=why if limited else NOTHING_OLD_ENOUGH))
+        raise UserError(NOTHING_PRUNED.format(why=reason if limited else NOTHING_OLD_ENOUGH))
 
     def seal(self, segment: Segment, path: Path, file_sha256: str, actor: str) -> None:
         """Register the archive at `path`, delete its events and record that, in one transaction.
@@ -82,9 +82,9 @@ class SqlPruning:
         """
         with write_tx(self.engine) as connection:
             head = connection.execute(select(audit_head).where(audit_head.c.chain == CHAIN).with_for_update()).one()
-            kept, why = min(self._retention_limits(connection), key=lambda one: one[0])
-            if kept < segment.to_seq or load_chain_start(connection).frontier.size + 1 != segment.from_seq:
-                raise UserError(NOTHING_PRUNED.format(why=why))
+            limit, reason = min(self._retention_limits(connection), key=lambda entry: entry[0])
+            if limit < segment.to_seq or load_chain_start(connection).frontier.size + 1 != segment.from_seq:
+                raise UserError(NOTHING_PRUNED.format(why=reason))
             if connection.dialect.name == "postgresql":
                 connection.execute(text("SET LOCAL statement_timeout = 0"))
             sealed = _build_archive(connection, segment, path, file_sha256)
@@ -103,8 +103,8 @@ class SqlPruning:
         found += [(_first_open_seq(connection) - 1, STILL_OPEN)]
         sent = {row.name: row.kept_seq for row in connection.execute(select(feed.c.name, feed.c.kept_seq))}
         found += [(sent.get(name, 0), NOT_SENT.format(feed=name)) for name in self.feeds]
-        given = select(audit_anchor.c.number).where(audit_anchor.c.target == RECEIPTS)
-        return found + [(number, NO_RECEIPT) for number in connection.execute(given).scalars()]
+        receipts = select(audit_anchor.c.number).where(audit_anchor.c.target == RECEIPTS)
+        return found + [(number, NO_RECEIPT) for number in connection.execute(receipts).scalars()]
 
 
 def _within(segment: Segment) -> Any:
@@ -113,21 +113,21 @@ def _within(segment: Segment) -> Any:
 
 def _last_seq_before(connection: Connection, before_us: int) -> int:
     """Return the number of the last event before a time, or 0."""
-    own = select(func.max(audit_event.c.seq)).where(audit_event.c.chain == CHAIN, audit_event.c.at_us < before_us)
-    return int(connection.execute(own).scalar_one() or 0)
+    query = select(func.max(audit_event.c.seq)).where(audit_event.c.chain == CHAIN, audit_event.c.at_us < before_us)
+    return int(connection.execute(query).scalar_one() or 0)
 
 
 def _last_signed_size(connection: Connection, signer: Signer) -> int:
     """Return the size of this signer's last checkpoint. Until its first, the ledger does not name its key."""
-    own = select(func.max(audit_checkpoint.c.size)).where(audit_checkpoint.c.key_id == signer.key_id)
-    return int(connection.execute(own).scalar_one() or 0)
+    query = select(func.max(audit_checkpoint.c.size)).where(audit_checkpoint.c.key_id == signer.key_id)
+    return int(connection.execute(query).scalar_one() or 0)
 
 
 def _first_open_seq(connection: Connection) -> int:
     """Return the first event of any open or unreviewed request, or a number past the end."""
     live = or_(request.c.state.in_(sorted({*OPEN, *BUSY})), and_(request.c.by_glass, request.c.reviewed_by == ""))
-    own = audit_event.c.request_id.in_(select(request.c.id).where(live))
-    return int(connection.execute(select(func.min(audit_event.c.seq)).where(own)).scalar_one() or 2**62)
+    condition = audit_event.c.request_id.in_(select(request.c.id).where(live))
+    return int(connection.execute(select(func.min(audit_event.c.seq)).where(condition)).scalar_one() or 2**62)
 
 
 def _last_checkpoint(connection: Connection, until: int, first: int) -> SignedCheckpoint | None:
@@ -138,12 +138,20 @@ def _last_checkpoint(connection: Connection, until: int, first: int) -> SignedCh
 
 
 def _build_archive(connection: Connection, segment: Segment, path: Path, file_sha256: str) -> Archive:
-    one, first = segment.signed.checkpoint, load_chain_start(connection)
+    checkpoint, first = segment.signed.checkpoint, load_chain_start(connection)
     last = audit_event.c.at_us
-    at_us = connection.execute(select(last).where(audit_event.c.seq == one.size)).scalar_one()
+    at_us = connection.execute(select(last).where(audit_event.c.seq == checkpoint.size)).scalar_one()
     carried = _carried_state(connection, segment)
     return Archive(
-        one.size, segment.from_seq, first.hash, one.head_hash, at_us, one.root, file_sha256, str(path), carried
+        checkpoint.size,
+        segment.from_seq,
+        first.hash,
+        checkpoint.head_hash,
+        at_us,
+        checkpoint.root,
+        file_sha256,
+        str(path),
+        carried,
     )
 
 
@@ -166,8 +174,8 @@ def _carried_config(connection: Connection, segment: Segment) -> dict[str, Any]:
     """Return the segment's last recorded configuration, if any, for comparison at the next start."""
     query = select(audit_event.c.body).where(_within(segment), audit_event.c.kind == EventType.CONFIG_CHANGED)
     body = connection.execute(query.order_by(audit_event.c.seq.desc()).limit(1)).scalar_one_or_none()
-    stated = parse_config_summary(body)
-    return {CARRIED_CONFIG_KEY: stated} if stated else {}
+    summary = parse_config_summary(body)
+    return {CARRIED_CONFIG_KEY: summary} if summary else {}
 
 
 def _carried_entry(kind: str, body: Mapping[str, Any]) -> tuple[str, Any]:

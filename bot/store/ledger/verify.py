@@ -47,14 +47,14 @@ def verify_database(
     """Verify the ledger up to its first problem. Raise `UserError` if the configured anchors are unavailable."""
     others = others or ParallelReader(engine)
     with read_tx(engine) as connection:
-        verdict = verify_in_transaction(connection, trust or TrustSources(), others, read)
-        if verdict.is_intact:
-            return verdict
+        result = verify_in_transaction(connection, trust or TrustSources(), others, read)
+        if result.is_intact:
+            return result
         # The workers do not share this snapshot, so confirm a problem without them.
-        alone = verify_in_transaction(connection, trust or TrustSources())
-        if alone.is_intact:
-            log.warning("only one process could verify the ledger", why=verdict.problem)
-        return alone
+        serial = verify_in_transaction(connection, trust or TrustSources())
+        if serial.is_intact:
+            log.warning("only one process could verify the ledger", why=result.problem)
+        return serial
 
 
 def verify_in_transaction(
@@ -64,33 +64,33 @@ def verify_in_transaction(
     read: ProgressCallback | None = None,
 ) -> VerificationResult:
     """Verify the ledger in the caller's transaction. If given, `others` reads a long ledger in parallel."""
-    walk, unread = LedgerScan([]), 0
+    scan, unread = LedgerScan([]), 0
     try:
         with _translate_decode_errors():
             checkpoints = connection.execute(select(audit_checkpoint).order_by(audit_checkpoint.c.number)).all()
             if checkpoints and trust.missing:
                 raise UserError(trust.missing)
             signed = [_parse_checkpoint(row) for row in checkpoints]
-            walk, sealed = _start_scan(connection, expected_roots(signed, trust.anchors))
-            unread = walk.tree.size
+            scan, sealed = _start_scan(connection, expected_roots(signed, trust.anchors))
+            unread = scan.tree.size
             if read:
                 last = connection.execute(select(func.max(audit_head.c.seq))).scalar()
-                walk.heard = partial(read, last if isinstance(last, int) else 0)  # the head may be corrupt
-            for one in filter(lambda one: one.is_readable, sealed):
-                _scan_archive(walk, one, follows=not unread)
-            _check_archive_boundary(walk, sealed)
-            _scan_rows(connection, walk, others)
-            _check_seals(walk, sealed, walk.keyring(trust), reads_all=not unread)
-            _check_head(connection, walk)
-            walk.check_checkpoints(signed, trust)
-            if signed and (odd := _check_unsigned_rows(connection, signed[-1].checkpoint.size)):
-                return VerificationResult(*odd, unread)
+                scan.heard = partial(read, last if isinstance(last, int) else 0)  # the head may be corrupt
+            for item in filter(lambda item: item.is_readable, sealed):
+                _scan_archive(scan, item, follows=not unread)
+            _check_archive_boundary(scan, sealed)
+            _scan_rows(connection, scan, others)
+            _check_seals(scan, sealed, scan.keyring(trust), reads_all=not unread)
+            _check_head(connection, scan)
+            scan.check_checkpoints(signed, trust)
+            if signed and (failure := _check_unsigned_rows(connection, signed[-1].checkpoint.size)):
+                return VerificationResult(*failure, unread)
             _check_frontiers(checkpoints)
-            _check_request_tables(connection, walk.fold)
+            _check_request_tables(connection, scan.fold)
     except VerificationError as found:
-        return VerificationResult(walk.tree.size, str(found), unread)
-    keys = () if trust.keyring else sorted({one.checkpoint.key_id for one in signed})
-    return VerificationResult(walk.tree.size, unread=unread, excused=tuple(walk.excused), keys=tuple(keys))
+        return VerificationResult(scan.tree.size, str(found), unread)
+    keys = () if trust.keyring else sorted({item.checkpoint.key_id for item in signed})
+    return VerificationResult(scan.tree.size, unread=unread, excused=tuple(scan.excused), keys=tuple(keys))
 
 
 @contextmanager
@@ -118,7 +118,7 @@ def _start_scan(connection: Connection, marks: list[ExpectedRoot]) -> tuple[Ledg
     """Start at the first event or, if any archive file is unavailable, from the state after the last archive."""
     try:
         sealed = load_archives(connection)
-        if all(one.is_readable for one in sealed):
+        if all(archive.is_readable for archive in sealed):
             return LedgerScan(marks), sealed
         return _scan_after_archives(load_chain_start(connection), sealed[-1].carried, marks), sealed
     except (*DECODE_ERRORS, NoResultFound):
@@ -132,95 +132,97 @@ def _scan_after_archives(first: ChainStart, carried: Mapping[str, Any], marks: l
         first.hash,
         first.at_us,
         RequestReplay(earlier=frozenset(carried["requests"])),
-        [bytes.fromhex(one) for one in carried["keys"]],
+        [bytes.fromhex(archive) for archive in carried["keys"]],
         [*carried["recovered"]],
         carried["deployment"],
     )
 
 
-def _scan_archive(walk: LedgerScan, one: Archive, *, follows: bool) -> None:
+def _scan_archive(scan: LedgerScan, archive: Archive, *, follows: bool) -> None:
     """Verify an archive file. If another is missing, `follows` is false and only the seals are read.
 
     An I/O error raises `UserError`, because it is no evidence of tampering.
     """
     try:
-        _require_intact(one)
+        _require_intact(archive)
         if follows:
-            for some in _batched(one.rows(), BATCH_SIZE):
-                walk.add_rows(some)
+            for batch in _batched(archive.rows(), BATCH_SIZE):
+                scan.add_rows(batch)
         else:
-            for row in one.rows():
+            for row in archive.rows():
                 if row[3] == EventType.AUDIT_PRUNED:
-                    walk.interpret(row)
+                    scan.interpret(row)
     except DECODE_ERRORS:
-        raise VerificationError(f"{one.name}: its file {one.location} is no export") from None
+        raise VerificationError(f"{archive.name}: its file {archive.location} is no export") from None
     except OSError as error:
-        raise UserError(ARCHIVE_READ_FAILED.format(file=one.location, why=error.strerror)) from None
+        raise UserError(ARCHIVE_READ_FAILED.format(file=archive.location, why=error.strerror)) from None
 
 
-def _require_intact(one: Archive) -> None:
-    if not one.is_intact():
-        raise VerificationError(f"{one.name}: its file {one.location} is not as it was written")
+def _require_intact(archive: Archive) -> None:
+    if not archive.is_intact():
+        raise VerificationError(f"{archive.name}: its file {archive.location} is not as it was written")
 
 
-def _check_archive_boundary(walk: LedgerScan, sealed: Sequence[Archive]) -> None:
+def _check_archive_boundary(scan: LedgerScan, sealed: Sequence[Archive]) -> None:
     """Check that the archives end at the recorded position and signed root."""
     if not sealed:
         return
     last = sealed[-1]
-    if (last.to_seq, last.last_hash, last.last_us) != (walk.tree.size, walk.hash, walk.at_us):
-        raise VerificationError(f"{last.name}: it does not end so at {walk.tree.size}")
-    if last.root != walk.tree.root.hex():
+    if (last.to_seq, last.last_hash, last.last_us) != (scan.tree.size, scan.hash, scan.at_us):
+        raise VerificationError(f"{last.name}: it does not end so at {scan.tree.size}")
+    if last.root != scan.tree.root.hex():
         raise VerificationError(f"{last.name}: its root is not of its rows")
-    walk.compare_roots()
+    scan.compare_roots()
 
 
-def _check_seals(walk: LedgerScan, sealed: Sequence[Archive], keyring: Keyring, *, reads_all: bool) -> None:
+def _check_seals(scan: LedgerScan, sealed: Sequence[Archive], keyring: Keyring, *, reads_all: bool) -> None:
     """Check that each archive has a valid seal. Any seal but the last may be in an unavailable file."""
     earlier: frozenset[str] = frozenset()
-    for one in sealed:
-        problems = [seal.problem(one, keyring, earlier) for seal in walk.seals if seal.detail["to"] == one.to_seq]
-        if not problems and (reads_all or one is sealed[-1]):
-            raise VerificationError(f"{one.name}: {NO_SEAL_EVENT}")
+    for archive in sealed:
+        problems = [
+            seal.problem(archive, keyring, earlier) for seal in scan.seals if seal.detail["to"] == archive.to_seq
+        ]
+        if not problems and (reads_all or archive is sealed[-1]):
+            raise VerificationError(f"{archive.name}: {NO_SEAL_EVENT}")
         if problems and all(problems):  # one valid seal is enough: any writer can append invalid ones
-            raise VerificationError(f"{one.name}: {problems[0]}")
-        earlier = frozenset(one.carried["requests"])
+            raise VerificationError(f"{archive.name}: {problems[0]}")
+        earlier = frozenset(archive.carried["requests"])
 
 
 def _batched(rows: Iterable[tuple[Any, ...]], most: int) -> Iterator[list[tuple[Any, ...]]]:
     """Yield lists of up to `most` rows. `itertools.batched` needs Python 3.12."""
-    left = iter(rows)
-    while some := list(islice(left, most)):
-        yield some
+    remaining = iter(rows)
+    while batch := list(islice(remaining, most)):
+        yield batch
 
 
 def _check_frontiers(checkpoints: Sequence[Any]) -> None:
     for row in checkpoints:
         try:
-            is_its = decode_frontier(row).root.hex() == row.root
+            matches = decode_frontier(row).root.hex() == row.root
         except DECODE_ERRORS:
-            is_its = False
-        if not is_its:
+            matches = False
+        if not matches:
             raise VerificationError(f"checkpoint {row.number}: its frontier is not of its root")
 
 
-def _check_request_tables(connection: Connection, fold: RequestReplay) -> None:
-    for problem in fold.problems(connection):
+def _check_request_tables(connection: Connection, replay: RequestReplay) -> None:
+    for problem in replay.problems(connection):
         raise VerificationError(problem)
 
 
-def _scan_rows(connection: Connection, walk: LedgerScan, others: ParallelReader | None) -> None:
-    many = connection.execute(select(func.count()).select_from(audit_event)).scalar_one()
-    if others and many >= others.long:
-        _scan_in_parallel(walk, others, many)
+def _scan_rows(connection: Connection, scan: LedgerScan, others: ParallelReader | None) -> None:
+    count = connection.execute(select(func.count()).select_from(audit_event)).scalar_one()
+    if others and count >= others.long:
+        _scan_in_parallel(scan, others, count)
         return
     query = select_rows().order_by(audit_event.c.seq)
     with connection.execute(query, execution_options={"yield_per": BATCH_SIZE}) as rows:
-        for some in rows.partitions(BATCH_SIZE):
-            walk.add_rows([tuple(row) for row in some])
+        for batch in rows.partitions(BATCH_SIZE):
+            scan.add_rows([tuple(row) for row in batch])
     foreign = select(func.count()).select_from(audit_event).where(audit_event.c.chain != CHAIN)
-    if many := connection.execute(foreign).scalar_one():
-        raise VerificationError(f"{many} rows of another chain")
+    if count := connection.execute(foreign).scalar_one():
+        raise VerificationError(f"{count} rows of another chain")
 
 
 def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] | None:
@@ -236,29 +238,29 @@ def _check_unsigned_rows(connection: Connection, size: int) -> tuple[int, str] |
     return None
 
 
-def _scan_in_parallel(walk: LedgerScan, others: ParallelReader, many: int) -> None:
+def _scan_in_parallel(scan: LedgerScan, others: ParallelReader, count: int) -> None:
     """Scan with worker processes. If the chain is as long as the table, there are no stray rows."""
-    first = walk.tree.size + 1
+    first = scan.tree.size + 1
     try:
-        with others.read(first, first + many - 1) as stretches:
-            is_whole = all(some and walk.add_batch(some) for some in stretches)
+        with others.read(first, first + count - 1) as batches:
+            is_intact = all(batch and scan.add_batch(batch) for batch in batches)
     except OSError as error:
         raise VerificationError(f"no others can read: {error}") from error
-    if not is_whole or walk.tree.size != first + many - 1:
-        raise VerificationError(f"something after {walk.tree.size}")
+    if not is_intact or scan.tree.size != first + count - 1:
+        raise VerificationError(f"something after {scan.tree.size}")
 
 
-def _check_head(connection: Connection, walk: LedgerScan) -> None:
+def _check_head(connection: Connection, scan: LedgerScan) -> None:
     found = connection.execute(select(audit_head)).all()
     if len(found) != 1 or found[0].chain != CHAIN:
         raise VerificationError(
-            f"the head says {'nothing' if not found else 'two things'}, the rows end at {walk.tree.size}"
+            f"the head says {'nothing' if not found else 'two things'}, the rows end at {scan.tree.size}"
         )
     head = found[0]
-    if (head.seq, head.hash) != (walk.tree.size, walk.hash):
-        raise VerificationError(f"the head says {head.seq}, the rows end at {walk.tree.size}")
-    if head.at_us != walk.at_us:
-        raise VerificationError(f"the head says another time than row {walk.tree.size}")
+    if (head.seq, head.hash) != (scan.tree.size, scan.hash):
+        raise VerificationError(f"the head says {head.seq}, the rows end at {scan.tree.size}")
+    if head.at_us != scan.at_us:
+        raise VerificationError(f"the head says another time than row {scan.tree.size}")
 
 
 ARCHIVE_READ_FAILED = Text(

@@ -44,14 +44,14 @@ class ParallelReader:
 
         The workers do not share the caller's database snapshot.
         """
-        many = min(MAX_WORKERS, len(os.sched_getaffinity(0)))
+        workers = min(MAX_WORKERS, len(os.sched_getaffinity(0)))
         spans = [(start, min(start + self.at_once, last + 1)) for start in range(first, last + 1, self.at_once)]
-        with ExitStack() as ended:
+        with ExitStack() as stack:
             readers = [
-                ended.enter_context(_spawn_worker(self.python, self.build_task(spans[number::many])))
-                for number in range(many)
+                stack.enter_context(_spawn_worker(self.python, self.build_task(spans[number::workers])))
+                for number in range(workers)
             ]
-            yield (_receive_batch(readers[number % many]) for number in range(len(spans)))
+            yield (_receive_batch(readers[number % workers]) for number in range(len(spans)))
 
     def build_task(self, spans: list[tuple[int, int]]) -> Shard:
         """Build the instructions for the worker that reads `spans`."""
@@ -68,7 +68,7 @@ class ParallelReader:
 
 
 @contextmanager
-def _spawn_worker(python: str, share: Shard) -> Iterator[Connection]:
+def _spawn_worker(python: str, task: Shard) -> Iterator[Connection]:
     ours, theirs = Pipe()
     argv = [python, "-P", "-m", "bot.ledger.batch_verify", str(theirs.fileno())]
     env = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
@@ -76,7 +76,7 @@ def _spawn_worker(python: str, share: Shard) -> Iterator[Connection]:
         theirs.close()  # so that each side sees EOF when the other exits
         try:
             with suppress(OSError):
-                ours.send(share)
+                ours.send(task)
             yield ours
         finally:
             process.kill()

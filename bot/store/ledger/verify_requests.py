@@ -103,44 +103,44 @@ class RequestReplay:
         detail = event["detail"]
         if id_ is None:  # a check blocked the change, so no request was created
             return
-        told = self.requests.setdefault(id_, ReplayedRequest(ENDED if id_ in self.earlier else ""))
-        told.fields.update(detail.get("set") or {})
+        replayed = self.requests.setdefault(id_, ReplayedRequest(ENDED if id_ in self.earlier else ""))
+        replayed.fields.update(detail.get("set") or {})
         if kind in STATE_BY_EVENT:
-            told.apply_transition(kind)
+            replayed.apply_transition(kind)
             if kind == EventType.REQUEST_CREATED:
-                told.planned = len(json.loads(detail["plan"])["steps"])
-                told.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
+                replayed.planned = len(json.loads(detail["plan"])["steps"])
+                replayed.created = {**_initial_fields(actor, detail), "cluster": cluster or ""}
         elif kind == EventType.VOTE_RECORDED:
-            told.votes.append({"verdict": outcome, "account": actor, **_pick(detail, VOTE_FIELDS)})
+            replayed.votes.append({"verdict": outcome, "account": actor, **_pick(detail, VOTE_FIELDS)})
         elif kind in STEP_EVENTS:
-            told.apply_step(outcome, detail)
+            replayed.apply_step(outcome, detail)
         elif kind == EventType.OUTPUT_ERASED:
-            told.apply_erasure(detail["steps"], event["at_us"])
+            replayed.apply_erasure(detail["steps"], event["at_us"])
 
     def problems(self, connection: Connection) -> Iterator[str]:
         """Yield each difference between the tables and the replayed events."""
         seen = set()
         for row in connection.execute(select(request).order_by(request.c.created_us, request.c.id)):
             seen.add(row.id)
-            told = self.requests.get(row.id)
+            replayed = self.requests.get(row.id)
             if row.id in self.earlier:
                 continue
-            if told is None or not told.created:
+            if replayed is None or not replayed.created:
                 yield f"request {row.id}: no event says that it was created"
                 continue
-            yield from (f"request {row.id}: {problem}" for problem in _compare_request(connection, row, told))
+            yield from (f"request {row.id}: {problem}" for problem in _compare_request(connection, row, replayed))
         yield from (
             f"request {id_}: its row is missing"
-            for id_, told in self.requests.items()
-            if _is_row_missing(id_, told, seen)
+            for id_, replayed in self.requests.items()
+            if _is_row_missing(id_, replayed, seen)
         )
         for table in (request_vote, request_step, audit_blob):
-            strays = select(table.c.request_id).where(table.c.request_id.not_in(select(request.c.id)))
-            yield from (f"request {id_}: its row is missing" for id_ in connection.execute(strays).scalars())
+            orphans = select(table.c.request_id).where(table.c.request_id.not_in(select(request.c.id)))
+            yield from (f"request {id_}: its row is missing" for id_ in connection.execute(orphans).scalars())
 
 
-def _is_row_missing(id_: str, told: ReplayedRequest, seen: set[str]) -> bool:
-    return id_ not in seen and bool(told.created)
+def _is_row_missing(id_: str, replayed: ReplayedRequest, seen: set[str]) -> bool:
+    return id_ not in seen and bool(replayed.created)
 
 
 def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
@@ -150,42 +150,42 @@ def _initial_fields(actor: str, detail: Mapping[str, Any]) -> dict[str, Any]:
     return {**new, "requester": actor, "plan_text": _digest(detail["plan"]), **_pick(detail, names)}
 
 
-def _compare_request(connection: Connection, row: Row[Any], told: ReplayedRequest) -> Iterator[str]:
-    if row.state != told.state:
-        yield f"its state is {row.state}, its events say {told.state}"
-    own = {
+def _compare_request(connection: Connection, row: Row[Any], replayed: ReplayedRequest) -> Iterator[str]:
+    if row.state != replayed.state:
+        yield f"its state is {row.state}, its events say {replayed.state}"
+    stored = {
         **row._mapping,
         "requester": _parse_account(row.requester),
         "plan_text": _digest(row.plan_text),
         "why": _english(row.why),
     }
-    yield from _compare_fields("its", own, {**told.created, **told.fields})
+    yield from _compare_fields("its", stored, {**replayed.created, **replayed.fields})
     votes = select(request_vote).where(request_vote.c.request_id == row.id)
     cast = sorted((_normalize_vote(vote) for vote in connection.execute(votes)), key=_vote_key)
-    heard = sorted(told.votes, key=_vote_key)
-    yield from _compare_votes(cast, heard)
+    recorded = sorted(replayed.votes, key=_vote_key)
+    yield from _compare_votes(cast, recorded)
     query = select(request_step).where(request_step.c.request_id == row.id).order_by(request_step.c.number)
     steps = connection.execute(query).all()
-    if [step.number for step in steps] != [*range(told.planned)]:
+    if [step.number for step in steps] != [*range(replayed.planned)]:
         yield "its rows are not of the steps of its plan"
-    yield from outputs.check_outputs(connection, row.id, steps, told.outputs)
+    yield from outputs.check_outputs(connection, row.id, steps, replayed.outputs)
     for step in steps:
-        own = {**step._mapping, "said": _digest(step.said)}
-        known = told.steps.get(step.number, {**INITIAL_STEP, "said": _digest("")})
-        yield from _compare_fields(f"step {step.number + 1}: its", own, known)
+        stored = {**step._mapping, "said": _digest(step.said)}
+        known = replayed.steps.get(step.number, {**INITIAL_STEP, "said": _digest("")})
+        yield from _compare_fields(f"step {step.number + 1}: its", stored, known)
 
 
-def _compare_votes(cast: list[dict[str, Any]], heard: list[dict[str, Any]]) -> Iterator[str]:
-    if len(cast) != len(heard):
-        yield f"{len(cast)} votes in its rows, {len(heard)} in its events"
-    for vote, said in zip(cast, heard, strict=False):
-        yield from _compare_fields(f"vote of {said.get('name')}: its", vote, said)
+def _compare_votes(cast: list[dict[str, Any]], recorded: list[dict[str, Any]]) -> Iterator[str]:
+    if len(cast) != len(recorded):
+        yield f"{len(cast)} votes in its rows, {len(recorded)} in its events"
+    for vote, expected in zip(cast, recorded, strict=False):
+        yield from _compare_fields(f"vote of {expected.get('name')}: its", vote, expected)
 
 
-def _compare_fields(whose: str, own: Mapping[str, Any], told: Mapping[str, Any]) -> Iterator[str]:
+def _compare_fields(label: str, stored: Mapping[str, Any], replayed: Mapping[str, Any]) -> Iterator[str]:
     """Compare only the fields that the events recorded. Earlier versions recorded fewer."""
-    names = (name for name, value in told.items() if own.get(name) != value)
-    yield from (f"{whose} {name} is not what its events say" for name in names)
+    names = (name for name, value in replayed.items() if stored.get(name) != value)
+    yield from (f"{label} {name} is not what its events say" for name in names)
 
 
 def _normalize_vote(vote: Row[Any]) -> dict[str, Any]:
@@ -205,8 +205,8 @@ def _parse_account(text: str) -> str | None:
 
 
 def _english(text: str | None) -> object:
-    told = _parse_json(text)
-    return told.get("en") if isinstance(told, dict) else told
+    parsed = _parse_json(text)
+    return parsed.get("en") if isinstance(parsed, dict) else parsed
 
 
 def _parse_json(text: str | None) -> object:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from bot.approvals.request import IllegalTransitionError
+from bot.core.errors import BotError
 from bot.core.events import GENESIS, EventType
 from bot.core.i18n import Text
 from bot.ledger.batch_verify import VerifiedBatch, verify_batch
@@ -59,17 +60,17 @@ class ExpectedRoot:
         return f"{'anchor' if self.is_anchor else 'checkpoint'} {self.signed.checkpoint.number}"
 
 
-class VerificationError(Exception):
+class VerificationError(BotError):
     """The first inconsistency found in the ledger."""
 
 
 def expected_roots(checkpoints: Iterable[SignedCheckpoint], anchors: Iterable[SignedCheckpoint]) -> list[ExpectedRoot]:
-    both = [(one, False) for one in checkpoints] + [(one, True) for one in anchors]
-    made = [
-        ExpectedRoot(one.checkpoint.size, one.checkpoint.root, one.checkpoint.head_hash, one, there)
-        for one, there in both
+    both = [(signed, False) for signed in checkpoints] + [(signed, True) for signed in anchors]
+    roots = [
+        ExpectedRoot(signed.checkpoint.size, signed.checkpoint.root, signed.checkpoint.head_hash, signed, is_anchor)
+        for signed, is_anchor in both
     ]
-    return sorted(made, key=lambda mark: mark.size)
+    return sorted(roots, key=lambda mark: mark.size)
 
 
 @dataclass
@@ -102,8 +103,8 @@ class LedgerScan:
 
     def add_rows(self, rows: Sequence[tuple[Any, ...]]) -> None:
         """Verify and add rows. Raise `VerificationError` at the first bad one."""
-        some = verify_batch(rows, self.tree.size + 1, INTERPRETED_EVENTS)
-        if not (some and self.add_batch(some)):
+        batch = verify_batch(rows, self.tree.size + 1, INTERPRETED_EVENTS)
+        if not (batch and self.add_batch(batch)):
             for row in rows:
                 self._add_row(row)
 
@@ -164,8 +165,8 @@ class LedgerScan:
         """Compare the tree with the roots expected at its current size."""
         while self._next < len(self.marks) and self.marks[self._next].size <= self.tree.size:
             mark = self.marks[self._next]
-            is_its = (mark.size, mark.root, mark.head_hash) == (self.tree.size, self.tree.root.hex(), self.hash)
-            (self.met if is_its else self.unmet).append(mark)
+            matches = (mark.size, mark.root, mark.head_hash) == (self.tree.size, self.tree.root.hex(), self.hash)
+            (self.met if matches else self.unmet).append(mark)
             self._next += 1
 
     def keyring(self, trust: TrustSources) -> Keyring:
@@ -180,14 +181,16 @@ class LedgerScan:
                 raise VerificationError(f"{mark.name} is not of these {mark.size} rows")
         losses = self._acknowledged_losses(checkpoints)
         self._check_sequence(checkpoints, keyring, losses)
-        numbers = {one.checkpoint.number: one for one in checkpoints}
+        numbers = {entry.checkpoint.number: entry for entry in checkpoints}
         gone = [mark.signed for mark in self.met if mark.signed.checkpoint.number not in numbers]
-        roots = {one.checkpoint.number: one.checkpoint.root for one in gone if not keyring.checkpoint_error(one)}
-        for anchor in sorted(trust.anchors, key=lambda one: one.checkpoint.number):
+        roots = {
+            entry.checkpoint.number: entry.checkpoint.root for entry in gone if not keyring.checkpoint_error(entry)
+        }
+        for anchor in sorted(trust.anchors, key=lambda entry: entry.checkpoint.number):
             number, root = anchor.checkpoint.number, anchor.checkpoint.root
             # A number that was signed twice shows an unnoticed loss, which no recovery excuses.
-            is_twice = number in numbers or roots.get(number, root) != root
-            if not is_twice and any(lost["kept_number"] < number <= lost["lost_number"] for lost in losses):
+            is_duplicate = number in numbers or roots.get(number, root) != root
+            if not is_duplicate and any(lost["kept_number"] < number <= lost["lost_number"] for lost in losses):
                 self.excused.append(number)
             else:
                 self._check_anchor(anchor, numbers, keyring)
@@ -197,33 +200,33 @@ class LedgerScan:
     ) -> None:
         number, size, at_us = 0, 0, 0
         for signed in checkpoints:
-            one = signed.checkpoint
-            if one.size > self.tree.size:
+            checkpoint = signed.checkpoint
+            if checkpoint.size > self.tree.size:
                 raise VerificationError(
-                    f"tail cut: checkpoint {one.number} is of {one.size} rows, the last one is {self.tree.size}"
+                    f"tail cut: checkpoint {checkpoint.number} is of {checkpoint.size} rows, the last one is {self.tree.size}"
                 )
             if problem := keyring.checkpoint_error(signed):
-                raise VerificationError(f"checkpoint {one.number}: {problem}")
-            if one.number != number + 1 and not any(
-                lost["kept_number"] <= number and lost["lost_number"] == one.number - 1 for lost in losses
+                raise VerificationError(f"checkpoint {checkpoint.number}: {problem}")
+            if checkpoint.number != number + 1 and not any(
+                lost["kept_number"] <= number and lost["lost_number"] == checkpoint.number - 1 for lost in losses
             ):
                 raise VerificationError(f"checkpoint {number + 1} is missing")
-            if one.size < size or one.at_us < at_us or one.deployment != self.deployment:
-                raise VerificationError(f"checkpoint {one.number} does not follow the one before")
-            number, size, at_us = one.number, one.size, one.at_us
+            if checkpoint.size < size or checkpoint.at_us < at_us or checkpoint.deployment != self.deployment:
+                raise VerificationError(f"checkpoint {checkpoint.number} does not follow the one before")
+            number, size, at_us = checkpoint.number, checkpoint.size, checkpoint.at_us
 
     def _check_anchor(self, anchor: SignedCheckpoint, numbers: dict[int, SignedCheckpoint], keyring: Keyring) -> None:
-        one = anchor.checkpoint
+        checkpoint = anchor.checkpoint
         if problem := keyring.checkpoint_error(anchor):
-            raise VerificationError(f"anchor {one.number}: {problem}")
-        if one.size > self.tree.size:
+            raise VerificationError(f"anchor {checkpoint.number}: {problem}")
+        if checkpoint.size > self.tree.size:
             raise VerificationError(
-                f"tail cut: anchor {one.number} is of {one.size} rows, the last one is {self.tree.size}"
+                f"tail cut: anchor {checkpoint.number} is of {checkpoint.size} rows, the last one is {self.tree.size}"
             )
         if any(mark.signed == anchor for mark in self.unmet):
-            raise VerificationError(f"anchor {one.number} is not of these {one.size} rows")
-        if numbers.get(one.number) != anchor:
-            raise VerificationError(f"checkpoint {one.number} is not the one that was anchored")
+            raise VerificationError(f"anchor {checkpoint.number} is not of these {checkpoint.size} rows")
+        if numbers.get(checkpoint.number) != anchor:
+            raise VerificationError(f"checkpoint {checkpoint.number} is not the one that was anchored")
 
     def _acknowledged_losses(self, checkpoints: Sequence[SignedCheckpoint]) -> list[dict[str, Any]]:
         """Return the recoveries whose first covering checkpoint directly follows the lost numbers.
@@ -231,7 +234,7 @@ class LedgerScan:
         `audit recover` signs such a checkpoint at once. A forged recovery event would be signed too, but with the
         next regular number.
         """
-        sizes = [one.checkpoint.size for one in checkpoints]
+        sizes = [entry.checkpoint.size for entry in checkpoints]
         signed = [lost for lost in self.recovered if sizes and lost["seq"] <= sizes[-1]]
         numbers = [checkpoints[bisect_left(sizes, lost["seq"])].checkpoint.number for lost in signed]
         return [lost for lost, number in zip(signed, numbers, strict=True) if number == lost["lost_number"] + 1]

@@ -41,17 +41,17 @@ class SqlCards:
 
         It is next due at `again_us`, or soon if the request changed or a repost was requested in the meantime.
         """
-        here = (card.c.request_id == drawn.request_id) & (card.c.place == drawn.place)
+        condition = (card.c.request_id == drawn.request_id) & (card.c.place == drawn.place)
         of_request = select(request.c.version).where(request.c.id == drawn.request_id)
         with write_tx(self.engine) as connection:
             # Lock before reading the version: a request update marks its cards last.
-            was = connection.execute(select(card).where(here).with_for_update()).one()
-            is_past = connection.execute(of_request).scalar_one() > drawn.drawn
-            hangs = {"channel": drawn.channel, "ts": drawn.ts, "drawn": drawn.drawn, "drawn_us": now_us, "attempts": 0}
-            if was.drawn < 0 and was.ts == drawn.ts:
-                hangs, is_past = {**hangs, "drawn": was.drawn}, True
-            due_us = now_us + MIN_UPDATE_INTERVAL_US if is_past else again_us
-            _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, **hangs)
+            stored = connection.execute(select(card).where(condition).with_for_update()).one()
+            is_stale = connection.execute(of_request).scalar_one() > drawn.drawn
+            values = {"channel": drawn.channel, "ts": drawn.ts, "drawn": drawn.drawn, "drawn_us": now_us, "attempts": 0}
+            if stored.drawn < 0 and stored.ts == drawn.ts:
+                values, is_stale = {**values, "drawn": stored.drawn}, True
+            due_us = now_us + MIN_UPDATE_INTERVAL_US if is_stale else again_us
+            _update_card(connection, drawn.request_id, drawn.place, due_us=due_us, **values)
 
     def later(self, drawn: Card, *, due_us: int | None) -> None:
         """Record a failed attempt. Retry at `due_us`, or never if that is None."""
@@ -126,5 +126,5 @@ def release_card_leases(connection: Connection) -> None:
 
 
 def _update_card(connection: Connection, request_id: str, place: str, **values: object) -> int:
-    here = (card.c.request_id == request_id) & (card.c.place == place)
-    return connection.execute(update(card).where(here).values(**values)).rowcount
+    condition = (card.c.request_id == request_id) & (card.c.place == place)
+    return connection.execute(update(card).where(condition).values(**values)).rowcount

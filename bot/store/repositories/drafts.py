@@ -23,12 +23,12 @@ class SqlDrafts:
     def get(self, account: Account, about: str) -> str:
         """Return the draft, or an empty string."""
         with read_tx(self.engine) as connection:
-            here = (draft.c.account == str(account)) & (draft.c.about == about)
-            return connection.execute(select(draft.c.text).where(here)).scalar_one_or_none() or ""
+            condition = (draft.c.account == str(account)) & (draft.c.about == about)
+            return connection.execute(select(draft.c.text).where(condition)).scalar_one_or_none() or ""
 
     def put(self, account: Account, about: str, text: str) -> None:
-        into = postgresql.insert if self.engine.dialect.name == "postgresql" else sqlite.insert
-        said = {"text": text, "at_us": self.now_us()}
-        new = into(draft).values(account=str(account), about=about, **said)
+        insert = postgresql.insert if self.engine.dialect.name == "postgresql" else sqlite.insert
+        values = {"text": text, "at_us": self.now_us()}
+        new = insert(draft).values(account=str(account), about=about, **values)
         with write_tx(self.engine) as connection:
-            connection.execute(new.on_conflict_do_update(index_elements=["account", "about"], set_=said))
+            connection.execute(new.on_conflict_do_update(index_elements=["account", "about"], set_=values))

@@ -54,7 +54,7 @@ class SqlInbox:
         into = postgresql.insert if self.engine.dialect.name == "postgresql" else sqlite.insert
         new = (
             into(inbox)
-            .values([self._encode(one) for one in asked])
+            .values([self._encode(item) for item in asked])
             .on_conflict_do_nothing(index_elements=["dedupe_key"])
             .returning(inbox.c.id)
         )
@@ -79,22 +79,24 @@ class SqlInbox:
                 connection, connection.execute(query.with_for_update(skip_locked=True)).all(), now_us
             )
             taken = [_decode_command(row) for row in rows]
-            new = [asked for asked, row in zip(taken, rows, strict=True) if row.claimed_us is None]
+            new = [command for command, row in zip(taken, rows, strict=True) if row.claimed_us is None]
             claim = update(inbox).where(inbox.c.id.in_([a.id for a in taken]))
             connection.execute(claim.values(claimed_us=now_us, claimed_by=self.owner))
-            for asked in new:
-                append_event(connection, _received_event(asked), now_us)
+            for command in new:
+                append_event(connection, _received_event(command), now_us)
             connection.execute(delete(inbox).where(inbox.c.done_us < now_us - RETENTION_US))
-        self._under_way.update(asked.id for asked in taken)
+        self._under_way.update(command.id for command in taken)
         return taken
 
     def beat(self, *, now_us: int) -> None:
         """Renew this worker's claims."""
         if not self._under_way:
             return
-        own = inbox.c.id.in_(tuple(self._under_way)) & (inbox.c.claimed_by == self.owner) & inbox.c.done_us.is_(None)
+        condition = (
+            inbox.c.id.in_(tuple(self._under_way)) & (inbox.c.claimed_by == self.owner) & inbox.c.done_us.is_(None)
+        )
         with write_tx(self.engine) as connection:
-            connection.execute(update(inbox).where(own).values(claimed_us=now_us))
+            connection.execute(update(inbox).where(condition).values(claimed_us=now_us))
 
     def leave(self, asked: InboundCommand) -> None:
         """Stop renewing a claim. If the command is unfinished, any worker may take it after `DEAD_AFTER_US`."""
@@ -111,7 +113,7 @@ class SqlInbox:
                 insert_request(connection, filing.request, filing.places, self.now_us(), self.stamp)
             _drop_interim(connection, asked)
             if letters:
-                connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+                connection.execute(insert(outbox), [encode_message(message) for message in letters])
         self.leave(asked)
 
     def _encode(self, asked: InboundCommand) -> dict[str, object]:
@@ -129,8 +131,8 @@ class SqlInbox:
     def _is_authentic(self, connection: Connection, row: Row[Any]) -> bool:
         """Return whether the row has a valid MAC and does not replay an answered command."""
         text, _, stamp = str(row.asked).partition("\n")
-        is_own = self.stamp.verify(stamp, f"{row.dedupe_key}{text}")
-        return is_own and not (self.stamp.key and _is_answered(connection, _decode_command(row)))
+        is_valid = self.stamp.verify(stamp, f"{row.dedupe_key}{text}")
+        return is_valid and not (self.stamp.key and _is_answered(connection, _decode_command(row)))
 
     def _claimable(self, now_us: int) -> ColumnElement[bool]:
         unclaimed = or_(inbox.c.claimed_by.is_(None), inbox.c.claimed_us < now_us - DEAD_AFTER_US)
@@ -138,8 +140,8 @@ class SqlInbox:
         return inbox.c.done_us.is_(None) & unclaimed & inbox.c.id.not_in(tuple(self._under_way))
 
     def _mark_done(self, connection: Connection, asked: InboundCommand) -> None:
-        own = (inbox.c.id == asked.id) & (inbox.c.claimed_by == self.owner) & inbox.c.done_us.is_(None)
-        if connection.execute(update(inbox).where(own).values(done_us=self.now_us())).rowcount != 1:
+        condition = (inbox.c.id == asked.id) & (inbox.c.claimed_by == self.owner) & inbox.c.done_us.is_(None)
+        if connection.execute(update(inbox).where(condition).values(done_us=self.now_us())).rowcount != 1:
             raise StorageError(CLAIM_LOST.format(key=asked.key))
 
 
@@ -175,9 +177,9 @@ def _serialize(asked: InboundCommand) -> str:
     return json.dumps({**asdict(asked), "line": _replace_surrogates(asked.line)})
 
 
-def _replace_surrogates(words: str) -> str:
+def _replace_surrogates(text: str) -> str:
     """Replace lone surrogates, which the ledger cannot store, with U+FFFD."""
-    return words.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")
+    return text.encode("utf-16-le", "surrogatepass").decode("utf-16-le", "replace")
 
 
 def _decode_command(row: Row[Any]) -> InboundCommand:
@@ -202,8 +204,8 @@ def _is_answered(connection: Connection, asked: InboundCommand) -> bool:
     if asked.at_us < (connection.execute(_PRUNED_US).scalar() or 0):
         return True
     since_us = asked.at_us - CLOCK_SKEW_US  # clocks of several hosts differ by seconds
-    told = connection.execute(_SINCE, {"actor": str(asked.account), "since_us": since_us}).scalars()
-    return any(canonical({"key": asked.key})[1:-1] in body for body in told)
+    bodies = connection.execute(_SINCE, {"actor": str(asked.account), "since_us": since_us}).scalars()
+    return any(canonical({"key": asked.key})[1:-1] in body for body in bodies)
 
 
 def _reject_forged(connection: Connection, row: Row[Any], now_us: int) -> None:

@@ -42,8 +42,8 @@ class StoreMetrics:
         column = audit_event.c
         until = self._scalar(select(audit_head.c.seq).where(audit_head.c.chain == CHAIN))
         new = (column.chain == CHAIN) & (column.seq > self._read_until) & (column.seq <= until)
-        whole = (column.kind == EventType.AUDIT_READ) & column.body.contains(VERIFIED_MARKER)
-        self._verified_us = self._scalar(select(func.max(column.at_us)).where(new, whole)) or self._verified_us
+        is_verified = (column.kind == EventType.AUDIT_READ) & column.body.contains(VERIFIED_MARKER)
+        self._verified_us = self._scalar(select(func.max(column.at_us)).where(new, is_verified)) or self._verified_us
         self._read_until = until
         return self._verified_us
 

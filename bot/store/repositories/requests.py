@@ -41,74 +41,9 @@ from bot.store.ledger.chain import append_event
 from bot.store.ledger.outputs import TAIL_CHARS, store_output
 from bot.store.repositories.cards import add_missing_cards, card_destinations, insert_cards, mark_cards_stale
 
-_CHILD_FIELDS = frozenset({"votes", "steps"})  # in tables of their own
-
-
-def encode_request(request: Request) -> dict[str, Any]:
-    """Return the columns of a request. Votes and steps have their own tables."""
-    return encode_fields(
-        {field.name: getattr(request, field.name) for field in fields(request) if field.name not in _CHILD_FIELDS}
-    )
-
-
-def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
-    """Convert request fields to column values."""
-    return {name: _encode_value(value) for name, value in values.items()}
-
-
-def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
-    made = {"account": _encode_account(vote.account), "groups": json.dumps(sorted(vote.groups))}
-    return {**vars(vote), **made, "request_id": request_id}
-
-
-def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
-    """Return the columns of a step, with the tail of its output. The full output is in `audit_blob`."""
-    return {**vars(step), "said": step.said[-TAIL_CHARS:], "request_id": request_id}
-
-
-def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
-    """Build a request from its rows. The plan is parsed too, so that corruption shows now and not during a run."""
-    plan.parse_plan(row.plan_text)
-    values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
-    made = {
-        "state": State(row.state),
-        "requester": Account(**json.loads(row.requester)),
-        "demand": requirements.parse_requirements(row.demand),
-        "why": literal(**json.loads(row.why)) if row.why else None,
-        "votes": tuple(_decode_vote(vote) for vote in votes),
-        "steps": tuple(_decode_step(step) for step in steps),
-    }
-    return Request(**{**values, **made})
-
-
-def _encode_value(value: object) -> Any:
-    match value:
-        case Text():
-            return json.dumps({"en": value.render("en"), "fr": value.render("fr")})
-        case Account():
-            return _encode_account(value)
-        case requirements.ApprovalRequirements():
-            return value.text
-    return value
-
-
-def _encode_account(account: Account) -> str:
-    return json.dumps(asdict(account))
-
-
-def _decode_vote(row: Row[Any]) -> Vote:
-    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
-    made = {"verdict": Verdict(row.verdict), "account": Account(**json.loads(row.account))}
-    return Vote(**{**values, **made, "groups": frozenset(json.loads(row.groups))})
-
-
-def _decode_step(row: Row[Any]) -> StepRun:
-    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
-    return StepRun(**{**values, "progress": Progress(row.progress)})
-
-
 log = structlog.get_logger()
 MAX_REASON_LENGTH = 200
+_CHILD_FIELDS = frozenset({"votes", "steps"})  # in tables of their own
 
 ApprovalHook = Callable[[Connection, Request], None]
 """A function that hands an approved request to a dispatcher, in the same transaction."""
@@ -136,7 +71,7 @@ class SqlRequestRepository:
     moved: Callable[[Request], object] = lambda _request: None
     stamp: RowMac = NO_MAC
     _clock: DatabaseClock = field(init=False, repr=False, compare=False)
-    _named: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # corrupt ids already logged
+    _logged_ids: set[str] = field(default_factory=set, init=False, repr=False, compare=False)  # of corrupt requests
 
     def __post_init__(self) -> None:
         object.__setattr__(self, "_clock", DatabaseClock(self.now_us))
@@ -163,13 +98,13 @@ class SqlRequestRepository:
         limit: int = 50,
     ) -> list[Request]:
         """Return matching requests, newest first. `but` lists clusters to exclude."""
-        own = true() if person is None else table.c.person == person
-        there = true() if cluster is None else table.c.cluster == cluster
-        wanted = table.c.cluster.not_in(sorted(but)) & own & there
+        by_person = true() if person is None else table.c.person == person
+        by_cluster = true() if cluster is None else table.c.cluster == cluster
+        condition = table.c.cluster.not_in(sorted(but)) & by_person & by_cluster
         # The indexes are ordered per person and per state. One query over several states would sort all rows.
         groups = [[state] for state in sorted({*states})] or [[]] if person is None else [sorted(states)]
         with read_tx(self.engine) as connection:
-            return self._load_readable(connection, lambda most: _select_newest(groups, wanted, most), limit)
+            return self._load_readable(connection, lambda most: _select_newest(groups, condition, most), limit)
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
         """Return the requests whose timer has elapsed."""
@@ -190,13 +125,13 @@ class SqlRequestRepository:
             if request is None:
                 raise RequestNotFoundError(id_)
             at_us = self._clock.read(connection)
-            wanted = edit(request, at_us)
-            if wanted is None:
+            change = edit(request, at_us)
+            if change is None:
                 return request
-            changed = self._apply_update(connection, request, wanted, at_us)
-            if wanted.moved is not None:
-                self._after_transition(connection, changed, wanted.moved.move)
-        if wanted.moved is not None:
+            changed = self._apply_update(connection, request, change, at_us)
+            if change.moved is not None:
+                self._after_transition(connection, changed, change.moved.move)
+        if change.moved is not None:
             self.moved(changed)
         return changed
 
@@ -209,8 +144,8 @@ class SqlRequestRepository:
 
     def story(self, id_: str) -> list[RequestEvent]:
         """Return the request's ledger events in order."""
-        of_it = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
-        query = select(audit_event.c.body).where(of_it).order_by(audit_event.c.seq)
+        condition = (audit_event.c.request_id == id_) & (audit_event.c.chain == CHAIN)
+        query = select(audit_event.c.body).where(condition).order_by(audit_event.c.seq)
         with read_tx(self.engine) as connection:
             bodies = [json.loads(body) for body in connection.execute(query).scalars()]
         return [
@@ -230,9 +165,9 @@ class SqlRequestRepository:
         """Load up to `limit` requests, not counting corrupt ones. `ids(n)` selects at least the first n ids."""
         found: list[Request] = []
         for start in count(0, limit):
-            some = connection.execute(ids(start + limit).limit(limit).offset(start)).scalars().all()
-            found += filter(None, (self._load_or_skip(connection, id_) for id_ in some))
-            if len(found) >= limit or len(some) < limit:
+            page = connection.execute(ids(start + limit).limit(limit).offset(start)).scalars().all()
+            found += filter(None, (self._load_or_skip(connection, id_) for id_ in page))
+            if len(found) >= limit or len(page) < limit:
                 break
         return found[:limit]
 
@@ -245,10 +180,10 @@ class SqlRequestRepository:
     def _load(self, connection: Connection, id_: str, *, locked: bool = False) -> Request | None:
         try:
             return load_request(connection, id_, locked=locked)
-        except CorruptRequestError as illegible:
-            if id_ not in self._named:
-                self._named.add(id_)
-                log.error("a request cannot be read", request=id_, why=illegible.why)  # noqa: TRY400 - bad data, not a bug
+        except CorruptRequestError as error:
+            if id_ not in self._logged_ids:
+                self._logged_ids.add(id_)
+                log.error("a request cannot be read", request=id_, why=error.why)  # noqa: TRY400 - bad data, not a bug
             raise
 
     def _after_transition(self, connection: Connection, request: Request, move: Trigger) -> None:
@@ -256,31 +191,31 @@ class SqlRequestRepository:
             self.approved(connection, request)
         _enqueue_messages(connection, self.tidings(request, card_destinations(connection, request.id)))
 
-    def _apply_update(self, connection: Connection, request: Request, wanted: RequestUpdate, at_us: int) -> Request:
-        wanted = waive_review_if_unstarted(request, wanted)
-        _compare_and_set(connection, request, _updated_fields(request, wanted, at_us))
-        if wanted.vote is not None:
-            connection.execute(insert(request_vote).values(encode_vote(request.id, wanted.vote)))
-        if wanted.step is not None:
-            _update_step(connection, request.id, wanted.step.number, encode_step(request.id, wanted.step))
-        if wanted.heard is not None:
-            _update_step(connection, request.id, wanted.heard[0], {"said": wanted.heard[1]})
-        has_ended = wanted.step is not None and wanted.step.progress is not Progress.STARTED
-        output = store_output(connection, request.id, wanted.step.said) if wanted.step and has_ended else None
-        for event in events_for_update(request, wanted, output):
+    def _apply_update(self, connection: Connection, request: Request, change: RequestUpdate, at_us: int) -> Request:
+        change = waive_review_if_unstarted(request, change)
+        _compare_and_set(connection, request, _updated_fields(request, change, at_us))
+        if change.vote is not None:
+            connection.execute(insert(request_vote).values(encode_vote(request.id, change.vote)))
+        if change.step is not None:
+            _update_step(connection, request.id, change.step.number, encode_step(request.id, change.step))
+        if change.heard is not None:
+            _update_step(connection, request.id, change.heard[0], {"said": change.heard[1]})
+        has_ended = change.step is not None and change.step.progress is not Progress.STARTED
+        output = store_output(connection, request.id, change.step.said) if change.step and has_ended else None
+        for event in events_for_update(request, change, output):
             append_event(connection, self.stamp.sign_event(event), at_us)
-        _enqueue_messages(connection, wanted.letters)
+        _enqueue_messages(connection, change.letters)
         # Card updates are scheduled by the local clock, even if it is behind.
-        add_missing_cards(connection, request.id, wanted.places, self.now_us())
+        add_missing_cards(connection, request.id, change.places, self.now_us())
         mark_cards_stale(connection, request.id, self.now_us())
         changed = load_request(connection, request.id)
         assert changed is not None  # noqa: S101 - it was there a moment ago, under this lock
         return changed
 
 
-def _enqueue_messages(connection: Connection, letters: Sequence[OutboundMessage]) -> None:
-    if letters:
-        connection.execute(insert(outbox), [encode_message(letter) for letter in letters])
+def _enqueue_messages(connection: Connection, messages: Sequence[OutboundMessage]) -> None:
+    if messages:
+        connection.execute(insert(outbox), [encode_message(message) for message in messages])
 
 
 def insert_request(
@@ -316,11 +251,11 @@ def _read_request(connection: Connection, id_: str, *, locked: bool) -> Request 
     return decode_request(row, connection.execute(votes).all(), connection.execute(steps).all())
 
 
-def _select_newest(groups: Sequence[Sequence[State]], wanted: ColumnElement[bool], most: int) -> Select[Any]:
+def _select_newest(groups: Sequence[Sequence[State]], condition: ColumnElement[bool], most: int) -> Select[Any]:
     """Select the newest `most` ids of each group of states, merged newest first."""
     newest = table.c.created_us.desc(), table.c.id
-    of_one = select(table.c.id, table.c.created_us).where(wanted).order_by(*newest).limit(most)
-    found = union_all(*(select(of_one.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
+    per_group = select(table.c.id, table.c.created_us).where(condition).order_by(*newest).limit(most)
+    found = union_all(*(select(per_group.where(table.c.state.in_(group)).subquery()) for group in groups)).subquery()
     return select(found.c.id).order_by(found.c.created_us.desc(), found.c.id)
 
 
@@ -329,7 +264,7 @@ def load_queue(connection: Connection) -> list[QueueEntry]:
     names = ("id", "cluster", "state", "approved_us", "not_before_us")
     query = select(*(table.c[name] for name in names)).where(table.c.state.in_(sorted({State.APPROVED, *BUSY})))
     found = [QueueEntry(row.id, row.cluster, State(row.state), *row[3:]) for row in connection.execute(query)]
-    return [one for one in found if one.state in BUSY or not _load_error(connection, one.id)]
+    return [entry for entry in found if entry.state in BUSY or not _load_error(connection, entry.id)]
 
 
 def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str]]:
@@ -337,31 +272,31 @@ def find_corrupt_requests(engine: Engine) -> list[tuple[CorruptRequestError, str
     query = select(table.c.id, table.c.state).order_by(table.c.created_us.desc())
     with read_tx(engine) as connection:
         found = [(_load_error(connection, id_), state) for id_, state in connection.execute(query).all()]
-    return [(one, state) for one, state in found if one is not None]
+    return [(entry, state) for entry, state in found if entry is not None]
 
 
 def _load_error(connection: Connection, id_: str) -> CorruptRequestError | None:
     try:
         load_request(connection, id_)
-    except CorruptRequestError as illegible:
-        return illegible
+    except CorruptRequestError as error:
+        return error
     return None
 
 
-def _updated_fields(request: Request, wanted: RequestUpdate, at_us: int) -> dict[str, Any]:
-    fields: dict[str, Any] = {"version": request.version + 1, **wanted.fields}
-    if wanted.moved is not None:
-        state = next_state(request.state, wanted.moved.move)
-        fields |= {"state": state, "why": wanted.moved.why, **wanted.moved.fields}
+def _updated_fields(request: Request, change: RequestUpdate, at_us: int) -> dict[str, Any]:
+    fields: dict[str, Any] = {"version": request.version + 1, **change.fields}
+    if change.moved is not None:
+        state = next_state(request.state, change.moved.move)
+        fields |= {"state": state, "why": change.moved.why, **change.moved.fields}
         fields |= {} if state in OPEN else {"ended_us": at_us}
     return {**fields, "timer_us": timers.next_timer_us(replace(request, **fields))}
 
 
 def _compare_and_set(connection: Connection, request: Request, fields: dict[str, object]) -> None:
     """Update the row if its version is unchanged. Raise if the cluster is busy or a break-glass review is open."""
-    same = (table.c.id == request.id) & (table.c.version == request.version)
+    condition = (table.c.id == request.id) & (table.c.version == request.version)
     try:
-        done = connection.execute(update(table).where(same).values(encode_fields(fields)))
+        done = connection.execute(update(table).where(condition).values(encode_fields(fields)))
     except IntegrityError:
         if fields.get("state") in BUSY:
             raise ClusterBusyError(request.cluster) from None
@@ -373,5 +308,68 @@ def _compare_and_set(connection: Connection, request: Request, fields: dict[str,
 
 
 def _update_step(connection: Connection, request_id: str, number: int, values: dict[str, object]) -> None:
-    same = (request_step.c.request_id == request_id) & (request_step.c.number == number)
-    connection.execute(update(request_step).where(same).values(values))
+    condition = (request_step.c.request_id == request_id) & (request_step.c.number == number)
+    connection.execute(update(request_step).where(condition).values(values))
+
+
+def encode_request(request: Request) -> dict[str, Any]:
+    """Return the columns of a request. Votes and steps have their own tables."""
+    return encode_fields(
+        {field.name: getattr(request, field.name) for field in fields(request) if field.name not in _CHILD_FIELDS}
+    )
+
+
+def encode_fields(values: Mapping[str, object]) -> dict[str, Any]:
+    """Convert request fields to column values."""
+    return {name: _encode_value(value) for name, value in values.items()}
+
+
+def encode_vote(request_id: str, vote: Vote) -> dict[str, Any]:
+    converted = {"account": _encode_account(vote.account), "groups": json.dumps(sorted(vote.groups))}
+    return {**vars(vote), **converted, "request_id": request_id}
+
+
+def encode_step(request_id: str, step: StepRun) -> dict[str, Any]:
+    """Return the columns of a step, with the tail of its output. The full output is in `audit_blob`."""
+    return {**vars(step), "said": step.said[-TAIL_CHARS:], "request_id": request_id}
+
+
+def decode_request(row: Row[Any], votes: Iterable[Row[Any]], steps: Iterable[Row[Any]]) -> Request:
+    """Build a request from its rows. The plan is parsed too, so that corruption shows now and not during a run."""
+    plan.parse_plan(row.plan_text)
+    values = {name: value for name, value in row._mapping.items() if name != "timer_us"}
+    converted = {
+        "state": State(row.state),
+        "requester": Account(**json.loads(row.requester)),
+        "demand": requirements.parse_requirements(row.demand),
+        "why": literal(**json.loads(row.why)) if row.why else None,
+        "votes": tuple(_decode_vote(vote) for vote in votes),
+        "steps": tuple(_decode_step(step) for step in steps),
+    }
+    return Request(**{**values, **converted})
+
+
+def _encode_value(value: object) -> Any:
+    match value:
+        case Text():
+            return json.dumps({"en": value.render("en"), "fr": value.render("fr")})
+        case Account():
+            return _encode_account(value)
+        case requirements.ApprovalRequirements():
+            return value.text
+    return value
+
+
+def _encode_account(account: Account) -> str:
+    return json.dumps(asdict(account))
+
+
+def _decode_vote(row: Row[Any]) -> Vote:
+    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
+    converted = {"verdict": Verdict(row.verdict), "account": Account(**json.loads(row.account))}
+    return Vote(**{**values, **converted, "groups": frozenset(json.loads(row.groups))})
+
+
+def _decode_step(row: Row[Any]) -> StepRun:
+    values = {name: value for name, value in row._mapping.items() if name != "request_id"}
+    return StepRun(**{**values, "progress": Progress(row.progress)})

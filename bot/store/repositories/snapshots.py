@@ -35,16 +35,16 @@ class SqlSnapshotRepository:
         """Return a value that changes with every new event or snapshot."""
         head = select(audit_head.c.seq).where(audit_head.c.chain == CHAIN)
         with read_tx(self.engine) as connection:
-            looks = connection.execute(select(table.c.looked_us).order_by(table.c.cluster)).scalars()
-            return (int(connection.execute(head).scalar_one()), *looks)
+            poll_times = connection.execute(select(table.c.looked_us).order_by(table.c.cluster)).scalars()
+            return (int(connection.execute(head).scalar_one()), *poll_times)
 
     def take(self, cluster: str, every_us: int) -> MonitorLease | None:
         now_us = self.now_us()
         is_due = (table.c.lent_us <= now_us) & (table.c.looked_us <= now_us - every_us)
         with write_tx(self.engine) as connection:
             _ensure_row(connection, cluster)
-            here = update(table).where(table.c.cluster == cluster, is_due)
-            if connection.execute(here.values(lent_us=now_us + LEASE_US)).rowcount == 0:
+            statement = update(table).where(table.c.cluster == cluster, is_due)
+            if connection.execute(statement.values(lent_us=now_us + LEASE_US)).rowcount == 0:
                 return None
             memory = connection.execute(select(table.c.memory).where(table.c.cluster == cluster)).scalar_one()
             return MonitorLease(cluster, now_us + LEASE_US, incidents.decode_state(memory))
@@ -52,10 +52,12 @@ class SqlSnapshotRepository:
     def keep(self, turn: MonitorLease, sight: HealthSnapshot | None = None, events: Collection[Event] = ()) -> bool:
         seen = {"seen": sight.text, "looked_us": sight.at_us} if sight else {}
         with write_tx(self.engine) as connection:
-            kept = connection.execute(update(table).where(_holds_lease(turn)).values(memory=turn.memory.text, **seen))
-            for event in events if kept.rowcount else ():
+            updated = connection.execute(
+                update(table).where(_holds_lease(turn)).values(memory=turn.memory.text, **seen)
+            )
+            for event in events if updated.rowcount else ():
                 append_event(connection, event, self.now_us())
-            return kept.rowcount == 1
+            return updated.rowcount == 1
 
     def give_back(self, turn: MonitorLease) -> None:
         with write_tx(self.engine) as connection:
@@ -68,5 +70,5 @@ def _ensure_row(connection: Connection, cluster: str) -> None:
         connection.execute(insert(table).values(cluster=cluster, looked_us=0, lent_us=0, seen="", memory=""))
 
 
-def _holds_lease(turn: MonitorLease) -> ColumnElement[bool]:
-    return (table.c.cluster == turn.cluster) & (table.c.lent_us == turn.until_us)
+def _holds_lease(lease: MonitorLease) -> ColumnElement[bool]:
+    return (table.c.cluster == lease.cluster) & (table.c.lent_us == lease.until_us)

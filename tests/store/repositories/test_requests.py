@@ -52,7 +52,7 @@ def test_one_change_writes_state_vote_step_letters_cards_and_events_together(
     assert kinds(engine)[1:] == [EventType.VOTE_RECORDED, EventType.RUN_STARTED, EventType.REQUEST_APPROVED]
 
 
-class Unwilling(Exception):
+class InjectedError(Exception):
     pass
 
 
@@ -60,9 +60,9 @@ def test_what_edit_raises_goes_through_and_nothing_is_written(engine: Engine, do
     new, before = store_request(engine), counts(engine)
 
     def edit(_now: Request, _at_us: int) -> RequestUpdate:
-        raise Unwilling
+        raise InjectedError
 
-    with pytest.raises(Unwilling):
+    with pytest.raises(InjectedError):
         docket.change("abc-1", edit)
     assert docket.get("abc-1") == new
     assert counts(engine) == before
@@ -72,10 +72,10 @@ def test_an_error_after_all_else_is_written_takes_it_back(engine: Engine) -> Non
     new, before = store_request(engine), counts(engine)
 
     def hand_over(_connection: Connection, _request: Request) -> None:
-        raise Unwilling
+        raise InjectedError
 
     docket = SqlRequestRepository(engine, now_us, hand_over)
-    with pytest.raises(Unwilling):
+    with pytest.raises(InjectedError):
         docket.change("abc-1", lambda now, _at_us: full_update(now))
     assert docket.get("abc-1") == new
     assert counts(engine) == before
