@@ -1,4 +1,4 @@
-"""`make bench`: every figure, as ratios within one run; exit code 1 when one is over its limit."""
+"""Run the benchmarks for `make bench`, and exit with 1 if a figure exceeds its limit."""
 
 from __future__ import annotations
 

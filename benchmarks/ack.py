@@ -1,4 +1,4 @@
-"""How soon a command or a click is acknowledged with 50 in flight, against a Bolt listener that does nothing but that."""
+"""Acknowledgement latency of commands and clicks with 50 in flight, against a Bolt listener that only acknowledges."""
 
 from __future__ import annotations
 
@@ -53,7 +53,7 @@ numbers = count()
 
 
 class StubDirectory:
-    """Everybody is a full member: Slack is not asked."""
+    """A directory that treats everyone as a full member without calling Slack."""
 
     def who(self, account: Account) -> User:
         return User(account, "alice", "alice", MembershipStatus.MEMBER, "en")
@@ -62,7 +62,7 @@ class StubDirectory:
         return self.who(account)
 
     def require_ours_now(self, channel: str) -> None:
-        """Every channel is."""
+        """Accept every channel."""
 
     def of(self, _demand: ApprovalRequirements, _channel: str) -> Sequence[User]:
         return ()
@@ -100,7 +100,7 @@ def _command_handler(engine: Engine) -> tuple[CommandHandler, store.SqlRequestRe
 
 
 def _bot_app(engine: Engine, workers: ThreadPoolExecutor, recorders: ThreadPoolExecutor) -> AsyncApp:
-    """As `serve` puts it together: the commands are also done, and the clicks decided, meanwhile."""
+    """Build the app as `serve` does, so that commands and clicks are processed during the measurement."""
     inbox = store.SqlInbox(engine, now_us)
     clerk, docket = _command_handler(engine)
 
@@ -126,7 +126,7 @@ def _empty_app() -> AsyncApp:
 
 
 async def _measure_all(recording: AsyncApp, empty: AsyncApp) -> tuple[list[float], list[float], list[float]]:
-    """In turns, so that what else the machine does falls on all."""
+    """Measure the apps alternately, so that background load affects all of them."""
     commands: list[float] = []
     nothing: list[float] = []
     clicks: list[float] = []
@@ -157,7 +157,7 @@ async def _serving(app: AsyncApp) -> AsyncIterator[str]:
 
 
 async def _acks(web: aiohttp.ClientSession, url: str, commands: int, body: Callable[[int], str]) -> list[float]:
-    """The milliseconds of each, when the next is sent as soon as one of those in flight is acknowledged."""
+    """Return each latency in milliseconds, keeping `IN_FLIGHT` requests open."""
     todo = iter(range(commands))
 
     async def one_after_the_other() -> list[float]:
@@ -173,7 +173,7 @@ def _command(number: int) -> str:
 
 
 def _click(number: int) -> str:
-    """Approve, on a request that there is not: looked up, refused and recorded like any other."""
+    """Build an approval of an unknown request, which is looked up, refused and recorded like any other."""
     action = {"type": "button", "action_id": "approve", "block_id": "b", "value": "req1 0", "action_ts": f"{number}.1"}
     place = {"type": "message", "message_ts": "1.1", "channel_id": "C1"}
     who = {"team": {"id": "T1"}, "user": {"id": "U1", "team_id": "T1"}, "channel": {"id": "C1"}, "container": place}
@@ -182,12 +182,12 @@ def _click(number: int) -> str:
 
 async def _ack(web: aiohttp.ClientSession, url: str, body: bytes) -> float:
     headers = signature_headers(body, SECRET, int(time.time())) | {"Content-Type": FORM}
-    begun = time.perf_counter()
+    started = time.perf_counter()
     async with web.post(url, data=body, headers=headers) as answer:
-        said = await answer.read()
-    if answer.status != 200 or said:
-        raise RuntimeError(f"not acknowledged: {answer.status} {said!r}")
-    return (time.perf_counter() - begun) * 1000
+        output = await answer.read()
+    if answer.status != 200 or output:
+        raise RuntimeError(f"not acknowledged: {answer.status} {output!r}")
+    return (time.perf_counter() - started) * 1000
 
 
 def _percentile(times: Sequence[float], percent: int) -> float:
@@ -195,12 +195,12 @@ def _percentile(times: Sequence[float], percent: int) -> float:
 
 
 def _fsync_ms(folder: Path) -> float:
-    """What this disk takes to keep one page, of which a recorded command needs one."""
+    """Measure the fsync of one page, which every recorded command needs."""
     times = []
     with (folder / "page").open("wb", buffering=0) as file:
         for _ in range(50):
-            begun = time.perf_counter()
+            started = time.perf_counter()
             file.write(b"x" * 4096)
             os.fsync(file.fileno())
-            times.append(time.perf_counter() - begun)
+            times.append(time.perf_counter() - started)
     return quantiles(times, n=2)[0] * 1000

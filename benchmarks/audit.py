@@ -1,4 +1,4 @@
-"""What it takes to ask a ledger of 1,000,000 events: each query by itself, and the whole answer in a chat."""
+"""Query times on a ledger of 1,000,000 events, for single queries and whole audit commands."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def _others(records: store.SqlRecords) -> Iterator[Figure]:
 
 
 def _answer(records: store.SqlRecords, line: str) -> Figure:
-    """Without Slack's own time: from the command to the report, with the event that it was read."""
+    """Time a command up to its report, including its own audit event but not Slack."""
     ledger = store.SqlLedger(records.engine, now_us)
     whole = Report(Severity.GOOD, verbatim("not read here"))
     audit = AuditService(records, ledger.record, AuditSettings(), now_us, lambda _channel: None, lambda: whole)
@@ -75,7 +75,7 @@ def _answer(records: store.SqlRecords, line: str) -> Figure:
 def _ms(work: Callable[[], object]) -> float:
     times = []
     for _ in range(ROUNDS):
-        begun = time.perf_counter()
+        started = time.perf_counter()
         work()
-        times.append(time.perf_counter() - begun)
+        times.append(time.perf_counter() - started)
     return median(times) * 1000

@@ -1,4 +1,4 @@
-"""Bare paramiko as a baseline: kept connections, TCP_NODELAY, and the same reads on the same nodes in the same rounds."""
+"""Bare paramiko as a baseline: persistent connections, TCP_NODELAY, and the same reads, nodes and rounds."""
 
 from __future__ import annotations
 

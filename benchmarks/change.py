@@ -1,6 +1,7 @@
-"""From the last approval to the unit on the node, warm: decided, dispatched, looked at again, claimed, sent. In the lab.
+"""Time from the last approval to the unit starting on a lab node, with warm connections.
 
-What Slack takes to say who the approver is, asked anew at the vote and at the claim, comes on top: two of its calls.
+This covers the decision, dispatch, recheck, claim and start. It excludes the two Slack calls that verify the
+approver, at the vote and at the claim.
 """
 
 from __future__ import annotations
@@ -34,7 +35,7 @@ from tests.lab.network import connector
 from tests.lab.requirements import unavailable_reason
 
 NAME = "Approve to unit started on the node, warm: median"
-LINES = ("expected 4", "expected 3")  # there and back, on three nodes that are well
+LINES = ("expected 4", "expected 3")  # alternated on three healthy nodes
 ROUNDS = 20
 TIMED_METHODS = ("approve", "replan", "change", "boot_id", "start")
 
@@ -50,7 +51,7 @@ def run() -> list[Figure]:
 
 
 def _without_checks(workflow: CommandProcessor) -> CommandProcessor:
-    """`expected` looks, guards and runs as ever, but may also be asked of a cluster that is well: no node is silent."""
+    """Allow `expected` on a healthy cluster, so that no read times out. Facts, guards and steps are unchanged."""
     action = workflow.actions["expected"]
     verbs = (replace(verb, change=_unchecked(verb.change)) for verb in action.verbs)
     return replace(workflow, actions={**workflow.actions, "expected": replace(action, verbs=tuple(verbs))})
@@ -72,7 +73,7 @@ def _measure(lab: Lab, bot: ChangeDriver) -> Figure:
 
 def _round(lab: Lab, bot: ChangeDriver, watch: Stopwatch, wake: Callable[[], None], number: int) -> float:
     request = bot.file(LINES[number % 2])
-    begun = time.time()
+    started = time.time()
     with watch.timing("approve"):
         bot.approve(request)
     wake()
@@ -81,7 +82,7 @@ def _round(lab: Lab, bot: ChangeDriver, watch: Stopwatch, wake: Callable[[], Non
     burnt = lab.exec(
         node, "stat", "-c", "%.9Y", f"{NODE_STATE_DIR}/{ticket_id(request.id, 0)}.spent", check=True
     ).stdout
-    return (float(burnt) - begun) * 1000  # the lab's nodes have this machine's clock
+    return (float(burnt) - started) * 1000  # the lab's nodes have this machine's clock
 
 
 def _wait_for_end(bot: ChangeDriver, request: Request) -> None:
@@ -108,18 +109,18 @@ def _dispatching(bot: ChangeDriver, watch: Stopwatch) -> Iterator[Callable[[], N
 
 @dataclass(frozen=True)
 class Stopwatch:
-    """How long each method took, by its name."""
+    """Durations by method name."""
 
     ms: dict[str, list[float]] = field(default_factory=lambda: defaultdict(list))
 
     @contextmanager
     def timing(self, name: str) -> Iterator[None]:
-        begun = time.perf_counter()
+        started = time.perf_counter()
         yield
-        self.ms[name].append((time.perf_counter() - begun) * 1000)
+        self.ms[name].append((time.perf_counter() - started) * 1000)
 
     def over(self, part: object) -> Any:
-        """*part*, watched."""
+        """Return a proxy that times the methods of `part`."""
         return TimedProxy(part, self)
 
 

@@ -35,7 +35,7 @@ LARGEST = ClusterState(Layout(nodes=node_names(32), has_qdevice=False, guests_pe
 
 @dataclass(frozen=True)
 class Cluster:
-    """*folder* holds the bot's key and known_hosts."""
+    """`folder` holds the bot's key and known_hosts."""
 
     folder: Path
     ports: Mapping[str, int]
@@ -43,7 +43,7 @@ class Cluster:
 
     @contextmanager
     def command(self, line: str) -> Iterator[Callable[[], Response]]:
-        """Yield a function that runs *line* on kept connections, and raises unless every running node answered."""
+        """Yield a function that runs `line` on kept connections, and raises unless every running node answered."""
         listed = [{"name": node, "host": LOOPBACK, "port": port} for node, port in self.ports.items()]
         slack = {"bot_token": "env:NONE", "app_token": "env:NONE"}
         config = parse({"slack": slack, "clusters": {"pve-prod": {"nodes": listed}}}, self.folder)

@@ -1,4 +1,4 @@
-"""A stranger's first minutes: a bare Debian 12 with git, make and python3, nothing cached, from the clone to the demo's page."""
+"""Time from `git clone` to the demo page on a bare Debian 12 with git, make, python3 and no caches."""
 
 from __future__ import annotations
 
@@ -20,10 +20,10 @@ LIMIT_S = 300
 PROJECT = Path(__file__).parents[1]
 PACKAGES = "ca-certificates,git,make,python3"
 PAGE = re.compile(r"http://127\.0\.0\.1:\S+")
-# Where this machine has its packages from, and whom it trusts.
+# This machine's package sources and trusted CAs.
 SETTINGS = re.compile(r"PIP_|SSL_CERT_|UV_(DEFAULT_|EXTRA_)?INDEX")
 FILES = ("/etc/resolv.conf", "/etc/ssl/certs", "/etc/pip.conf", "/etc/xdg/pip", "/etc/uv")
-# In namespaces of its own: what it mounts and starts goes away with it. $1: the root; then what is seen there.
+# Runs in private namespaces, so mounts and processes end with it. Arguments: the root, then paths to bind.
 SCRIPT = """set -e
 root=$1; shift
 mount -t proc proc "$root/proc"
@@ -41,10 +41,10 @@ def run() -> list[Figure]:
         sys.stderr.write("first_minutes: it needs root and mmdebstrap\n")
         return []
     with _bare_debian() as root:
-        begun = time.perf_counter()
+        started = time.perf_counter()
         with _demo(root) as page, urllib.request.urlopen(page) as answer:
             answer.read()
-            took_s = time.perf_counter() - begun
+            took_s = time.perf_counter() - started
     return [Figure("a bare Debian 12: git clone, make demo, the page", took_s, "s", LIMIT_S)]
 
 
@@ -60,7 +60,7 @@ def _bare_debian() -> Iterator[Path]:
 
 @contextmanager
 def _demo(root: Path) -> Iterator[str]:
-    """The address of its page, as soon as it says it."""
+    """Start the demo and yield its URL as soon as it is printed."""
     seen = [str(PROJECT), *filter(os.path.exists, FILES)]
     argv = ["unshare", "--mount", "--pid", "--fork", "--kill-child", "sh", "-c", SCRIPT, "sh", str(root), *seen]
     passed = {name: value for name, value in os.environ.items() if SETTINGS.match(name)}

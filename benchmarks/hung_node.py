@@ -27,13 +27,13 @@ def _measure(name: str, line: str, power: str, expected: str, limit_s: float) ->
     with tempfile.TemporaryDirectory() as folder, running_demo(Path(folder)) as demo:
         demo.types("status", user="U0BOB")  # opens the connections
         demo.sim("node", node="pve01", power=power)
-        begun = time.monotonic()
+        started = time.monotonic()
         demo.sim("slash", user="U0ALICE", channel="C0OPS", text=line, wait_s=0)
         while expected not in (messages := _messages(demo)):
-            if time.monotonic() - begun > GIVE_UP_S:
+            if time.monotonic() - started > GIVE_UP_S:
                 raise RuntimeError(f"no message with {expected!r}: {messages}")
             time.sleep(0.02)
-        return Figure(name, time.monotonic() - begun, "s", limit_s)
+        return Figure(name, time.monotonic() - started, "s", limit_s)
 
 
 def _messages(demo: Demo) -> str:

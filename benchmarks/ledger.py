@@ -1,4 +1,4 @@
-"""Six processes that append to one ledger, durably, on each database."""
+"""Durable append rate with six writer processes, on each database."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bot import store
 from bot.services.clock import now_us
 from tests.store.postgres import running_postgres
 
-WRITERS, APPENDS_PER_WRITER = 6, 500  # a writer's first dozen are planned anew each time: by PostgreSQL, and by psycopg
+WRITERS, APPENDS_PER_WRITER = 6, 500  # PostgreSQL and psycopg replan a writer's first dozen statements
 MIN_PER_S = 300
 
 
@@ -38,7 +38,7 @@ def _measure(database: str, url: str) -> Iterator[Figure]:
 
 
 def _appends_per_s(url: str) -> float:
-    """Events a second, from the first that is told as kept to the last."""
+    """Return events per second, from the first confirmed append to the last."""
     argv = [sys.executable, "-m", "tests.store.appender", url, str(APPENDS_PER_WRITER)]
     writers = [subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) for _ in range(WRITERS)]
     for one in writers:

@@ -1,4 +1,4 @@
-"""A ledger of 1,000,000 events, written past its guards, which would take ten minutes; its chain is whole all the same."""
+"""Build a valid ledger of 1,000,000 events, bypassing the triggers, which would take ten minutes."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.store.db.engine import write_tx
 
 EVENTS, BATCH_SIZE = 1_000_000, 20_000
 START_US, MEAN_US = 1_700_000_000_000_000, 30_000_000
-# None that changes a request: there are no requests beside them.
+# No event types that change a request, since the database has no request rows.
 KINDS = ("command.received", "command.answered", "command.refused", "vote.refused", "run.reminded", "run.over")
 REQUEST_KINDS = frozenset(KINDS[3:])
 COLUMNS = "chain,seq,event_id,at_us,kind,actor,cluster,action,request_id,outcome,body,prev_hash,hash"
@@ -25,7 +25,7 @@ Values = tuple[object, ...]
 
 @contextmanager
 def million_event_ledger(url: str) -> Iterator[Engine]:
-    """*url*: of a new database."""
+    """Fill the new database at `url` and yield its engine."""
     store.upgrade(url, lambda: 1)
     engine = store.open_checked_engine(url)
     try:
@@ -38,7 +38,7 @@ def million_event_ledger(url: str) -> Iterator[Engine]:
 
 @contextmanager
 def _without_triggers(connection: Connection) -> Iterator[None]:
-    """The guards are back afterwards, as they were: a bot starts on no database without them."""
+    """Disable the triggers, then restore them exactly: the bot refuses to start without them."""
     before, after = _TRIGGER_QUERIES[connection.dialect.name]
     off, on = ([*connection.execute(text(asked)).scalars()] for asked in (before, after))
     for statement in off:
@@ -48,7 +48,7 @@ def _without_triggers(connection: Connection) -> Iterator[None]:
         connection.exec_driver_sql(statement)
 
 
-# Statements that make the statements.
+# Queries that generate the statements.
 _POSTGRES_QUERY = """
 SELECT format('ALTER TABLE %s {} TRIGGER %I', tgrelid::regclass, tgname) FROM pg_trigger WHERE NOT tgisinternal
 """

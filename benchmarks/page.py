@@ -1,4 +1,4 @@
-"""The demo's page in a real Chromium: how soon it is there, and how soon it shows what the bot posts."""
+"""Time to first paint of the demo page in Chromium, and to display a posted message."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.browser.conftest import CHROMIUM, OPTIONS
 
 LOADS, POSTS = 5, 20
 PAINT = "performance.getEntriesByName('first-contentful-paint')[0]?.startTime"
-# When the last message has these words; both sides read the clock of this machine.
+# Resolves to the time when the last message contains the text. Both sides use this machine's clock.
 SEEN = """words => new Promise(done => {
   const list = document.getElementById("messages");
   const look = () => list.lastElementChild?.textContent.includes(words) && requestAnimationFrame(() => done(Date.now()));
@@ -41,7 +41,7 @@ def _browser(play: Playwright) -> Browser:
 
 
 def _paint(browser: Browser, url: str) -> float:
-    """In milliseconds, with nothing in the browser's cache."""
+    """Return the first paint time in milliseconds, with an empty cache."""
     with browser.new_context() as fresh:
         page = fresh.new_page()
         page.goto(url)
@@ -50,9 +50,9 @@ def _paint(browser: Browser, url: str) -> float:
 
 
 def _post(slack: LocalSlack, page: Page, words: str) -> float:
-    """Milliseconds from before the call to the frame that shows it."""
+    """Return the milliseconds from the API call to the frame that shows the message."""
     page.evaluate(f"window.seen = ({SEEN})({words!r}), undefined")
-    begun = time.time()
+    started = time.time()
     client = WebClient(slack.bot_token, base_url=f"{slack.url}/api/")
     client.chat_postMessage(channel="C0OPS", text=words)
-    return float(page.evaluate("window.seen")) - begun * 1000
+    return float(page.evaluate("window.seen")) - started * 1000

@@ -1,4 +1,4 @@
-"""What 10,000 requests in the database cost those who change one, find some, or look for what is due."""
+"""The cost of updating and finding requests with 10,000 in the database, against 20."""
 
 from __future__ import annotations
 
@@ -44,7 +44,7 @@ def run() -> list[Figure]:
 
 @contextmanager
 def _filled(count: int) -> Iterator[store.SqlRequestRepository]:
-    """Ten of them are open, and what waits for approval is not due yet."""
+    """Yield a repository of `count` requests, of which ten are pending and none is due."""
     with tempfile.TemporaryDirectory() as name:
         url = f"sqlite:///{name}/bot.db"
         store.upgrade(url, now_us)
@@ -114,7 +114,7 @@ _WORK: dict[str, Callable[[store.SqlRequestRepository], None]] = {
 
 
 def _compare(name: str, few: store.SqlRequestRepository, many: store.SqlRequestRepository) -> Figure:
-    """In turns, so that whatever else the machine does is in both."""
+    """Measure both repositories alternately, so that background load affects both."""
     work = _WORK[name]
     pairs = [(_timed(work, few), _timed(work, many)) for _ in range(ROUNDS)]
     little, much = (median(times) for times in zip(*pairs, strict=True))
@@ -123,6 +123,6 @@ def _compare(name: str, few: store.SqlRequestRepository, many: store.SqlRequestR
 
 
 def _timed(work: Callable[[store.SqlRequestRepository], None], docket: store.SqlRequestRepository) -> float:
-    begun = time.perf_counter()
+    started = time.perf_counter()
     work(docket)
-    return time.perf_counter() - begun
+    return time.perf_counter() - started

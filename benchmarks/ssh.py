@@ -1,4 +1,4 @@
-"""How long it takes to ask 1, 8 and 32 nodes, against bare paramiko in threads with the same remote line."""
+"""Time to query 1, 8 and 32 nodes, against threaded bare paramiko running the same command."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def run() -> list[Figure]:
 
 def _against_bare(login: Login, count: int) -> Figure:
     with _bot_client(login, count, QUICK) as ours, _bare_client(login, count, QUICK) as bare:
-        pairs = [(_ms(ours), _ms(bare)) for _ in range(ROUNDS[count])]  # in turn, so that a busy moment meets both
+        pairs = [(_ms(ours), _ms(bare)) for _ in range(ROUNDS[count])]  # alternate, to share any load
     ours_ms, bare_ms = median(p[0] for p in pairs), median(p[1] for p in pairs)
     note = f"{ours_ms:.1f} ms, bare {bare_ms:.1f} ms"
     return Figure(f"ssh: ask {count} nodes, warm, against bare paramiko", ours_ms / bare_ms, "x", 1.3, note)
@@ -73,6 +73,6 @@ def _bare_client(login: Login, count: int, argv: tuple[str, ...]) -> Iterator[Ca
 
 
 def _ms(ask: Callable[[], None]) -> float:
-    begun = time.perf_counter()
+    started = time.perf_counter()
     ask()
-    return (time.perf_counter() - begun) * 1000
+    return (time.perf_counter() - started) * 1000

@@ -19,6 +19,6 @@ def run() -> list[Figure]:
 def _seconds(statement: str) -> float:
     # As installed, with compiled modules; the first of the five runs compiles them.
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
-    begun = time.perf_counter()
+    started = time.perf_counter()
     subprocess.run([sys.executable, "-c", statement], check=True, env=environment)
-    return time.perf_counter() - begun
+    return time.perf_counter() - started

@@ -1,4 +1,4 @@
-"""The whole story in the lab: from four empty hosts that run to a cluster that lost a node and its quorum and has both back."""
+"""Duration of the full lab scenario: build a cluster of four, lose a node and quorum, and recover both."""
 
 from __future__ import annotations
 
@@ -23,9 +23,9 @@ def run() -> list[Figure]:
         return []
     with tempfile.TemporaryDirectory() as folder, Lab("bench-story") as lab:
         lab.up(token=TOKEN_MS, **NODES)
-        begun = time.monotonic()
+        started = time.monotonic()
         chapters = asyncio.run(_run_scenario(lab, Path(folder)))
-        return [Figure(NAME, time.monotonic() - begun, "s", 300, _note(chapters))]
+        return [Figure(NAME, time.monotonic() - started, "s", 300, _note(chapters))]
 
 
 async def _run_scenario(lab: Lab, folder: Path) -> list[CompletedRequest]:

@@ -10,7 +10,7 @@ from statistics import median
 
 @dataclass(frozen=True)
 class Timing:
-    """Medians. *cpu_s* covers this process only."""
+    """Medians. `cpu_s` covers this process only."""
 
     wall_s: float
     cpu_s: float

@@ -1,4 +1,4 @@
-"""A ledger of 1,000,000 events on each database: how fast all of it is verified, and what memory its export takes."""
+"""Verification speed and export memory for a ledger of 1,000,000 events, on each database."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from benchmarks.million import million_event_ledger
 from bot import store
 from tests.store.postgres import running_postgres
 
-TIMES = 5  # the quickest counts: right after a million rows, the server still tidies up behind them
+TIMES = 5  # take the fastest: the server does background work right after the bulk load
 EXPORT = (sys.executable, "-m", "bot", "audit", "export", "--config")
 CONFIG = """[slack]
 bot_token = "env:HOME"
@@ -60,7 +60,7 @@ def _events_per_s(database: str, engine: Engine) -> float:
 
 
 def _exported_kb(url: str, folder: Path, *which: str) -> int:
-    """The most that was resident at once."""
+    """Return the peak resident memory of an export."""
     config, file = folder / "config.toml", folder / "export.jsonl"
     (folder / "audit.key").write_text(b64encode(bytes(32)).decode())
     config.write_text(CONFIG)

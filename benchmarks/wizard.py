@@ -1,4 +1,4 @@
-"""The wizard on real hosts: how long from empty to a healthy cluster of three, and by how many clicks."""
+"""Time and clicks that the wizard needs to turn three empty lab hosts into a healthy cluster."""
 
 from __future__ import annotations
 
@@ -24,9 +24,9 @@ def run() -> list[Figure]:
     with tempfile.TemporaryDirectory() as folder, Lab("bench-wizard") as lab:
         lab.up(3, 2, standalone=True, token=TOKEN_MS)
         prepare_hosts(lab)
-        begun = time.monotonic()
+        started = time.monotonic()
         acts = asyncio.run(_run_wizard(lab, Path(folder)))
-        took_s = time.monotonic() - begun
+        took_s = time.monotonic() - started
     return [Figure(NAME, took_s, "s", 180, ""), Figure(f"{NAME}: typed, pressed or sent", acts, "times", 25, "")]
 
 

@@ -1,4 +1,4 @@
-"""Write down what real nodes answer in each situation: `python -m tests.contract`, as root. The recording the tests hold to."""
+"""Record the lab's answers in each scenario for the contract tests: `python -m tests.contract`, as root."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def _record(lab: Lab, case: Case) -> Plain:
 
 
 def _wait_until_stable(nodes: NodeReader) -> Plain:
-    """What they say once they have said the same for some seconds."""
+    """Return the answers once they have been unchanged for `STEADY_S`."""
     before, since = collect_answers(nodes), time.monotonic()
     while time.monotonic() - since < STEADY_S:
         now = collect_answers(nodes)

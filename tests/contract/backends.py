@@ -1,4 +1,4 @@
-"""Nodes that the bot's own SSH edge can ask: simulated ones behind their SSH server, real ones in a lab."""
+"""Connect the bot's SSH client to simulated nodes or to lab nodes."""
 
 from __future__ import annotations
 
@@ -58,14 +58,14 @@ def put_guests(lab: Lab) -> None:
 
 
 def put_host_keys(lab: Lab) -> None:
-    """As `pvecm add` of each node merges them into the cluster's list."""
+    """Merge each node's host key into the cluster's list, as `pvecm add` does."""
     for name in lab.members:
         told = f"for name in {name} {lab.address(name)}; do echo \"$name $(cut -d' ' -f1-2 /etc/ssh/ssh_host_ed25519_key.pub)\"; done"
         lab.exec(name, "sh", "-c", f"{{ {told}; }} >>/etc/pve/priv/known_hosts", check=True)
 
 
 def boot(lab: Lab, layout: Layout) -> None:
-    """A healthy lab of this layout, with the guests and files that the simulated nodes have."""
+    """Boot a healthy lab with this layout and the same guests and files as the simulation."""
     lab.up(len(layout.nodes), layout.links, qnetd=layout.has_qdevice, token=layout.token_ms)
     if layout.has_qdevice:
         qdevice.set_up(lab)

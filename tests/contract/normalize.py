@@ -1,4 +1,4 @@
-"""What of each fact must be the same on simulated and on real nodes: all but what differs from run to run."""
+"""Reduce each fact to the parts that must match on simulated and lab nodes, dropping what varies between runs."""
 
 from __future__ import annotations
 
@@ -49,7 +49,7 @@ SILENT, UNREADABLE = "no answer", "not understood"
 
 
 def find_facts() -> dict[str, type[Fact]]:
-    """Every fact that the bot can ask for, by name."""
+    """Return every fact class in `bot.cluster`, by class name."""
     found: dict[str, type[Fact]] = {}
     for module in walk_packages(bot.cluster.__path__, "bot.cluster."):
         loaded = import_module(module.name)
@@ -66,7 +66,7 @@ def _is_fact(kind: object, module: str) -> bool:
 
 
 def collect_answers(nodes: NodeReader) -> dict[str, dict[str, Plain]]:
-    """By fact and node: the exit code, and what must agree of the answer."""
+    """Return the exit code and normalized answer, by fact and node."""
     kinds = find_facts()
     calls = [RemoteCommand(node, kind.ARGV) for kind in kinds.values() for node in nodes.names]
     answers = iter(nodes.ask(calls))
@@ -83,7 +83,7 @@ def _normalize(kind: type[Fact], answer: CommandResult | NodeUnreachableError) -
 
 
 def to_plain(value: object) -> Plain:
-    """Dataclasses as objects, sets sorted, and every key a string."""
+    """Convert a value to JSON types, with sorted sets and string keys."""
     if is_dataclass(value):
         return {field.name: to_plain(getattr(value, field.name)) for field in fields(value)}
     if isinstance(value, Mapping):
@@ -98,12 +98,12 @@ def _answered(_fact: object) -> Plain:
 
 
 def _quorum(fact: Quorum) -> Plain:
-    """A ring's number differs from run to run."""
+    """Drop the ring ID, which varies between runs."""
     return to_plain(fact.view) and {**to_plain(fact.view), "ring": ""}
 
 
 def _links(fact: LinkStats) -> Plain:
-    """Times and counts differ; whether there are any does not."""
+    """Reduce timings and counters to whether they are non-zero."""
     if fact.links is None:
         return None
     return {
@@ -123,12 +123,12 @@ def _running(fact: RunningConfig) -> Plain:
 
 
 def _loaded(fact: LoadedTotem) -> Plain:
-    """The version, and what nodes must have in common to talk."""
+    """Keep the version and the settings that nodes must share to communicate."""
     return {"version": fact.version, **{key: fact.settings[key] for key in sorted(IMMUTABLE_KEYS & {*fact.settings})}}
 
 
 def _sockets(fact: UdpSockets) -> Plain:
-    """Those of corosync; a machine has others of its own."""
+    """Keep only corosync's sockets."""
     return sorted([*one] for one in fact.local if BASE_PORT <= one[1] < BASE_PORT + 8)
 
 
@@ -156,7 +156,7 @@ def _files(fact: NodeFiles) -> Plain:
 
 
 def _conf(fact: CorosyncConf) -> Plain:
-    """Without the text, which the other facts of the same file hold."""
+    """Drop the parse tree; other facts cover the file's text."""
     return {key: value for key, value in to_plain(fact).items() if key != "root"}
 
 
@@ -165,12 +165,12 @@ def _identity(fact: Identity) -> Plain:
 
 
 def _mounts(fact: Mounts) -> Plain:
-    """What a machine has of its own differs from machine to machine."""
+    """Keep only shared mounts, since local ones vary between machines."""
     return to_plain(fact.shared)
 
 
 def _addresses(fact: Addresses) -> Plain:
-    """Interfaces have other names, and those of the kernel have addresses of their own."""
+    """Drop interface names, and loopback and link-local addresses."""
     own = [(str(one), each.mtu) for each in fact.interfaces for one in each.addresses]
     return sorted([ip, mtu] for ip, mtu in own if not ip.startswith(("127.", "::1", "fe80")))
 
@@ -180,7 +180,7 @@ def _keys(fact: LoginKeys) -> Plain:
 
 
 def _lists(fact: KeyLists) -> Plain:
-    """Whose they are; the keys themselves differ from run to run."""
+    """Keep the owners of the keys, since the keys vary between runs."""
     owners = {line.split()[-1] for line in fact.logins} - {fact.bot.split()[-1] if fact.bot else ""}
     return {
         "logins": sorted(owners),
@@ -190,7 +190,7 @@ def _lists(fact: KeyLists) -> Plain:
 
 
 def _resources(fact: Resources) -> Plain:
-    """Where each guest is, and whether it runs; names and sizes are each machine's own."""
+    """Keep each guest's node and status, but not names and sizes."""
     guests = {str(id_): [one.kind, one.node, one.status] for id_, one in sorted(fact.guests.items())}
     return {"guests": guests, "online": sorted(fact.nodes)}
 
@@ -205,13 +205,13 @@ def _lrms(fact: Lrms) -> Plain:
 
 
 def _key_comments(fact: HostKeys | OwnKey) -> Plain:
-    """Of whom there is a key."""
+    """Keep the comments that identify the keys' owners."""
     keys = fact.keys if isinstance(fact, HostKeys) else [fact.key] if fact.key else []
     return [key.comment for key in keys]
 
 
 def _storages(fact: Storages) -> Plain:
-    """Those that are for some nodes only; what else there is depends on the disks."""
+    """Keep only storages restricted to some nodes; the others depend on the disks."""
     return {id_: list(storage.nodes) for id_, storage in fact.by_id.items() if storage.nodes}
 
 
@@ -220,13 +220,13 @@ def _daemon(fact: QdeviceDaemon) -> Plain:
 
 
 def _log(fact: CorosyncLog) -> Plain:
-    """The links that are down by its last word on them, and whether it logs at all."""
+    """Keep the links last logged as down, and whether the log has any lines."""
     last = {(turn.peer_id, turn.link): turn.up for turn in fact.link_events}
     return {"down": sorted([peer, link] for (peer, link), up in last.items() if not up), "logs": bool(fact.lines)}
 
 
 def _services(fact: Services) -> Plain:
-    """How a unit that runs ended before, and a stopped one, differs from run to run."""
+    """Drop the units' last exit results, which vary between runs."""
     return {name: service.active for name, service in sorted(fact.by_name.items())}
 
 

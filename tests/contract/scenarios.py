@@ -1,4 +1,4 @@
-"""The situations in which simulated and real nodes must answer alike, and how each of the two gets there and back."""
+"""The scenarios in which simulated and lab nodes must answer alike."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ PAIR = Layout(
 
 @dataclass(frozen=True)
 class Case:
-    """*enter* brings a healthy lab into the situation, *leave* back."""
+    """A simulated state, with functions that bring a healthy lab into it and back."""
 
     simulated: ClusterState
     enter: Change = field(default=no_change)

@@ -1,4 +1,4 @@
-"""One suite over simulated and real nodes: each fact of the bot, in each situation, as real nodes were recorded to say it."""
+"""Every fact matches its recording in every scenario, on simulated and on lab nodes."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ from tests.lab.lab import Lab
 from tests.lab.requirements import unavailable_reason
 
 RECORDED = load(ANSWERS)
-SETTLE_S = 30  # qnetd counts its clients' silence for some seconds, and a log is written behind
+SETTLE_S = 30  # qnetd takes seconds to time out its clients, and logs lag
 
 
 @dataclass(frozen=True)
 class Answers:
-    """What all nodes of one world said in one situation, by fact and node."""
+    """One backend's answers in one scenario, by fact and node."""
 
     case: str
     said: dict[str, dict[str, Plain]]
@@ -64,7 +64,7 @@ def answers(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
 
 
 def _settled(nodes: NodeReader, expected: Plain) -> dict[str, dict[str, Plain]]:
-    """As soon as it is what is expected, else what it still is after a while."""
+    """Poll until the answers match or time runs out, and return the last ones."""
     end = time.monotonic() + SETTLE_S
     while (said := collect_answers(nodes)) != expected and time.monotonic() < end:
         pass

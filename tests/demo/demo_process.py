@@ -1,4 +1,4 @@
-"""A demo as people start it: a process of its own, driven over /sim and from the shell beside it."""
+"""Run the demo as a separate process, driven through /sim and the CLI."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ from typing import Any
 from tests.support import program
 from tests.support.program import Program
 
-START_S = 120  # on a machine that does much else
+START_S = 120  # allows for a busy machine
 ENGLISH = {**os.environ, "LC_ALL": "C.UTF-8"}
 
 
 @dataclass(frozen=True)
 class Site:
-    """A bot on a local Slack. *folder*: of its configuration, and of `demo.json`, which says where that Slack is."""
+    """A bot on a local Slack. `folder` holds its configuration and `demo.json`, which has the Slack URL."""
 
     folder: Path
 
@@ -44,25 +44,27 @@ class Site:
             return answer
 
     def read(self, path: str, token: str = "") -> str:
-        """What the page would get from /sim/PATH, as text."""
+        """GET /sim/PATH as text."""
         headers = {"X-Sim-Token": token or self.about["token"]}
-        with urllib.request.urlopen(urllib.request.Request(f"{self.about['url']}/sim/{path}", headers=headers)) as said:
-            return str(said.read().decode())
+        with urllib.request.urlopen(
+            urllib.request.Request(f"{self.about['url']}/sim/{path}", headers=headers)
+        ) as output:
+            return str(output.read().decode())
 
     def types(self, text: str, user: str = "U0ALICE", channel: str = "C0OPS") -> str:
-        """What *user* then reads."""
+        """Send a slash command and return the replies."""
         answer = self.sim("slash", user=user, channel=channel, text=text, wait_s=60)
         assert answer["ack"]["ok"], answer
         return "\n".join(message["text"] for message in answer["messages"])
 
     def shell(self, *words: str, config: bool = True) -> subprocess.CompletedProcess[str]:
-        """`pve-cluster-bot WORDS` beside it."""
+        """Run the CLI with this bot's configuration."""
         named = ["--config", str(self.folder / "config.toml")] if config else []
         at = words.index("--") if "--" in words else len(words)
         return program.run("bot", *words[:at], *named, *words[at:], env=ENGLISH)
 
     def ask(self, *words: str) -> dict[str, Any]:
-        """The JSON that a command prints."""
+        """Run a CLI command and parse its JSON output."""
         answer: dict[str, Any] = json.loads(self.shell(*words).stdout)
         return answer
 
@@ -72,21 +74,21 @@ class Demo(Site):
     process: Program
 
     def kill(self) -> None:
-        """As if it had lost power, in the middle of whatever it does."""
+        """Kill the process without letting it clean up."""
         self.process.kill()
         self.process.wait(START_S)
 
 
 @contextmanager
 def running_demo(folder: Path, *options: str) -> Iterator[Demo]:
-    """Started, and ended by SIGTERM as a service manager would, if it was not killed. What it says is in `said`."""
-    said = folder / "said"
-    said.unlink(missing_ok=True)
+    """Start the demo, and stop it with SIGTERM unless it was killed. Its stderr goes to the file `said`."""
+    output = folder / "said"
+    output.unlink(missing_ok=True)
     (folder / "demo.json").unlink(missing_ok=True)
     argv = ("bot", "demo", "--dir", str(folder), "--no-browser", *options)
-    with Program(*argv, env=ENGLISH, out=folder / "printed", err=said) as process:
+    with Program(*argv, env=ENGLISH, out=folder / "printed", err=output) as process:
         try:
-            _wait_for(folder / "demo.json", process, said)
+            _wait_for(folder / "demo.json", process, output)
             yield Demo(folder, process)
         finally:
             was_killed = process.returncode == -signal.SIGKILL
@@ -94,19 +96,19 @@ def running_demo(folder: Path, *options: str) -> Iterator[Demo]:
             try:
                 process.wait(START_S)
             finally:
-                process.kill()  # else what does not end is waited for for ever
-    assert was_killed or process.returncode == 0, said.read_text()
+                process.kill()  # otherwise a hung process would block forever
+    assert was_killed or process.returncode == 0, output.read_text()
 
 
 def status(folder: str) -> None:
-    """Start one in *folder*, and print what `/pve-cluster status` answers there."""
+    """Start a demo in `folder` and print the reply to `/pve-cluster status`."""
     with running_demo(Path(folder)) as demo:
         sys.stdout.write(demo.types("status"))
 
 
-def _wait_for(path: Path, process: Program, said: Path) -> None:
+def _wait_for(path: Path, process: Program, output: Path) -> None:
     end = time.monotonic() + START_S
     while not (path.exists() and path.read_text().endswith("}\n")):
-        assert process.returncode is None, said.read_text()
+        assert process.returncode is None, output.read_text()
         assert time.monotonic() < end, "the demo does not get ready"
         time.sleep(0.05)

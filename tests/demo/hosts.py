@@ -1,4 +1,4 @@
-"""Simulated hosts that are built into a cluster and taken apart, command by command."""
+"""Drive simulated hosts command by command."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ FAR, WAIT_S = 4_000_000_000, 60
 
 @dataclass
 class Hosts:
-    """*cluster*, and the number of its next ticket."""
+    """A simulated cluster and a ticket counter."""
 
     cluster: SimulatedCluster
     numbers: Iterator[int] = field(default_factory=count)
 
     def run(self, node: str, line: str, *, limit_s: int = 30, secret: str = "") -> StepStatus:
-        """*line* as a change: what it left when it was over."""
+        """Run `line` as a step and return its final status."""
         return self.left(self.begin(node, tuple(line.split(" ")), limit_s=limit_s, secret=secret))
 
     def run_words(self, node: str, argv: tuple[str, ...]) -> StepStatus:
@@ -44,16 +44,16 @@ class Hosts:
         return wait_for_end(self.cluster, ticket)
 
     def fact(self, kind: Any, node: str) -> Any:
-        """A fact of the bot, asked of *node*."""
+        """Read and parse a fact on `node`."""
         return self.said(kind, node, kind.ARGV)
 
     def said(self, kind: Any, node: str, argv: tuple[str, ...]) -> Any:
-        """What *kind* reads in the answer to *argv*."""
-        said = self.cluster.run(node, argv)
-        return kind.parse(CommandResult(NodeName(node), said.exit, said.stdout, said.stderr))
+        """Run `argv` and parse the output as `kind`."""
+        output = self.cluster.run(node, argv)
+        return kind.parse(CommandResult(NodeName(node), output.exit, output.stdout, output.stderr))
 
     def trust(self, member: str, new: str, address: str) -> None:
-        """What `join` prepares: *new* knows *address* of *member*, and is let in there."""
+        """Set up SSH trust from `new` to `member` at `address`, as `join` does."""
 
         def trusted(now: Any) -> Any:
             keys = now.pve_of(member).keys

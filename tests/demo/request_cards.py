@@ -1,4 +1,4 @@
-"""A request on the demo: alice asks, the card hangs, somebody presses a button."""
+"""Helpers to submit requests in the demo and to inspect and click their cards."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from tests.demo.demo_process import Site
 
 T = TypeVar("T")
 OPS = "C0OPS"
-WAIT_S = 120  # a bot that was killed starts anew beside much else
+WAIT_S = 120  # allows for a bot restart on a busy machine
 
 
 @dataclass(frozen=True)
 class Card:
-    """A message with a request's card, in *channel*."""
+    """A request card posted in a channel."""
 
     demo: Site
     ts: str
@@ -26,7 +26,7 @@ class Card:
 
     @property
     def text(self) -> str:
-        """All of it as it stands now."""
+        """The card's current text."""
         return blocks_text(self._message["blocks"])
 
     @property
@@ -39,7 +39,7 @@ class Card:
         return [blocks_text(one["blocks"]) for one in messages(self.demo) if one.get("thread_ts") == self.ts]
 
     def tells(self, words: str) -> str:
-        """The message of its thread that has *words*, as soon as there is one: a report comes after the card's new title."""
+        """Wait for a thread message containing `words`. Reports arrive after the card's title changes."""
         return until(lambda: next((one for one in self.thread if words in one), None), lambda: str(self.thread))
 
     def click(self, user: str, action: str) -> dict[str, Any]:
@@ -58,11 +58,11 @@ class Card:
 
     @property
     def state(self) -> str:
-        """As its title has it."""
+        """The state shown in the title."""
         return self.text.splitlines()[0].rpartition(" — ")[2]
 
     def becomes(self, state: str, within_s: float = WAIT_S) -> str:
-        """Wait until its title says so."""
+        """Wait until the title shows `state`."""
         return until(lambda: self.text if self.state == state else None, lambda: self.text, within_s)
 
     @property
@@ -71,18 +71,18 @@ class Card:
 
 
 def until(look: Callable[[], T | None], why: Callable[[], str] = str, within_s: float = WAIT_S) -> T:
-    """What *look* finds. It rests for twice as long as it looks: each look takes all that the local Slack has."""
-    begun = time.monotonic()
-    end = begun + within_s
+    """Poll `look` until it returns a value. Polls fetch all Slack state, so sleep twice as long as each takes."""
+    started = time.monotonic()
+    end = started + within_s
     while (found := look()) is None:
-        assert begun < end, why()
-        time.sleep(max(0.05, 2 * (time.monotonic() - begun)))
-        begun = time.monotonic()
+        assert started < end, why()
+        time.sleep(max(0.05, 2 * (time.monotonic() - started)))
+        started = time.monotonic()
     return found
 
 
 def lose_quorum(demo: Site) -> None:
-    """pve01 alone with the QDevice, booted just now: nothing of an earlier test is left in its corosync."""
+    """Leave only pve01 and the QDevice running. pve01 is rebooted to clear the state of earlier tests."""
     for host in ("pve02", "pve03", "pve04", "pve01"):
         demo.sim("node", node=host, power="off")
     demo.sim("node", node="pve01", power="on")
@@ -96,7 +96,7 @@ def submit_request(demo: Site, line: str = "expected 2", user: str = "U0ALICE", 
 
 
 def cards(demo: Site, channel: str = OPS) -> list[dict[str, Any]]:
-    """What everybody in the channel sees, threads aside."""
+    """Return the channel's public top-level messages."""
     return [one for one in messages(demo) if one["channel"] == channel and not one.get("thread_ts") and is_public(one)]
 
 
@@ -105,29 +105,29 @@ def is_public(message: dict[str, Any]) -> bool:
 
 
 def messages(demo: Site) -> list[dict[str, Any]]:
-    """Without interim messages, which any command may send on a busy machine."""
+    """Return all messages except interim ones, which any command may send on a busy machine."""
     return [one for one in demo.sim("state")["messages"] if not is_interim(one["blocks"])]
 
 
 def last_ephemeral(demo: Site, user: str) -> str:
-    """The last thing that only *user* sees, "" for nothing."""
-    said = [blocks_text(one["blocks"]) or one["text"] for one in messages(demo) if one.get("ephemeral_to") == user]
-    return said[-1] if said else ""
+    """Return the user's last ephemeral message, or an empty string."""
+    output = [blocks_text(one["blocks"]) or one["text"] for one in messages(demo) if one.get("ephemeral_to") == user]
+    return output[-1] if output else ""
 
 
 def event_kinds(demo: Site) -> list[str]:
-    """The ledger's story, in order."""
+    """Return the types of the ledger's events, in order."""
     return [event["kind"] for event in demo.ask("audit", "list", "--json", "--limit", "1000")["events"]]
 
 
 def tickets(demo: Site) -> dict[str, Any]:
-    """What the disk of pve01 keeps of the changes that were started there."""
+    """Return the ticket files on pve01."""
     kept: dict[str, Any] = json.loads((demo.folder / "nodes.json").read_text())["tickets"]["pve01"]
     return kept
 
 
 def blocks_text(part: Any) -> str:
-    """The words of a message, a paragraph a block."""
+    """Return a message's text, one paragraph per block."""
     return "\n".join("".join(_texts(block)) for block in part)
 
 

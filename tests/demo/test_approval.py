@@ -1,4 +1,4 @@
-"""A second person: from the question on the first screen to a cluster that has quorum again, over both transports."""
+"""Two-person approval in the demo, from the request to restored quorum, over both transports."""
 
 from __future__ import annotations
 

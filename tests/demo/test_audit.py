@@ -1,4 +1,4 @@
-"""The ledger on the demo, after an approved change: who did what, the minutes of it, a file that anybody verifies, a byte that is wrong."""
+"""The audit log after an approved change: queries, history, export, verification and tamper detection."""
 
 from __future__ import annotations
 

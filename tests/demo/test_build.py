@@ -1,4 +1,4 @@
-"""build on the demo: three empty hosts become a cluster by one approval, also where one of them loses its power in between."""
+"""`build` in the demo: one approval builds a cluster of three, including after a power loss midway."""
 
 from __future__ import annotations
 

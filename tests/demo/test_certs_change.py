@@ -1,4 +1,4 @@
-"""Changes of certificates on simulated nodes: every step's guard holds there, and what it does is what the report looks for."""
+"""Certificate changes on simulated nodes pass their guards and have the effects that reports check."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Pictures on the demo: of a cluster for who asks, and of its votes in the thread of a change that touches them."""
+"""Charts in the demo: the cluster diagram on request, and the vote chart in a change's thread."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The simulated nodes, held to what real corosync was recorded to say in the same situation."""
+"""Simulated nodes match recordings of real corosync."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""corosync edit on the demo: the form has the file, what is sent waits for approval, and is put in place as it was sent."""
+"""`corosync edit` in the demo: the form shows the file, and the submitted text is installed after approval."""
 
 from collections.abc import Iterator
 from typing import Any

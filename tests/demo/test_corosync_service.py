@@ -1,4 +1,4 @@
-"""corosync restart, stop and start on the demo, once two people want it."""
+"""`corosync restart`, `stop` and `start` in the demo, with approval."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""corosync set on the demo: the token changes on a live cluster, once two people want it."""
+"""`corosync set` in the demo changes the token on a live cluster after approval."""
 
 from collections.abc import Iterator
 

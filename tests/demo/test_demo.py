@@ -1,4 +1,4 @@
-"""The demo as a newcomer uses it: Slack, the nodes, and the shell beside it."""
+"""The demo as a new user sees it: Slack, the nodes and the CLI."""
 
 import ctypes
 import json

@@ -1,4 +1,4 @@
-"""evacuate NODE on the demo: guests move one by one, and Stop ends it between two."""
+"""`evacuate` in the demo: guests migrate one at a time, and Stop takes effect between migrations."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""`pvecm expected` on the simulated nodes, held to corosync's own rule as it was seen."""
+"""Simulated `pvecm expected` follows corosync's observed rules."""
 
 import pytest
 

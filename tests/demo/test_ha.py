@@ -1,4 +1,4 @@
-"""HA on simulated nodes, told by requests on the demo: what it looks after, its watchdogs, and the way back."""
+"""HA requests in the demo: managing resources, disarming and rearming."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The watch as people see it: a node loses power, and one message says so until it is back."""
+"""The health monitor keeps one incident message from a node's power loss until its return."""
 
 from __future__ import annotations
 

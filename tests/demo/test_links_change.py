@@ -1,4 +1,4 @@
-"""links add, remove and priority on the demo: a link comes over the management network, takes the traffic, and goes."""
+"""`links add`, `priority` and `remove` in the demo, with a link on the management network."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""links test on the demo: a link is cut for a while and comes back, and the report says how fast another one carried."""
+"""`links test` in the demo cuts and restores a link and reports the failover time."""
 
 from collections.abc import Iterator
 

@@ -1,4 +1,4 @@
-"""HA's maintenance mode on simulated nodes: what its manager does with services, and the requests on the demo."""
+"""HA maintenance mode: service placement on simulated nodes, and requests in the demo."""
 
 from __future__ import annotations
 

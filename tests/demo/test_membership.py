@@ -1,4 +1,4 @@
-"""A cluster built of empty simulated hosts, and what the bot sees of it: built, a node lost, removed, separated, joined again."""
+"""The bot's view of a simulated cluster as it is built and a node is lost, removed, reset and rejoined."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Guests of simulated nodes move as real ones do: by their own commands, and by HA."""
+"""Simulated guests migrate through qm, pct and HA."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a step printed, the whole way on the demo: on the card, in the ledger, at the shell, and then nowhere any more."""
+"""Step output appears on the card, in the ledger and in the CLI, until it is erased."""
 
 from __future__ import annotations
 

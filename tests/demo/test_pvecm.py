@@ -1,4 +1,4 @@
-"""`pvecm create`, `add` and `delnode` on simulated hosts, held to what the real ones were recorded to say and exit with."""
+"""Simulated `pvecm create`, `add` and `delnode` match recorded output and exit codes."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ MEMBER = "10.88.1.11"
 
 
 def situation(*members: str, full: frozenset[str] = frozenset()) -> ClusterState:
-    """*members* are a cluster, by hand; *full*: who has guests."""
+    """`members` are a cluster, by hand; `full`: who has guests."""
     layout = replace(HOSTS, empty=HOSTS.empty - full)
     now = ClusterState(layout)
     listed = [ConfMember(node, layout.number(node), _links(layout, node)) for node in members]

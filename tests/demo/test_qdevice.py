@@ -1,4 +1,4 @@
-"""`pvecm qdevice` on simulated nodes: what the real one was recorded to say, and what it does to the votes."""
+"""Simulated `pvecm qdevice` matches recordings and changes the votes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""qdevice remove --server and setup --prepare on the demo: qnetd goes from its own host, and comes back."""
+"""`qdevice remove --server` and `setup --prepare` in the demo uninstall and reinstall qnetd."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""reset on the demo: a node that is stuck alone is separated, and stands alone afterwards."""
+"""`reset` in the demo turns an isolated member into a standalone host."""
 
 from collections.abc import Iterator
 from urllib.error import HTTPError

@@ -1,4 +1,4 @@
-"""What `join` and `remove` send around pvecm, on simulated hosts: trust for a while, and what a removed node left behind."""
+"""The simulated scripts for temporary SSH trust in `join` and for cleanup in `remove`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The whole story on the demo: alice asks, bob approves, and three empty hosts become a cluster that loses a node and gets it back."""
+"""End to end in the demo: build a cluster of three, lose a node and get it back, all through approvals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the page offers to type."""
+"""The commands that the demo page suggests."""
 
 from bot.demo.suggestions import command_suggestions
 

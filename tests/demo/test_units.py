@@ -1,4 +1,4 @@
-"""The simulated nodes run tickets as systemd does: burnt first, guarded, limited in time, and cut by a power loss."""
+"""Simulated units spend the ticket first, run the guard, time out and die on power loss, like systemd's."""
 
 from __future__ import annotations
 

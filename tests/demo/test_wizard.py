@@ -1,4 +1,4 @@
-"""The wizard on the demo: a few clicks from empty hosts to a cluster, through closed windows and a bot that was killed."""
+"""The wizard builds a cluster in the demo, and survives closed dialogs and a killed bot."""
 
 from __future__ import annotations
 

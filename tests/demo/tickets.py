@@ -1,4 +1,4 @@
-"""Tickets on simulated nodes, without the way there."""
+"""Run step tickets on simulated nodes directly, without SSH."""
 
 from __future__ import annotations
 
@@ -11,20 +11,20 @@ from bot.demo.cluster.simulated import SimulatedCluster
 
 
 def start(cluster: SimulatedCluster, ticket: StepTicket, cut_after: int | None = None) -> int:
-    """Its exit code. *cut_after*: the connection breaks after so many bytes."""
+    """Start a ticket and return the exit code. `cut_after` drops the connection after that many bytes."""
     argv, stdin = step_unit.start_command(ticket)
     left = [stdin[:cut_after]]
 
     def read(most: int) -> bytes:
-        said, left[0] = left[0][:most], left[0][most:]
-        return said
+        output, left[0] = left[0][:most], left[0][most:]
+        return output
 
     return cluster.run(ticket.node, argv, read).exit
 
 
 def trace(cluster: SimulatedCluster, ticket: StepTicket) -> StepStatus:
-    said = cluster.run(ticket.node, step_unit.status_command(ticket))
-    return step_unit.parse_status(CommandResult(ticket.node, said.exit, said.stdout, said.stderr))
+    output = cluster.run(ticket.node, step_unit.status_command(ticket))
+    return step_unit.parse_status(CommandResult(ticket.node, output.exit, output.stdout, output.stderr))
 
 
 def wait_for_end(cluster: SimulatedCluster, ticket: StepTicket) -> StepStatus:

@@ -1,4 +1,4 @@
-"""A lab by hand: `python -m tests.lab up 3 --links 2`, then `exec`, `kill`, `link`, `down` and the like."""
+"""Control a lab manually: `python -m tests.lab up 3 --links 2`, then `exec`, `kill`, `link`, `down` and so on."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def up(lab: Lab, words: Arguments) -> None:
 
 
 def exec_(lab: Lab, words: Arguments) -> int:
-    """run a command in a node, past SSH"""
+    """run a command in a node, bypassing SSH"""
     return lab.exec(words.node, *_command(words), capture_output=False, stdin=None).returncode
 
 
@@ -36,7 +36,7 @@ def run(lab: Lab, words: Arguments) -> None:
 
 
 def kill(lab: Lab, words: Arguments) -> None:
-    """power off hard, the disk stays"""
+    """cut the power, keeping the disk"""
     lab.kill(*words.names)
 
 
@@ -51,12 +51,12 @@ def partition(lab: Lab, words: Arguments) -> None:
 
 
 def cut_ssh(lab: Lab, words: Arguments) -> None:
-    """silence the network between the bot and these nodes"""
+    """drop all traffic between the bot and these nodes"""
     lab.cut_ssh(*words.names)
 
 
 def heal(lab: Lab, _words: Arguments) -> None:
-    """mend every cable"""
+    """reconnect every cable"""
     lab.heal()
 
 
@@ -66,12 +66,12 @@ def link(lab: Lab, words: Arguments) -> None:
 
 
 def guests(lab: Lab, words: Arguments) -> None:
-    """what guests a node has: vm:100:running:web ct:200"""
+    """set a node's guests: vm:100:running:web ct:200"""
     lab.guests(words.node, *words.what)
 
 
 def osds(lab: Lab, words: Arguments) -> None:
-    """what Ceph OSDs a node has"""
+    """set a node's Ceph OSDs"""
     lab.osds(words.node, *words.what)
 
 

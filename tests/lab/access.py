@@ -1,4 +1,4 @@
-"""Keys, and how an SSH client reaches the nodes of a lab."""
+"""SSH keys and client configuration for a lab."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ CLIENT = "client"
 
 
 def make_keys(folder: Path, nodes: Iterable[str]) -> None:
-    """One for the bot, and for each node its host key and its root's own, which Proxmox VE makes an RSA key."""
+    """Generate the bot's key, and each node's host key and root key (RSA, as on Proxmox VE)."""
     folder.mkdir(mode=0o700)
     owners = {f"{kind}-{node}": f"root@{node}" for node in nodes for kind in ("host", "root")}
     made = [
@@ -25,7 +25,7 @@ def make_keys(folder: Path, nodes: Iterable[str]) -> None:
 
 
 def _kind(name: str) -> tuple[str, ...]:
-    """RSA as short as ssh takes it: a longer one takes a second to be found."""
+    """Return the key type options. RSA uses the minimum size, since larger keys take a second to generate."""
     return ("-t", "rsa", "-b", "1024") if name.startswith("root-") else ("-t", "ed25519")
 
 
@@ -35,7 +35,7 @@ def public_key(folder: Path, name: str) -> str:
 
 
 def host_key(folder: Path, node: Node) -> str:
-    """Kind and key, as known_hosts has them."""
+    """Return the key type and key in known_hosts format."""
     return " ".join(public_key(folder, f"host-{node.name}").split()[:2])
 
 
@@ -58,7 +58,7 @@ def ssh_config(spec: Spec, key: Path, known: Path) -> str:
 
 
 def write_once(path: Path, text: str) -> Path:
-    """*path*, written once."""
+    """Write the file unless it exists, and return its path."""
     if not path.exists():
         write_file(path, text)
     return path

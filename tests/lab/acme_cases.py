@@ -1,4 +1,4 @@
-"""Worlds in which a change about ACME is refused, and ways in which its step fails: on a lab of three."""
+"""Refusal and step failure cases for `certs acme`, on three nodes."""
 
 from __future__ import annotations
 
@@ -66,14 +66,14 @@ REFUSALS: Mapping[str, Refusal] = {
 
 
 def stub_pvenode(script: str, lab: Lab) -> AbstractContextManager[None]:
-    """Another program in its place."""
+    """Replace pvenode with a script."""
     path = "/usr/bin/pvenode"
     put = f"mv {path} {path}.kept; printf '#!/bin/sh\\n{script}\\n' >{path}; chmod 755 {path}"
     return temporary_change(lab, NODE, put, f"mv {path}.kept {path}")
 
 
 def settings_changed(lab: Lab) -> AbstractContextManager[None]:
-    """Somebody else changes the node's settings in the last moment."""
+    """Change the node's configuration just before the step."""
     return temporary_change(lab, NODE, f"echo 'wakeonlan: 02:00:00:00:00:01' >>{CONFIG}", "true")
 
 
@@ -86,7 +86,7 @@ def disk_full(folder: str) -> Scenario:
 
 
 FAILS_WITH_EXIT_0: Scenario = partial(stub_pvenode, "echo Task failed")
-# By the line, the world before it, and what goes wrong with its one step.
+# Command line -> (initial scenario, failures of its single step).
 FAILURES: Mapping[str, tuple[Scenario, Mapping[str, StepFailure]]] = {
     REGISTER: (
         EMPTY,

@@ -1,4 +1,4 @@
-"""A bot that dies in the midst of a step, as a process that is killed: nothing of it is written down any more."""
+"""Simulate the bot being killed during a step, so that it records nothing more."""
 
 from __future__ import annotations
 
@@ -13,12 +13,12 @@ from tests.lab.change_driver import ChangeDriver
 
 
 class SimulatedCrash(BaseException):
-    """No part of the bot takes it for an error that it could tell of."""
+    """A BaseException, so that no error handler in the bot catches it."""
 
 
 @dataclass(frozen=True)
 class _CrashingMonitor:
-    """A follower that dies once it has sent step *number*."""
+    """A step monitor that crashes once step `number` has been sent."""
 
     follower: StepMonitor
     number: int
@@ -35,8 +35,8 @@ class _CrashingMonitor:
 
 
 def run_until_crash(bot: ChangeDriver, request: Request, number: int, sent: Callable[[], object]) -> None:
-    """Run *request* until step *number* was sent and *sent* has returned. Another may take it up then."""
-    dying = replace(bot, follower=_CrashingMonitor(bot.follower, number, sent))  # type: ignore[arg-type]  # a Follower but for its end
+    """Run the request until step `number` is sent and `sent` returns. Another runner can then resume it."""
+    dying = replace(bot, follower=_CrashingMonitor(bot.follower, number, sent))  # type: ignore[arg-type]  # a duck-typed StepMonitor
     with pytest.raises(SimulatedCrash):
         dying.run(request)
     assert bot.now(request).state is State.RUNNING

@@ -1,4 +1,4 @@
-"""The whole bot above a lab: `serve` on its nodes, and a local Slack in which people ask and decide."""
+"""Run the whole bot against a lab and a local Slack."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ READY_S = 20
 
 @asynccontextmanager
 async def serve_bot(lab: Lab, folder: Path, *, transport: str = "socket", tables: str = "") -> AsyncIterator[Site]:
-    """*tables*: what else the configuration holds. To be used from threads: the bot runs on this loop."""
+    """Serve the bot with `tables` added to its configuration. It runs on this loop; use the site from threads."""
     with LocalSlack() as slack:
         path = _config(lab, folder, slack, transport)
         path.write_text(f"{path.read_text()}[http]\nport = 0\n{tables}")

@@ -1,4 +1,4 @@
-"""The lab's networks: bridges, a cable from each to every node, and the ways to cut them. Lines for `ip -batch`."""
+"""Build the `ip -batch` commands that create, cut and restore the lab's bridges and veth pairs."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def namespace(node: Node) -> str:
 
 
 def batch(*lines: str, inside: Iterable[str] = ()) -> None:
-    """*inside*: the command that enters another network first."""
+    """Run `ip -batch`. `inside` is a command prefix that enters another network namespace."""
     sh(*inside, "ip", "-batch", "-", input="\n".join(lines) + "\n")
 
 
@@ -53,12 +53,12 @@ def _inside(node: Node) -> Iterator[str]:
 
 
 def port(node: Node, net: int) -> str:
-    """The far end of a node's cable; *net* 0 is the one that the bot uses, link N is N + 1."""
+    """Return the bridge end of a node's cable. `net` is 0 for management and N + 1 for link N."""
     return f"p{net}-{node.host}"
 
 
 def cut_off(node: Node) -> Iterator[str]:
-    """Away from the other nodes on all networks, but not from the bot's side."""
+    """Yield commands that isolate a node from the others on all networks, but not from the bot."""
     for number, net in enumerate(node.nets):
         yield f"link set {port(node, number)} master {net}-{CUT}"
     yield f"route replace {node.address()}/32 dev mgmt-{CUT} src {PREFIX['mgmt']}.1"

@@ -1,4 +1,4 @@
-"""Worlds in which a change of certificates is refused, and ways in which its steps fail: on a lab of three."""
+"""Refusal and step failure cases for certificate changes, on three nodes."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ def run(lab: Lab, node: str, script: str) -> str:
 
 
 def preserving(node: str, paths: tuple[str, ...], script: str) -> Scenario:
-    """*script* may do what it likes to these files; they are put back."""
+    """Run `script`, and restore `paths` afterwards."""
     each = " ".join(map(shlex.quote, paths))
     put_back = "".join(f"rm -f {path}; [ ! -e {path}.kept ] || mv {path}.kept {path}; " for path in paths)
     return lambda lab: temporary_change(
@@ -40,13 +40,13 @@ def ca_valid_for(days: int) -> Scenario:
 
 
 def new_ca_script(days: int) -> str:
-    """A script: the cluster's CA lasts that long from now on; less than nothing: it has ended."""
+    """Return a script that makes the cluster CA expire in `days`, which may be negative."""
     request = f"openssl req -new -key {CA_KEY} -subj /CN=short/O=PVE -out /tmp/ca.csr"
     return f"{request} && openssl x509 -req -in /tmp/ca.csr -signkey {CA_KEY} -days {days} -out {CA}"
 
 
 def custom_certificate(days: int = 90) -> Scenario:
-    """As an administrator puts it there."""
+    """Install a custom pveproxy certificate, as an administrator would."""
     made = f"openssl req -x509 {_EC} -subj /O=Example/CN=web -days {days} -keyout {CUSTOM}.key -out {CUSTOM}.pem"
     loaded = "systemctl reload pveproxy"
     return lambda lab: temporary_change(lab, NODE, f"{made} && {loaded}", f"rm -f {CUSTOM}.key {CUSTOM}.pem; {loaded}")
@@ -54,21 +54,21 @@ def custom_certificate(days: int = 90) -> Scenario:
 
 @contextmanager
 def without_certificate(lab: Lab) -> Iterator[None]:
-    """pveproxy shows the old one as long as nobody reloads it."""
+    """Delete the node's certificate. pveproxy serves the old one until it is reloaded."""
     with preserving(NODE, (f"{OWN}.pem", f"{OWN}.key"), f"rm {OWN}.pem {OWN}.key")(lab):
         yield
     run(lab, NODE, "systemctl reload-or-restart pveproxy")
 
 
 def stub_tool(node: str, tool: str, script: str) -> Scenario:
-    """Another program comes first in the path of the node."""
+    """Shadow `tool` with a script earlier in the node's PATH."""
     path = f"/usr/local/bin/{tool}"
     put = f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}"
     return lambda lab: temporary_change(lab, node, put, f"rm -f {path}")
 
 
 CONF = "/etc/corosync/corosync.conf"
-# What a node says of itself as if it were another one's; its own pmxcfs would put back a file that is another.
+# Fake the identity read rather than the file, which pmxcfs would restore.
 HEAD_STANDALONE = f'[ "$*" = "${{*%{CONF}}}" ] || exec /usr/bin/head -v -c 900000 /proc/sys/kernel/hostname /etc/corosync/none\nexec /usr/bin/head "$@"'
 HEAD_OTHER_CLUSTER = '/usr/bin/head "$@" | sed "s/cluster_name: .*/cluster_name: other/"'
 
@@ -81,7 +81,7 @@ def without_quorum(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def pveproxy_reload_fails(lab: Lab) -> Iterator[None]:
-    """Neither reloads nor starts."""
+    """Make reloading pveproxy fail."""
     folder = "/run/systemd/system/pveproxy.service.d"
     text = "[Service]\\nExecReload=\\nExecReload=/bin/false\\n"
     put = f"mkdir -p {folder} && printf '{text}' >{folder}/broken.conf && systemctl daemon-reload"
@@ -116,7 +116,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "cert.signing-ca-expiring": Refusal(RENEW, ca_valid_for(13)),
     "cert.signing-ca-expired": Refusal(RENEW, ca_valid_for(-1)),
 }
-# Asked in another way than by a line on these nodes: the test beside the table does.
+# These need a special setup and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {"cert.node-not-configured": Refusal(UPDATE)}
 
 
@@ -127,23 +127,23 @@ def conf_version_bumped(lab: Lab) -> Iterator[None]:
 
 
 def ca_key_broken() -> Scenario:
-    """The key of the CA is no key any more: no certificate can be signed."""
+    """Corrupt the CA key, so that signing fails."""
     return preserving(NODE, (CA_KEY,), f"echo none >{CA_KEY}")
 
 
 def updatecerts_fails(node: str) -> Scenario:
-    """As without quorum, but at once."""
+    """Make pvecm fail as it does without quorum, but immediately."""
     pvecm = "/usr/bin/pvecm"
     put = f"mv {pvecm} {pvecm}.kept; printf '#!/bin/sh\\nexit 4\\n' >{pvecm}; chmod 755 {pvecm}"
     return lambda lab: temporary_change(lab, node, put, f"mv {pvecm}.kept {pvecm}")
 
 
 def renamed(node: str) -> Scenario:
-    """As if the address had been given to another host."""
+    """Change the hostname, as if the address now belonged to another host."""
     return lambda lab: temporary_change(lab, node, "hostname pve07", f"hostname {node}")
 
 
-# By the line, then by the step, then by what goes wrong with it.
+# Keyed by command line, step number and failure.
 FAILURES: Mapping[str, Mapping[int, Mapping[str, StepFailure]]] = {
     UPDATE: {
         0: {"the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (update.NONE_DONE,))},

@@ -1,4 +1,4 @@
-"""A change on real nodes as the bot makes it: proposed, filed, approved by people of the test, run by a runner over SSH."""
+"""Drive a change on lab nodes without Slack: plan, submit, approve and run it over SSH."""
 
 from __future__ import annotations
 
@@ -32,16 +32,16 @@ BOB = User(Account("T1", "U2"), "bob", "bob", MembershipStatus.MEMBER, "en")
 
 
 def no_hook(_number: int) -> None:
-    """What happens beside a step where nothing is to happen."""
+    """Do nothing; the default step hook."""
 
 
 def at_step(number: int, happens: Callable[[], object]) -> StepHook:
-    """What happens beside this one step only."""
+    """Return a hook that calls `happens` for step `number` only."""
     return lambda step: happens() if step == number else None
 
 
 class StubDirectory:
-    """Alice and Bob, whenever they are asked for."""
+    """A directory that contains Alice and Bob."""
 
     def who_now(self, account: Account) -> User:
         return next(who for who in (ALICE, BOB) if who.account == account)
@@ -52,7 +52,7 @@ class StubDirectory:
 
 @dataclass
 class ChangeDriver:
-    """*reports*: those of the runs that came to an end."""
+    """The bot's services for one lab. `reports` collects the reports of finished runs."""
 
     workflow: CommandProcessor
     docket: SqlRequestRepository
@@ -64,14 +64,14 @@ class ChangeDriver:
         return self.workflow.process(line, ALICE, "C0OPS")
 
     def refused(self, line: str) -> list[str]:
-        """What forbids it."""
+        """Assert that the command is blocked, and return the blocking messages."""
         answer = self.ask(line)
         assert answer.blocked, answer
         assert answer.report is not None
         return [found.text.render("en") for found in answer.report.findings if found.blocks]
 
     def file(self, line: str) -> Request:
-        """Alice asks for it."""
+        """Submit a request as Alice."""
         answer = self.ask(line)
         assert answer.proposal is not None, _describe_response(answer)
         id_ = f"t{time.monotonic_ns()}"
@@ -81,7 +81,7 @@ class ChangeDriver:
         return request
 
     def approve(self, request: Request) -> None:
-        """Bob does, by typing and stating whatever is wanted; where it takes the requester, Alice."""
+        """Approve with any required confirmation, as Bob, or as Alice if the requester must confirm."""
         plan = request.plan
         statement = "I stand before them" if plan.statement else ""
         act = Interaction(
@@ -91,7 +91,7 @@ class ChangeDriver:
         self._interact(act, ALICE if by_herself else BOB)
 
     def settle(self, request: Request, deed: InteractionType) -> None:
-        """Bob has looked there: it did run, or it did not."""
+        """Resolve an unknown step outcome as Bob."""
         self._interact(Interaction(deed, request.id, "button", request.plan_hash))
 
     def _interact(self, act: Interaction, who: User = BOB) -> None:
@@ -102,16 +102,18 @@ class ChangeDriver:
         judge.handle(act, who.account)
 
     def run(self, request: Request, before_step: StepHook = no_hook, after_step: StepHook = no_hook) -> Request:
-        """As it ended. Both are told the number of the step, from 0: *before_step* right before it is sent to its node,
-        the first time between the last look of the bot and the first step; *after_step* when the bot knows how it ended.
+        """Run the request and return its final state.
+
+        Both hooks receive the zero-based step number. `before_step` runs just before the step is sent, and after the
+        bot's final recheck. `after_step` runs once the outcome is known.
         """
         follower = _HookedMonitor(self.follower, before_step, after_step)
-        runner = Runner(self.docket, self.workflow, StubDirectory(), self.tell, follower, time.sleep, "lab")  # type: ignore[arg-type]  # a Follower but for the moments
+        runner = Runner(self.docket, self.workflow, StubDirectory(), self.tell, follower, time.sleep, "lab")  # type: ignore[arg-type]  # a duck-typed StepMonitor
         assert runner.run(request.id)
         return self.now(request)
 
     def change(self, line: str) -> Request:
-        """Asked for, approved, run."""
+        """Submit, approve and run a command."""
         request = self.file(line)
         self.approve(request)
         return self.run(request)
@@ -128,7 +130,7 @@ class ChangeDriver:
 
 @dataclass(frozen=True)
 class _HookedMonitor:
-    """A follower that lets the world change in the last moment before a step, and in the first after it."""
+    """A step monitor that calls hooks immediately before and after each step."""
 
     follower: StepMonitor
     before_step: StepHook
@@ -149,7 +151,7 @@ class _HookedMonitor:
 
 @contextmanager
 def open_driver(config: Config, connect: Connect) -> Iterator[ChangeDriver]:
-    """The bot's own parts, on the configuration's database and over real SSH."""
+    """Yield a driver that uses the configured database and real SSH."""
     engine = open_engine(database_url(config))
     with base.open_clusters(config, connect) as clusters:
         hands = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
@@ -162,9 +164,9 @@ def open_driver(config: Config, connect: Connect) -> Iterator[ChangeDriver]:
 
 
 def describe_run(request: Request) -> str:
-    """How it ended and what its steps printed."""
-    why = request.why.render("en") if request.why else ""
-    return "\n".join([str(request.state), why, *(step.said for step in request.steps)])
+    """Return the request's state, reason and step output, for assertion messages."""
+    reason = request.why.render("en") if request.why else ""
+    return "\n".join([str(request.state), reason, *(step.said for step in request.steps)])
 
 
 def assert_state(request: Request, state: State) -> None:

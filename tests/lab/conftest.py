@@ -1,4 +1,4 @@
-"""Real nodes: systemd, sshd, corosync. A lab is booted once for the tests of a file."""
+"""Lab fixtures. Each test file boots one lab."""
 
 from __future__ import annotations
 
@@ -47,14 +47,14 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 @dataclass(frozen=True)
 class LabReader:
-    """A lab and what the bot says of it, over real SSH."""
+    """A lab and a bot that queries it over SSH."""
 
     lab: Lab
     config: Config
     answer: Callable[[str], Response]
 
     def ask(self, line: str) -> str:
-        """The answer as a person reads it, headline first."""
+        """Run a command and return its report as English text, headline first."""
         answer = self.answer(line)
         assert answer.report is not None, answer.refusal
         parts = [answer.report.headline, *(f.text for f in answer.report.findings)]
@@ -68,7 +68,7 @@ class LabReader:
 
 
 def config_file(lab: Lab, folder: Path) -> Path:
-    """A configuration for this lab, its database at head, beside it."""
+    """Write a configuration for this lab and create its database."""
     listed = ", ".join(f'{{ name = "{name}", host = "{lab.address(name)}" }}' for name in lab.members)
     for name in ("bot_token", "app_token", "signing_secret"):
         (folder / name).write_text("none")
@@ -86,7 +86,7 @@ def config_file(lab: Lab, folder: Path) -> Path:
 
 @pytest.fixture(scope="module")
 def booted(request: pytest.FixtureRequest) -> Iterator[Lab]:
-    """*request.param*: what `Lab.up` takes; the name keeps labs of several runs apart."""
+    """Boot a lab with `request.param` as arguments to `Lab.up`. The name keeps concurrent runs apart."""
     with Lab(f"bot-{os.getpid()}-{request.module.__name__.rpartition('.')[2]}") as lab:
         lab.up(token=TOKEN_MS, **getattr(request, "param", {"count": 3, "links": 2}))
         yield lab

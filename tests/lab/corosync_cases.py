@@ -1,4 +1,4 @@
-"""The table of `corosync set` on a lab of three: what forbids it, and how its one step fails."""
+"""Refusal and step failure cases for `corosync set`, on three nodes."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ LINE, CONF, EXECUTOR, OTHER, THIRD = (
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"
 REFUSED = "/run/reload-refused"
 STATUS = "/var/lib/dpkg/status"
-BIG = 30_000  # more than what is left of FULL once a ticket with two such files is in it
+BIG = 30_000  # exceeds the space left in FULL by a ticket with two such files
 FULL = f"mount -t tmpfs -o size=88k full {NODE_STATE_DIR}"
 
 
@@ -60,40 +60,40 @@ def ssh_unreachable(lab: Lab) -> Iterator[None]:
 
 
 def fake_conf(node: str, script: str, lab: Lab) -> AbstractContextManager[None]:
-    """The node says something else of the cluster's file."""
+    """Run `script` whenever the node reads the cluster's corosync.conf with `cat`."""
     path = "/usr/local/bin/cat"
-    says = f'#!/bin/sh\n[ "$*" != {CONF} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
-    return temporary_change(lab, node, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
+    wrapper = f'#!/bin/sh\n[ "$*" != {CONF} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
+    return temporary_change(lab, node, f"printf %s {shlex.quote(wrapper)} >{path}; chmod 755 {path}", f"rm {path}")
 
 
 @contextmanager
 def fake_conf_everywhere(lab: Lab, script: str) -> Iterator[None]:
-    with ExitStack() as worlds:
+    with ExitStack() as scenarios:
         for node in lab.members:
-            worlds.enter_context(fake_conf(node, script, lab))
+            scenarios.enter_context(fake_conf(node, script, lab))
         yield
 
 
 def without_reload(lab: Lab, node: str) -> AbstractContextManager[None]:
-    """corosync takes no file any more: as on one that is broken."""
+    """Make configuration reloads fail on the node."""
     tool, kept = "/usr/sbin/corosync-cfgtool", "/usr/sbin/kept"
     put = f"mv {tool} {kept}; printf '#!/bin/sh\\ntouch {REFUSED}\\nexit 7\\n' >{tool}; chmod 755 {tool}"
     return temporary_change(lab, node, put, f"mv {kept} {tool}; rm -f {REFUSED}")
 
 
 def write_unloaded_conf(lab: Lab) -> None:
-    """From now on every node has a file that no corosync has loaded."""
+    """Give every node a new corosync.conf that corosync has not loaded."""
     bumped = f"perl -pe 's/(config_version: )(\\d+)/$1 . ($2 + 1)/e' {CONF} >{CONF}.new && mv {CONF}.new {CONF}"
-    with ExitStack() as worlds:
+    with ExitStack() as scenarios:
         for node in lab.members:
-            worlds.enter_context(without_reload(lab, node))
+            scenarios.enter_context(without_reload(lab, node))
         lab.exec(EXECUTOR, "sh", "-c", bumped, check=True)
         lab.wait_for(*lab.members, command=f"cmp -s {CONF} /etc/corosync/corosync.conf")
         lab.wait_for(EXECUTOR, command=f"test -e {REFUSED}")  # pmxcfs asks for it a second later
 
 
 def load(lab: Lab) -> None:
-    """Every node loads what it has."""
+    """Reload corosync.conf on every node."""
     lab.exec(EXECUTOR, "corosync-cfgtool", "-R", check=True)
     version = lab.exec(EXECUTOR, "sed", "-n", "s/.*config_version: //p", CONF).stdout.strip()
     lab.wait_for(*lab.members, command=f"corosync-cmapctl -g totem.config_version | grep -q '= {version}$'")
@@ -146,7 +146,7 @@ REFUSALS: Mapping[str, Refusal] = {
     "conf.restart-required": Refusal("corosync set totem.netmtu=1400"),
     "conf.edit-contains-secret": Refusal("corosync set totem.key=deadbeef"),
 }
-# Asked in another way than by a line on these nodes: the test beside the table does.
+# These need a special setup and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {
     "conf.edit-node-not-configured": Refusal(LINE),
     "conf.edit-stale": Refusal("corosync replace"),
@@ -155,7 +155,7 @@ TESTED_SEPARATELY: Mapping[str, Refusal] = {
 
 @contextmanager
 def comment_added(lab: Lab) -> Iterator[None]:
-    """Somebody writes the file without raising its version, so that no guard sees it."""
+    """Edit the file without raising its version, so that no guard notices."""
     lab.exec(EXECUTOR, "sh", "-c", f"(cat {CONF}; echo '# mine') >{CONF}.new && mv {CONF}.new {CONF}", check=True)
     yield
 
@@ -168,7 +168,7 @@ def conf_version_bumped(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def cmapctl_fails(lab: Lab) -> Iterator[None]:
-    """The executor's corosync never says that it took the new file."""
+    """Prevent the executor from confirming that corosync loaded the new file."""
     tool, kept = "/usr/sbin/corosync-cmapctl", "/usr/sbin/kept"
     hide = f"mv {tool} {kept} && printf '#!/bin/sh\\nexit 1\\n' >{tool} && chmod 755 {tool}"
     with temporary_change(lab, EXECUTOR, hide, f"mv {kept} {tool}"):
@@ -177,7 +177,7 @@ def cmapctl_fails(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def member_hangs(lab: Lab) -> Iterator[None]:
-    """The corosync of a member hangs from now on: a member is lost while the new token comes into force."""
+    """Freeze corosync on one member, so that it drops out while the new token takes effect."""
     lab.exec(THIRD, "pkill", "-STOP", "-x", "corosync", check=True)
     try:
         yield
@@ -187,7 +187,7 @@ def member_hangs(lab: Lab) -> Iterator[None]:
         lab.exec(EXECUTOR, "corosync-cfgtool", "-R", check=True)  # as the report says
 
 
-# The one step of the plan, by what goes wrong with it.
+# Failures of the plan's single step.
 FAILURES: Mapping[str, StepFailure] = {
     "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (OTHER_FILE,)),
     "the file is not the approved one any more": StepFailure(comment_added, tells=(OTHER_FILE,)),

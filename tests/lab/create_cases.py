@@ -1,4 +1,4 @@
-"""Worlds in which `create NAME` is refused, and ways in which its step fails: on empty nodes that stand alone."""
+"""Refusal and step failure cases for `create`, on empty standalone nodes."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ CONF = (
     "quorum {\n  provider: corosync_votequorum\n}\n"
     "nodelist {\n  node {\n    name: pve01\n    nodeid: 1\n    ring0_addr: 10.77.1.11\n  }\n}\n"
 )
-# As `reset` takes it away, without its backup.
+# Leave the cluster as `reset` does, without the backup.
 SEPARATE = (
     "systemctl stop pve-cluster corosync; rm -rf /etc/corosync/corosync.conf /etc/corosync/authkey /var/lib/corosync/* "
     "/var/lib/pve-cluster/db/corosync.conf; systemctl reset-failed; systemctl start pve-cluster"
@@ -41,7 +41,7 @@ def separate(lab: Lab, node: str) -> None:
 
 @contextmanager
 def in_cluster(lab: Lab, node: str, name: str) -> Iterator[None]:
-    """Made by hand, and taken away."""
+    """Create a cluster with pvecm, and dissolve it on exit."""
     run(lab, node, f"pvecm create {name} --link0 {lab.address(node, 'link0')}")
     lab.wait_for(node, command="grep -q '\"quorate\": 1' /etc/pve/.members")
     try:
@@ -52,6 +52,7 @@ def in_cluster(lab: Lab, node: str, name: str) -> Iterator[None]:
 
 @contextmanager
 def temporary_change(lab: Lab, node: str, script: str, undo: str) -> Iterator[None]:
+    """Run `script` on entry and `undo` on exit."""
     run(lab, node, script)
     try:
         yield
@@ -60,7 +61,7 @@ def temporary_change(lab: Lab, node: str, script: str, undo: str) -> Iterator[No
 
 
 def stub_tool(tool: str, script: str) -> Scenario:
-    """Another program comes first in the path of the first node."""
+    """Shadow `tool` with a script earlier in the first node's PATH."""
     path = f"/usr/local/bin/{tool}"
     put = f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}"
     return lambda lab: temporary_change(lab, FIRST, put, f"rm -f {path}")
@@ -68,7 +69,7 @@ def stub_tool(tool: str, script: str) -> Scenario:
 
 @contextmanager
 def corosync_without_a_file(lab: Lab) -> Iterator[None]:
-    """It goes on running with what it has read."""
+    """Leave corosync running after deleting its configuration."""
     put = f"printf '%s' '{CONF}' >/etc/corosync/corosync.conf; systemctl start corosync; rm /etc/corosync/corosync.conf"
     with temporary_change(lab, FIRST, put, "systemctl stop corosync; rm -rf /var/lib/corosync/*"):
         yield
@@ -76,7 +77,7 @@ def corosync_without_a_file(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def stub_keygen(lab: Lab, script: str) -> Iterator[None]:
-    """*script* comes in the place of what makes the key, which it finds as `$real`."""
+    """Replace corosync-keygen with `script`, which can call the original as `$real`."""
     tool, real = "/usr/sbin/corosync-keygen", "/usr/sbin/corosync-keygen.real"
     put = f"mv {tool} {real}; cat >{tool} <<'END'\n#!/bin/sh\nreal={real}\n{script}\nEND\nchmod 755 {tool}"
     with temporary_change(lab, FIRST, put, f"mv {real} {tool}; rm -f {WAITS}"):
@@ -85,7 +86,7 @@ def stub_keygen(lab: Lab, script: str) -> Iterator[None]:
 
 @contextmanager
 def in_mid_step(lab: Lab, happens: Callable[[], object]) -> Iterator[None]:
-    """As soon as the command runs on the node, while its key is made."""
+    """Call `happens` while the step is generating the authkey."""
     with stub_keygen(lab, f'touch {WAITS}; sleep 8; exec $real "$@"'):
         beside = Thread(target=_after_step_starts, args=(lab, happens))
         beside.start()
@@ -101,27 +102,27 @@ def _after_step_starts(lab: Lab, happens: Callable[[], object]) -> None:
 
 
 def power_fails(lab: Lab) -> None:
-    """And comes back."""
+    """Power-cycle the first node."""
     lab.kill(FIRST)
     lab.start(FIRST)
 
 
 def interrupt_sshd(lab: Lab) -> None:
-    """For as long as the step takes."""
+    """Stop sshd for the duration of the step."""
     with faults.sshd_stopped(lab, FIRST):
         lab.wait_for(FIRST, command="test -e /etc/corosync/authkey", timeout=60)
 
 
 @contextmanager
 def without_corosync(lab: Lab) -> Iterator[None]:
-    """It will not start, whoever asks."""
+    """Mask corosync so that it cannot start."""
     with temporary_change(lab, FIRST, "systemctl mask --runtime corosync", "systemctl unmask --runtime corosync"):
         yield
 
 
 @contextmanager
 def without_pmxcfs(lab: Lab) -> Iterator[None]:
-    """What runs goes on; once stopped it does not come again."""
+    """Keep pmxcfs running, but prevent it from restarting."""
     program = "/usr/bin/pmxcfs"
     put_back = f"mv {program}.away {program}; systemctl reset-failed pve-cluster; systemctl start pve-cluster"
     with temporary_change(lab, FIRST, f"mv {program} {program}.away", put_back):
@@ -162,21 +163,23 @@ REFUSALS: Mapping[str, Refusal] = {
     "network.duplicate-address": Refusal(f"create new --node {FIRST} --link0 10.77.1.11 --link1 10.77.1.11"),
     "create.clock-skew": Refusal(LINE, partial(faults.clock_skew, node=FIRST, seconds=-400)),
     "create.peer-in-cluster": Refusal(LINE, partial(in_cluster, node=OTHER, name="old")),
-    "create.name-configured": Refusal(f"create elsewhere --node {FIRST} {LINKS}"),  # of a bot that has two clusters
+    "create.name-configured": Refusal(
+        f"create elsewhere --node {FIRST} {LINKS}"
+    ),  # the bot has two clusters configured
     "create.name-taken": Refusal(LINE, partial(in_cluster, node=OTHER, name="new")),
 }
 OWN_LOCK = "/var/lock/pvecm.lock"
 
 
 def lock_held(lab: Lab) -> AbstractContextManager[None]:
-    """By another pvecm on this node."""
+    """Hold the local lock, as another pvecm process would."""
     hold = f"systemd-run --quiet --unit=holds-lock flock {OWN_LOCK} sleep 90"
     return temporary_change(
         lab, FIRST, f"{hold}; while flock -n {OWN_LOCK} true; do sleep 0.1; done", "systemctl stop holds-lock"
     )
 
 
-# The one step of the plan, by what goes wrong with it.
+# Failures of the plan's single step.
 FAILURES: Mapping[str, StepFailure] = {
     "the guard finds that an address is gone": StepFailure(without_link1, State.ABORTED, (UNCHANGED,)),
     "the guard finds that somebody else was quicker": StepFailure(

@@ -1,4 +1,4 @@
-"""A node's disk: a private writable view of this machine's root, with the node's identity and nothing of the machine's own set-up."""
+"""Build a node's disk: an overlay on this machine's root that hides its configuration and adds the node's identity."""
 
 from __future__ import annotations
 
@@ -26,13 +26,13 @@ EMPTY = (
     "etc/corosync",
     "etc/systemd/system",
     "usr/lib/systemd/system-generators",  # a dozen processes at each daemon-reload
-    "var/lib/man-db",  # without it no index of manuals is made after an installation
+    "var/lib/man-db",  # avoids rebuilding the man page index after installs
     "var/log",
     "var/lib/corosync",
     "var/lib/postgresql",
     "etc/pve",
     "var/lib/systemd",
-    "etc/apt/apt.conf.d",  # what else this machine does at each installation
+    "etc/apt/apt.conf.d",  # the host's apt hooks
     "etc/cron.d",
     "etc/cron.daily",
 )
@@ -77,7 +77,7 @@ exec /usr/lib/pve-lab/pk12util "$@"
 """
 PVE_VERSION, HA_VERSION = "9.1.1", "5.2.0"
 SSHD = (
-    # The first choice of ssh itself, with sntrup761, costs both sides half a second of computing.
+    # The default, sntrup761, costs both sides half a second of CPU.
     "KexAlgorithms curve25519-sha256,curve25519-sha256@libssh.org\n"
     "HostKey /etc/ssh/ssh_host_ed25519_key\nPermitRootLogin yes\nUsePAM no\nUseDNS no\nX11Forwarding no\nPrintMotd no\n"
     "KbdInteractiveAuthentication no\nAcceptEnv LANG LC_*\nMaxStartups 200\nMaxSessions 100\nSubsystem sftp internal-sftp\n"
@@ -86,7 +86,7 @@ FILES = {
     "etc/resolv.conf": f"search {DOMAIN}\n",
     "etc/fstab": "",
     "etc/motd": "",
-    "usr/lib/ssl/cert.pem": "",  # all that this machine trusts, read at each start of openssl
+    "usr/lib/ssl/cert.pem": "",  # openssl would load the host's CA bundle on every start
     "etc/ssh/sshd_config": SSHD,
     "etc/systemd/journald.conf.d/lab.conf": "[Journal]\nStorage=volatile\nRuntimeMaxUse=8M\nRateLimitBurst=0\n",
     "etc/systemd/system.conf.d/lab.conf": "[Manager]\nDefaultTimeoutStopSec=20s\n",
@@ -94,13 +94,13 @@ FILES = {
 
 
 def compile_stub(stub: Path) -> None:
-    """The stand-ins as compiled modules: they start in a fraction of the time a long script takes."""
+    """Byte-compile the Proxmox stand-ins, so that they start quickly."""
     shutil.copytree(HERE / "node/pve", stub / "pve", ignore=shutil.ignore_patterns("__pycache__"))
     sh("/usr/bin/python3", "-IS", "-m", "py_compile", *map(str, sorted((stub / "pve").iterdir())))
 
 
 def build(base: Path, spec: Spec, node: Node) -> None:
-    """Make the disk below *base*/fs, and mount it."""
+    """Make the disk below `base`/fs, and mount it."""
     disk, keys = base / "fs" / node.name, base / "keys"
     upper = disk / "upper"
     _hide(upper)
@@ -117,7 +117,7 @@ def build(base: Path, spec: Spec, node: Node) -> None:
 
 
 def _hide(upper: Path) -> None:
-    """Cover what is this machine's own: every unknown top folder, and the set-up in the known ones."""
+    """Hide this machine's unknown top-level directories and the configuration in the known ones."""
     own = {top.name for top in Path("/").iterdir() if top.is_dir() and not top.is_symlink()}
     for folder in (*(own - KEEP_TOP - {"tmp"}), *EMPTY):
         (upper / folder).mkdir(parents=True, exist_ok=True)
@@ -142,7 +142,7 @@ def _own_keys(upper: Path, keys: Path, node: Node) -> None:
 
 
 def _pve(upper: Path, base: Path, spec: Spec, node: Node) -> None:
-    """The stand-ins for Proxmox VE and, in a cluster, corosync's files."""
+    """Install the Proxmox stand-ins and, for a cluster member, corosync's files."""
     for command in COMMANDS:
         write_file(upper / "usr/bin" / command, _stub_script(command), 0o755)
     shutil.copytree(base / "fs/stub", upper / "usr/lib/pve-lab")
@@ -163,7 +163,7 @@ def _pve(upper: Path, base: Path, spec: Spec, node: Node) -> None:
 
 
 def _stub_script(command: str) -> str:
-    """Each has a module of its name."""
+    """Return a launcher for the module named after the command."""
     module = command.replace("-", "_")
     return (
         "#!/usr/bin/python3 -IS\nimport sys\nsys.path[:0] = ['/usr/lib/pve-lab']\n"
@@ -172,7 +172,7 @@ def _stub_script(command: str) -> str:
 
 
 def _authorized(keys: Path, spec: Spec, node: Node) -> str:
-    """The bot everywhere, the nodes of a cluster among themselves, and all of them on the qnetd host."""
+    """Authorize the bot everywhere, cluster members on each other, and all nodes on the qnetd host."""
     trusted = spec.nodes.values() if node.is_qnetd else spec.members if node.clustered else ()
     names = [access.CLIENT, *(f"root-{other.name}" for other in trusted)]
     return "".join(access.public_key(keys, name) for name in names)

@@ -1,4 +1,4 @@
-"""What dpkg and apt know of a node: with all that this machine has installed, each question would take them twice as long."""
+"""Build a minimal dpkg status file. With all of the host's packages, dpkg and apt take twice as long."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ NEEDED = ("apt", "bash", "corosync", "corosync-qdevice", "corosync-qnetd")
 
 
 def build_status(others: Mapping[str, str]) -> str:
-    """The file that dpkg keeps: of this machine's packages `NEEDED` and what they depend on, and *others* in their versions."""
+    """Return the host's entries for `NEEDED` and their dependencies, plus `others` at the given versions."""
     texts = (Path("/") / STATUS).read_text().strip().split("\n\n")
     packages = {name: text for text in reversed(texts) for (name,) in _package_names(text, "Package")}
     provided = {other: name for name, text in packages.items() for (other,) in _package_names(text, "Provides")}
@@ -27,7 +27,7 @@ def build_status(others: Mapping[str, str]) -> str:
 
 
 def _package_names(text: str, field: str) -> list[list[str]]:
-    """The names in a field, those between which there is a choice together (deb-control(5))."""
+    """Return the package names in a field, grouping alternatives (deb-control(5))."""
     found = re.search(rf"^{field}: (.*)", text, re.MULTILINE)
     return [re.findall(r"(?:^|\|)\s*([^\s:|(]+)", each) for each in found[1].split(",")] if found else []
 

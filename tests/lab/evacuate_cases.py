@@ -1,4 +1,4 @@
-"""The table of `evacuate` on a lab of three: what forbids it, and how each of its steps fails."""
+"""Refusal and step failure cases for `evacuate`, on three nodes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ STORAGES = (
 
 
 def reset_guests(lab: Lab) -> None:
-    """The usual guests on the first node, none on the others, and no HA."""
+    """Put the default guests on the first node only, and clear HA."""
     for node in lab.members:
         lab.guests(node)
     lab.guests(NODE, *GUESTS)
@@ -44,14 +44,14 @@ def run(lab: Lab, node: str, script: str, **options: str) -> str:
 
 
 def guest_locations(lab: Lab) -> dict[int, str]:
-    """Where each guest's file is."""
+    """Return the node that holds each guest's configuration."""
     found = run(lab, NODE, "cd /etc/pve/nodes && ls -d */qemu-server/*.conf */lxc/*.conf 2>/dev/null || true").split()
     ids = {int(path.rpartition("/")[2].removesuffix(".conf")): path.partition("/")[0] for path in found}
     return dict(sorted(ids.items()))
 
 
 def with_pve_file(path: str, text: str) -> Scenario:
-    """A file below /etc/pve."""
+    """Temporarily write a file under /etc/pve."""
     return lambda lab: pve_files.pve_file(lab, NODE, path, text)
 
 
@@ -70,16 +70,16 @@ def in_maintenance(*nodes: str) -> Scenario:
 @contextmanager
 def _in_maintenance(lab: Lab, nodes: tuple[str, ...]) -> Iterator[None]:
     tell = "ha-manager crm-command node-maintenance"
-    said = """grep -q '"node_status": {[^}]*"%s": "%s"' """ + MANAGER
+    output = """grep -q '"node_status": {[^}]*"%s": "%s"' """ + MANAGER
     try:
         for node in nodes:
             run(lab, NODE, f"{tell} enable {node}")
-            lab.wait_for(NODE, command=said % (node, "maintenance"))
+            lab.wait_for(NODE, command=output % (node, "maintenance"))
         yield
     finally:
         for node in nodes:
             run(lab, NODE, f"{tell} disable {node}")
-            lab.wait_for(NODE, command=said % (node, "online"))
+            lab.wait_for(NODE, command=output % (node, "online"))
         run(lab, NODE, FORGET)
 
 
@@ -91,7 +91,7 @@ def without_guests(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def in_ha(lab: Lab, rules: str = "") -> Iterator[None]:
-    """HA looks after the first guest, and has it here."""
+    """Make the first guest a started HA resource on this node."""
     with pve_files.pve_file(lab, NODE, "ha/rules.cfg", rules):
         run(lab, NODE, "ha-manager add vm:100 --state started")
         lab.wait_for(NODE, command=f"""grep -q '"vm:100": {{[^}}]*"state": "started"' {MANAGER}""")
@@ -105,7 +105,7 @@ def in_ha(lab: Lab, rules: str = "") -> Iterator[None]:
 
 @contextmanager
 def kept_together(lab: Lab) -> Iterator[None]:
-    """HA looks after the first guest and the container, and has one rule for both."""
+    """Put the first VM and the container under HA with a positive affinity rule."""
     rules = "resource-affinity: pair\n\taffinity positive\n\tresources vm:100,ct:102\n\n"
     with pve_files.pve_file(lab, NODE, "ha/rules.cfg", rules), pve_files.ha_services(lab, NODE, "vm:100", "ct:102"):
         yield
@@ -113,7 +113,7 @@ def kept_together(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def fake_manager_status(lab: Lab, sed: str) -> Iterator[None]:
-    """HA's manager says something else of itself to who asks on NODE."""
+    """Filter the HA manager status through `sed` when it is read on `NODE`."""
     script = f'[ "$*" != {MANAGER} ] || exec sed \'{sed}\' {MANAGER}\nexec /usr/bin/cat "$@"'
     with in_ha(lab), stub_tool(NODE, "cat", script)(lab):
         yield
@@ -121,11 +121,11 @@ def fake_manager_status(lab: Lab, sed: str) -> Iterator[None]:
 
 @contextmanager
 def record_migrations(lab: Lab) -> Iterator[None]:
-    """Whoever tells the first node to move a guest is written down there, and a move takes long enough to be seen."""
-    with ExitStack() as worlds:
+    """Log migration commands on the first node, and slow migrations enough to observe them."""
+    with ExitStack() as scenarios:
         for tool in ("qm", "pct"):
             note = f'[ "$1" != migrate ] || echo "$2" >>{MOVED}'
-            worlds.enter_context(stub_tool(NODE, tool, f'{note}\nexec {REAL} {tool} "$@"')(lab))
+            scenarios.enter_context(stub_tool(NODE, tool, f'{note}\nexec {REAL} {tool} "$@"')(lab))
         run(lab, NODE, f": >{MOVED}; echo 2 >{MOVE_S}")
         try:
             yield
@@ -134,7 +134,7 @@ def record_migrations(lab: Lab) -> Iterator[None]:
 
 
 def recorded_migrations(lab: Lab) -> list[int]:
-    """Each guest as often as it was."""
+    """Return the VMID of each logged migration, including repeats."""
     return [int(id_) for id_ in run(lab, NODE, f"cat {MOVED}").split()]
 
 
@@ -201,10 +201,10 @@ REFUSALS: Mapping[str, Refusal] = {
 
 @contextmanager
 def unreachable(lab: Lab) -> Iterator[None]:
-    """Nobody gets into the other nodes: neither Proxmox VE with its key nor the bot."""
-    with ExitStack() as worlds:
+    """Stop sshd on the other nodes, locking out both Proxmox VE and the bot."""
+    with ExitStack() as scenarios:
         for node in (OTHER, THIRD):
-            worlds.enter_context(faults.sshd_stopped(lab, node))
+            scenarios.enter_context(faults.sshd_stopped(lab, node))
         yield
 
 

@@ -1,4 +1,4 @@
-"""The table of `links test` on a lab of three with two links: what forbids it, and how its one step fails before it cuts."""
+"""Refusal and step failure cases for `links test`, on three nodes with two links."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ OTHER_TABLE = f"nft add table inet {TABLE}"
 
 @contextmanager
 def unplugged(lab: Lab, node: str, number: int) -> Iterator[None]:
-    """A cable that corosync everywhere has missed."""
+    """Unplug a link and wait until corosync notices."""
     lab.link(node, number, "down")
     lab.wait_for(
         NODE, FIRST, command=f"corosync-cfgtool -s | sed -n '/LINK ID {number}/,/LINK ID [^{number}]/p' | grep -q disc"
@@ -37,21 +37,21 @@ def unplugged(lab: Lab, node: str, number: int) -> Iterator[None]:
 
 @contextmanager
 def rewritten(lab: Lab, edit: str) -> Iterator[None]:
-    """The file of the whole cluster, by an expression of sed(1), in force on every node."""
+    """Temporarily edit corosync.conf with a sed expression and load it on every node."""
     before = lab.exec(FIRST, "cat", CONF, check=True).stdout
     faults.bump_conf(lab, FIRST, f"sed '{edit}' {CONF}")
     try:
         yield
     finally:
         faults.bump_conf(lab, FIRST, f'sed "s/config_version: .*/$(grep config_version: {CONF})/"', before)
-        lab.exec(FIRST, "corosync-cfgtool", "-R", check=True)  # the timers of the links follow at the second one
+        lab.exec(FIRST, "corosync-cfgtool", "-R", check=True)  # link timers update on the second reload
         lab.wait_for(*lab.members, command=f"corosync-cmapctl -g {PING} | grep -q '= 1562$'")
         wait_settled(lab)
 
 
 @contextmanager
 def late_timers(lab: Lab) -> Iterator[None]:
-    """A longer token and the old one again, by one reload each: the timers of the links are those of the longer one."""
+    """Raise and restore the token with one reload each, which leaves the link timers at the higher value."""
     with rewritten(lab, token(9000)):
         faults.bump_conf(lab, FIRST, f"sed '{token(3000)}' {CONF}")
         wait_settled(lab)
@@ -59,7 +59,7 @@ def late_timers(lab: Lab) -> Iterator[None]:
 
 
 def raise_token_retransmits(lab: Lab) -> None:
-    """The token is sent again ten times before it is taken for lost, on every node."""
+    """Allow ten token retransmits before a loss, on every node."""
     key = "token_retransmits_before_loss_const"
     faults.bump_conf(lab, FIRST, f"sed 's/^ *token: .*/&\\n  {key}: 10/' {CONF}")
     lab.wait_for(*lab.members, command=f"corosync-cmapctl -g runtime.config.totem.{key} | grep -q '= 10$'")
@@ -78,7 +78,7 @@ def ssh_unreachable(lab: Lab) -> Iterator[None]:
 
 
 def stub_tool(tool: str, script: str) -> Scenario:
-    """Another program comes first in the path of the node."""
+    """Shadow `tool` with a script earlier in the node's PATH."""
     path = f"/usr/local/bin/{tool}"
     return on_node(f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}", f"rm -f {path}")
 
@@ -121,7 +121,7 @@ REFUSALS: Mapping[str, Refusal] = {
         ),
     ),
 }
-# Asked of a bot with another configuration: the test beside the table does.
+# These need another bot configuration and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {"links.test-node-not-configured": Refusal(LINE)}
 
 
@@ -131,7 +131,7 @@ def conf_version_bumped(lab: Lab) -> Iterator[None]:
     yield
 
 
-# The one step of the plan, by what goes wrong with it.
+# Failures of the plan's single step.
 FAILURES: Mapping[str, StepFailure] = {
     "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (NOTHING_CUT,)),
     "another test's table is there": StepFailure(

@@ -1,7 +1,7 @@
-"""Bad luck on real lab nodes, one context manager a kind, each undone at its end.
+"""Fault injection on lab nodes, as context managers that undo the fault on exit.
 
-What happens to the cables is in `bad_cables`, what stands in the files of /etc/pve in `pve_files`. Whole nodes without
-power and whole cables unplugged: `Lab.kill`, `Lab.partition`, `Lab.link`, `Lab.cut_ssh`.
+See `network_faults` for degraded networks and `pve_files` for /etc/pve contents. For power and cable loss, use
+`Lab.kill`, `Lab.partition`, `Lab.link` and `Lab.cut_ssh`.
 """
 
 from __future__ import annotations
@@ -21,9 +21,7 @@ _REAL_DATE = "/usr/bin/date"
 
 @contextmanager
 def full_disk(lab: Lab, node: str, folder: str) -> Iterator[None]:
-    """A file system of its own over *folder*, with what is in it and not a block to spare. What is written there
-    meanwhile, were it a new name in the folder, is gone at the end.
-    """
+    """Mount a full copy of `folder` over it. All changes made there are lost on exit."""
     where = shlex.quote(folder)
     _sh(
         lab,
@@ -42,7 +40,7 @@ dd if=/dev/zero of={where}/.full bs=4k 2>/dev/null || true""",
 
 @contextmanager
 def lock_held(lab: Lab, node: str) -> Iterator[None]:
-    """As by the pvecm of somebody else who is changing corosync.conf. The cluster takes it away after 120 s itself."""
+    """Hold the corosync.conf lock as another pvecm would. The cluster expires it after 120 s."""
     _sh(lab, node, f"mkdir {LOCK}")
     try:
         yield
@@ -51,8 +49,10 @@ def lock_held(lab: Lab, node: str) -> Iterator[None]:
 
 
 def bump_conf(lab: Lab, node: str, command: str = "cat /etc/pve/corosync.conf", text: str = "") -> None:
-    """Somebody changes corosync.conf to what *command* prints, given *text*: its version is one higher, and every member
-    that runs has taken it, by one reload. Nothing takes this back, here as in a real cluster: a version only grows.
+    """Replace corosync.conf with the output of `command`, given `text` on stdin, and raise its version.
+
+    Wait until every running member has loaded it, with one reload. This is not undone, because versions only
+    increase.
     """
     bump = "perl -pe 's/(config_version: )(\\d+)/$1 . ($2 + 1)/e' >/etc/pve/corosync.conf.new"
     put = f"{command} | {bump} && mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf"
@@ -68,9 +68,7 @@ def _is_running(lab: Lab, node: str) -> bool:
 
 @contextmanager
 def clock_skew(lab: Lab, node: str, seconds: int) -> Iterator[None]:
-    """A `date` that comes first in the node's PATH says another time. All nodes of a lab share this machine's clock,
-    so corosync, certificates and tickets go by the right one.
-    """
+    """Shadow `date` with a shifted one. Corosync, certificates and tickets still use the shared system clock."""
     shifted = f'#!/bin/sh\nexec {_REAL_DATE} -d "{seconds:+d} seconds" "$@"\n'
     lab.exec(node, "sh", "-c", f"cat >{CLOCK} && chmod 755 {CLOCK}", input=shifted, check=True)
     try:
@@ -81,21 +79,21 @@ def clock_skew(lab: Lab, node: str, seconds: int) -> Iterator[None]:
 
 @contextmanager
 def name_unknown(lab: Lab, node: str) -> Iterator[None]:
-    """The node's own name stands for no address."""
+    """Make the node's hostname unresolvable."""
     with _edited(lab, node, HOSTS, f"/{node}/d"):
         yield
 
 
 @contextmanager
 def name_resolves_to(lab: Lab, node: str, address: str) -> Iterator[None]:
-    """The node's own name stands for *address*: `127.0.1.1`, as Debian's installer leaves it."""
+    """Resolve the node's hostname to `address`, such as the Debian installer's `127.0.1.1`."""
     with _edited(lab, node, HOSTS, f"s/^.* {node}.{DOMAIN} .*/{address} {node}.{DOMAIN} {node}/"):
         yield
 
 
 @contextmanager
 def port_closed(lab: Lab, node: str, port: int, other: str) -> Iterator[None]:
-    """A firewall on *node*: who knocks on this TCP port from any address of *other* hears nothing."""
+    """Silently drop connections from `other` to a TCP port on `node`."""
     rules = [
         f"to {lab.address(other, net)} ipproto tcp sport {port} pref {100 + number} blackhole"
         for number, net in enumerate(lab.nodes[other].nets)
@@ -111,7 +109,7 @@ def port_closed(lab: Lab, node: str, port: int, other: str) -> Iterator[None]:
 
 @contextmanager
 def guests(lab: Lab, node: str, *wanted: str) -> Iterator[None]:
-    """As `Lab.guests`; none at the end."""
+    """Set guests as `Lab.guests` does, and remove them on exit."""
     lab.guests(node, *wanted)
     try:
         yield
@@ -121,7 +119,7 @@ def guests(lab: Lab, node: str, *wanted: str) -> Iterator[None]:
 
 @contextmanager
 def osds(lab: Lab, node: str, *ids: str) -> Iterator[None]:
-    """As `Lab.osds`; none at the end."""
+    """Set OSDs as `Lab.osds` does, and remove them on exit."""
     lab.osds(node, *ids)
     try:
         yield
@@ -131,7 +129,7 @@ def osds(lab: Lab, node: str, *ids: str) -> Iterator[None]:
 
 @contextmanager
 def leftover_authkey(lab: Lab, node: str) -> Iterator[None]:
-    """A key of corosync, as an earlier cluster leaves it on a node that stands alone."""
+    """Leave an earlier cluster's authkey on a standalone node."""
     _sh(lab, node, f"! test -e {AUTHKEY} && head -c 256 /dev/urandom >{AUTHKEY} && chmod 400 {AUTHKEY}")
     try:
         yield
@@ -141,7 +139,7 @@ def leftover_authkey(lab: Lab, node: str) -> Iterator[None]:
 
 @contextmanager
 def sshd_stopped(lab: Lab, node: str) -> Iterator[None]:
-    """Nobody gets in, and who was is out."""
+    """Stop sshd and kill its sessions."""
     _sh(lab, node, "systemctl kill --signal=KILL ssh; systemctl stop ssh")
     try:
         yield
@@ -151,7 +149,7 @@ def sshd_stopped(lab: Lab, node: str) -> Iterator[None]:
 
 @contextmanager
 def frozen(lab: Lab, node: str) -> Iterator[None]:
-    """Takes connections and answers nothing."""
+    """Freeze the node, so that it accepts connections but never replies."""
     lab.freeze(node)
     try:
         yield
@@ -161,7 +159,7 @@ def frozen(lab: Lab, node: str) -> Iterator[None]:
 
 @contextmanager
 def pve_version(lab: Lab, node: str, version: str) -> Iterator[None]:
-    """Another pve-manager is installed, says dpkg."""
+    """Make dpkg report another pve-manager version."""
     with _edited(lab, node, STATUS, f"/^Package: pve-manager$/,/^$/s/^Version: .*/Version: {version}/"):
         yield
 
@@ -177,7 +175,7 @@ def stopped(lab: Lab, node: str, unit: str) -> Iterator[None]:
 
 @contextmanager
 def _edited(lab: Lab, node: str, path: str, script: str) -> Iterator[None]:
-    """*script* of sed(1) over a file that is put back, with its time and mode, at the end."""
+    """Edit a file with sed, and restore its content, time and mode on exit."""
     kept = f"{path}.before-fault"
     _sh(lab, node, f"cp -a {path} {kept} && sed {shlex.quote(script)} {kept} >{path}")
     try:

@@ -1,8 +1,11 @@
-"""A cable between a node and its network that is slow, narrow or picky: each frame passes through this process.
+"""Relay Ethernet frames between two tap devices, delaying or dropping them without netem or packet filters.
 
-Started by `faults` as `python -m tests.lab.frame_relay NODE_SIDE NET_SIDE DELAY_MS MAX_BYTES [DROPPED…]` in the lab's own
-network; it makes the two taps of these names, says `ready`, and they vanish with it. A kernel need know neither netem nor
-packet filters. *DROPPED*: `udp:5405`, `tcp:22`, by their destination port.
+`network_faults` starts it in the lab's network:
+
+    python -m tests.lab.frame_relay NODE_SIDE NET_SIDE DELAY_MS MAX_BYTES [DROPPED...]
+
+It creates both taps, which disappear when it exits, and prints `ready`. DROPPED are destination ports such as
+`udp:5405` or `tcp:22`.
 """
 
 from __future__ import annotations
@@ -24,7 +27,7 @@ PROTOCOLS = {"udp": 17, "tcp": 6}
 
 @dataclass(frozen=True)
 class Impairment:
-    """*max_bytes*: of an IP packet; 0 for any."""
+    """The delay and drop rules. `max_bytes` limits the IP packet size; 0 means no limit."""
 
     delay_s: float
     max_bytes: int
@@ -37,7 +40,7 @@ class Impairment:
 
 
 def _destination(frame: bytes) -> tuple[int, int] | None:
-    """Protocol and destination port of an IPv4 packet, its first fragment at least."""
+    """Return the protocol and destination port of an IPv4 packet or its first fragment, else None."""
     packet = frame[ETHERNET:]
     if frame[12:14] != IPV4 or len(packet) < 24 or struct.unpack("!H", packet[6:8])[0] & 0x1FFF:
         return None
@@ -52,7 +55,7 @@ def tap(name: str) -> int:
 
 
 def relay(sides: tuple[int, int], wear: Impairment) -> None:
-    """For ever. What arrives on one side leaves on the other, *delay_s* later."""
+    """Forward frames in both directions forever, applying the impairment."""
     other = {sides[0]: sides[1], sides[1]: sides[0]}
     waiting: deque[tuple[float, int, bytes]] = deque()
     while True:
@@ -63,7 +66,7 @@ def relay(sides: tuple[int, int], wear: Impairment) -> None:
                 waiting.append((time.monotonic() + wear.delay_s, other[side], frame))
         while waiting and waiting[0][0] <= time.monotonic():
             _, side, frame = waiting.popleft()
-            with suppress(OSError):  # a card that is not up: on a real cable that frame is lost too
+            with suppress(OSError):  # the interface is down, so the frame is lost
                 os.write(side, frame)
 
 

@@ -1,4 +1,4 @@
-"""The tables of HA's verbs on a lab of three: what forbids them, and how their step fails."""
+"""Refusal and step failure cases for the `ha` subcommands, on three nodes."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ DISARM, ARM = "ha disarm", "ha arm"
 
 @contextmanager
 def no_resources(lab: Lab) -> Iterator[None]:
-    """HA looks after nothing."""
+    """Temporarily remove all HA resources."""
     with pve_file(lab, FIRST, RESOURCES, ""):
         lab.wait_for(FIRST, command=f"""grep -q '"service_status": {{}}' {MANAGER}""")
         lab.wait_for(FIRST, command="""! grep -q '"state": "active"' /etc/pve/nodes/*/lrm_status""")
@@ -40,10 +40,14 @@ def no_resources(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def in_error(lab: Lab) -> Iterator[None]:
-    """So each node says of its manager's file."""
-    says = f"""[ "$*" != {MANAGER} ] || {{ sed 's/"state": "started"/"state": "error"/g' {MANAGER}; exit; }}
+    """Make every node report the started services as being in the error state."""
+    wrapper = f"""[ "$*" != {MANAGER} ] || {{ sed 's/"state": "started"/"state": "error"/g' {MANAGER}; exit; }}
 exec /usr/bin/cat "$@\""""
-    with stub_tool(FIRST, "cat", says)(lab), stub_tool(SECOND, "cat", says)(lab), stub_tool(THIRD, "cat", says)(lab):
+    with (
+        stub_tool(FIRST, "cat", wrapper)(lab),
+        stub_tool(SECOND, "cat", wrapper)(lab),
+        stub_tool(THIRD, "cat", wrapper)(lab),
+    ):
         yield
 
 
@@ -73,14 +77,14 @@ REFUSALS: Mapping[str, Refusal] = {
 
 @contextmanager
 def manual_ha_change(lab: Lab, *words: str) -> Iterator[None]:
-    """Somebody tells HA something else right before, and takes it back in the end."""
+    """Run ha-manager outside the bot, and revert the change on exit."""
     lab.exec(FIRST, "ha-manager", *words, check=True)
     yield
     back = ("remove", words[1]) if words[0] == "add" else ("set", words[1], "--state", "started")
     lab.exec(FIRST, "ha-manager", *back, check=True)
 
 
-# By line, and by what goes wrong with its one step.
+# Keyed by command line and failure.
 FAILURES: Mapping[str, Mapping[str, StepFailure]] = {
     ADD: {
         "ha-manager fails": StepFailure(

@@ -1,6 +1,6 @@
-"""The hub: PID 1 of the lab's own namespaces. It builds networks and disks, boots nodes on request, and reaps.
+"""The hub: PID 1 of the lab's namespaces, which builds networks and disks, boots nodes and reaps children.
 
-Started as `python -m tests.lab.hub FOLDER`; prints its process id as this machine counts.
+Started as `python -m tests.lab.hub FOLDER`, it prints its PID as seen from the host.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ from tests.lab.topology import Node, Spec
 SOCKET, LOG = "hub.sock", "hub.log"
 UP = b"up"
 _POLL_S = 0.3
-_GREETING_S = 180  # also beside others and much else
+_GREETING_S = 180  # allows for other labs on a busy machine
 
 
 def main(base: Path) -> None:
@@ -111,8 +111,8 @@ def _nspawn(base: Path, node: Node) -> list[str]:
         f"--network-namespace-path=/run/netns/{cables.namespace(node)}",
         f"--bind={base}/fs/shared:/pvelab",
         "--drop-capability=CAP_SYS_NICE",
-        "--capability=CAP_NET_ADMIN",  # over its own network only, as a real node has: nft wants it
-        # Corosync lays out nine megabytes there for each question: in larger pages it takes half of the time.
+        "--capability=CAP_NET_ADMIN",  # nft needs it; limited to the node's own network
+        # Corosync allocates 9 MB here per query; huge pages halve the time.
         "--tmpfs=/dev/shm:mode=1777,huge=within_size",
         "--link-journal=no",
         "--resolv-conf=off",
@@ -122,12 +122,12 @@ def _nspawn(base: Path, node: Node) -> list[str]:
 
 
 def machine(name: str) -> str:
-    """The word by which a node's systemd-nspawn is known."""
+    """Return the argument that identifies a node's systemd-nspawn process."""
     return f"--machine={name}"
 
 
 def _answer_when_up(caller: socket.socket, node: Node) -> None:
-    """Tell the caller when the node's sshd greets."""
+    """Notify the caller once the node's sshd sends its banner."""
     end = time.monotonic() + _GREETING_S
     while time.monotonic() < end:
         if _has_ssh_banner(node):

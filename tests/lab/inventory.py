@@ -1,4 +1,4 @@
-"""What a lab says of itself to a program."""
+"""A machine-readable description of a lab."""
 
 from __future__ import annotations
 

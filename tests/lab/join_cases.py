@@ -1,4 +1,4 @@
-"""For each thing that forbids a `join`: how a healthy lab comes into it, what is typed, and how the lab gets out of it."""
+"""Refusal cases for `join`, keyed by finding code: setup, command line and teardown."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ Change = Callable[[Lab], None]
 
 @dataclass(frozen=True)
 class Case:
-    """*says*: what the refusal says, at least in part."""
+    """A refusal case. `says` is part of the expected message."""
 
     says: str
     enter: Change
@@ -52,25 +52,25 @@ def missing_file_case(node: str, path: str, says: str, line: str = OVER_API) -> 
 
 
 def stub_tool_case(node: str, tool: str, script: str, says: str) -> Case:
-    """Another program stands in the way of *tool*: what a lab's kernel cannot be told."""
+    """Shadow `tool` with a script, for faults that cannot be set in the shared kernel."""
     path = f"/usr/local/bin/{tool}"
     return script_case(node, f"printf '#!/bin/sh\\n{script}\\n' >{path}; chmod 755 {path}", f"rm {path}", says)
 
 
 def failing_tool_case(node: str, tool: str) -> Case:
-    """*tool* fails, also for `pvecm`, which looks nowhere else."""
+    """Make `tool` fail in place, since pvecm ignores /usr/local/bin."""
     path = f"/usr/bin/{tool}"
     write = f"mv {path} {path}.away; printf '#!/bin/sh\\nexit 9\\n' >{path}; chmod 755 {path}"
     return script_case(node, write, f"mv {path}.away {path}", "")
 
 
 def ca_case(script: str, says: str) -> Case:
-    """*script* puts another CA in the place of the cluster's."""
+    """Replace the cluster CA by running `script`."""
     return script_case("pve01", f"cp -p {CA} /root/ca.pem; {script}", f"cat /root/ca.pem >{CA}", says)
 
 
 def hosts_file_case(line: str, says: str) -> Case:
-    """What stands in /etc/hosts for the new node's own name."""
+    """Replace the new node's own line in /etc/hosts."""
     away = "/etc/hosts.away"
     script = f"cp /etc/hosts {away}; grep -v {NEW} {away} >/etc/hosts; echo '{line}' >>/etc/hosts"
     return script_case(NEW, script, f"cat {away} >/etc/hosts; rm {away}", says)
@@ -106,7 +106,7 @@ def wait_for_pmxcfs(lab: Lab, *, quorate: bool) -> None:
 
 
 def lower_expected(lab: Lab) -> None:
-    """pve01 alone, where three votes are listed: corosync counts them when it loads the list again."""
+    """Leave pve01 quorate alone while three votes are listed, which corosync counts again on reload."""
     alone_without_quorum(lab)
     run("pve01", "pvecm expected 1")(lab)
     wait_for_pmxcfs(lab, quorate=True)

@@ -1,4 +1,4 @@
-"""A lab of two members and an empty node beside them, and the bot that joins it: for the tests of `join`."""
+"""Fixtures for `join` tests: two members, one empty node and a bot."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from tests.lab.network import connector
 
 @dataclass(frozen=True)
 class JoinLab:
-    """*folder*: of the bot's configuration."""
+    """A lab, a bot and the bot's configuration directory."""
 
     lab: Lab
     bot: ChangeDriver
@@ -51,13 +51,13 @@ def parts(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Joi
 
 @pytest.fixture
 def joining(parts: JoinLab) -> JoinLab:
-    """Each test finds pve03 alone, as after `reset` and `delnode`."""
+    """Make pve03 standalone before each test, as after `reset` and `delnode`."""
     separate_new_node(parts.lab)
     return parts
 
 
 def with_step_timeout(bot: ChangeDriver, within_s: int) -> ChangeDriver:
-    """The same one, but that no step of its `join` has longer: what is waited for does not come."""
+    """Return a copy of the bot with capped `join` step timeouts, for steps that are expected to hang."""
     action = bot.workflow.actions["join"]
     (verb,) = action.verbs
     assert verb.change is not None
@@ -72,7 +72,7 @@ def with_step_timeout(bot: ChangeDriver, within_s: int) -> ChangeDriver:
 
 
 def remove_and_join_again(lab: Lab, bot: ChangeDriver, node: str, line: str) -> None:
-    """As it is told of a node that is listed and is none: off, out of the list, on again, and *line* as before."""
+    """Follow the advice for a half-joined node: power it off, remove it, boot it and run `line` again."""
     lab.kill(node)
     removal.unplug(lab, node)
     assert_state(bot.change(f"remove {node}"), State.SUCCEEDED)
@@ -80,7 +80,7 @@ def remove_and_join_again(lab: Lab, bot: ChangeDriver, node: str, line: str) -> 
     lab.start(node)
     until(
         lambda: not bot.ask(f"{line} --dry-run").blocked, within_s=60
-    )  # the bot does not knock at once where nobody was
+    )  # the bot backs off from a node that was unreachable
     assert_state(bot.change(line), State.SUCCEEDED)
 
 

@@ -1,4 +1,4 @@
-"""What the lab asks of the kernel and of other programs: namespaces, mounts, cgroups, processes."""
+"""Wrappers for namespaces, mounts, cgroups and processes."""
 
 from __future__ import annotations
 
@@ -19,16 +19,16 @@ libc = ctypes.CDLL(None, use_errno=True)
 
 
 class LabError(RuntimeError):
-    """Something in the lab is not as it must be."""
+    """A lab operation failed."""
 
 
 def sh(*argv: str, **options: Any) -> str:
-    """Run a command that must succeed; its output. Raise `LabError` with what it said if it does not."""
+    """Run a command and return its output, or raise `LabError` if it fails."""
     done = subprocess.run(argv, capture_output=True, text=True, check=False, **options)
     if done.returncode:
         raise LabError(f"{' '.join(argv)}: {done.stderr.strip() or done.stdout.strip()}")
-    said: str = done.stdout
-    return said
+    output: str = done.stdout
+    return output
 
 
 def mount(source: str, target: Path, kind: str | None = None, flags: int = 0, data: str = "") -> None:
@@ -52,13 +52,13 @@ def _check_errno(failed: int, what: str) -> None:
 
 
 def cgroup_roots() -> list[Path]:
-    """Where a node's own cgroup must be made: without one of its own, the nodes' systemds would share theirs."""
+    """Return the hierarchies in which each node needs a cgroup, so that their systemds do not share one."""
     candidates = [_CGROUPS] if (_CGROUPS / "cgroup.procs").exists() else [_CGROUPS / "unified", _CGROUPS / "systemd"]
     return [path for path in candidates if (path / "cgroup.procs").exists() and os.access(path, os.W_OK)]
 
 
 def start_time(pid: int) -> int | None:
-    """Start time of a process: tells it from a later one with the same number; None when it is gone."""
+    """Return a process's start time, which detects PID reuse, or None if it has exited."""
     try:
         stat = Path(f"/proc/{pid}/stat").read_text().rsplit(")", 1)[1].split()
     except (OSError, IndexError):
@@ -79,7 +79,7 @@ def descendants(pid: int) -> list[int]:
 
 
 def argv_of(pid: int) -> list[bytes]:
-    """The words a process was started with; none when it is gone."""
+    """Return a process's arguments, or an empty list if it has exited."""
     try:
         return Path(f"/proc/{pid}/cmdline").read_bytes().split(b"\0")
     except OSError:

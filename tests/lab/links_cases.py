@@ -1,4 +1,4 @@
-"""The tables of `links add`, `remove` and `priority` on a lab of three: what forbids them, and how their one step fails."""
+"""Refusal and step failure cases for `links add`, `remove` and `priority`, on three nodes."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ ELSEWHERE_NET = "10.99.0"
 
 
 def add_command(link: int, net: str, **other: str) -> str:
-    """*other*: the word in place of a node's own address in that network."""
+    """Build a `links add` command for network `net`. `other` overrides addresses by node."""
     words = (f"{node}={other.get(node, f'{PREFIX[net]}.{10 + number}')}" for number, node in enumerate(NODES, start=1))
     return f"links add {link} {' '.join(words)}"
 
@@ -40,7 +40,7 @@ ADD, REMOVE, PRIORITY = add_command(2, "mgmt"), "links remove 1", "links priorit
 
 
 def wrap_tool(node: str, tool: str, script: str, lab: Lab) -> AbstractContextManager[None]:
-    """*script* runs first; what it does not answer, the tool does."""
+    """Run `script` before `tool`, falling through to the real tool unless it exits."""
     path = f"/usr/local/bin/{tool}"
     text = f'#!/bin/sh\n{script}\nPATH=/usr/sbin:/usr/bin:/sbin:/bin; exec {tool} "$@"\n'
     return temporary_change(lab, node, f"printf %s {shlex.quote(text)} >{path}; chmod 755 {path}", f"rm {path}")
@@ -48,17 +48,17 @@ def wrap_tool(node: str, tool: str, script: str, lab: Lab) -> AbstractContextMan
 
 @contextmanager
 def fake_both_confs(lab: Lab, edit: str) -> Iterator[None]:
-    """Every node says of both of its copies what sed(1) makes of them."""
-    says = f'case "$*" in {CONF}|{LOCAL}) exec sed {shlex.quote(edit)} "$@";; esac'
-    with ExitStack() as worlds:
+    """Filter both copies of corosync.conf through sed when any node reads them."""
+    wrapper = f'case "$*" in {CONF}|{LOCAL}) exec sed {shlex.quote(edit)} "$@";; esac'
+    with ExitStack() as scenarios:
         for node in lab.members:
-            worlds.enter_context(wrap_tool(node, "cat", says, lab))
+            scenarios.enter_context(wrap_tool(node, "cat", wrapper, lab))
         yield
 
 
 @contextmanager
 def cut(lab: Lab) -> Iterator[None]:
-    """Link 0 of one node is down, and every node has seen it."""
+    """Take link 0 of one node down and wait until every node notices."""
     lab.link(THIRD, 0, "down")
     lab.wait_for(*NODES, command="corosync-cfgtool -s | grep -q disconnected")
     try:
@@ -70,7 +70,7 @@ def cut(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def udp_blocked(lab: Lab, node: str, *others: str, link: int = 2, net: str = "mgmt") -> Iterator[None]:
-    """What *node* sends to these on the port of *link* goes nowhere."""
+    """Drop the node's packets to `others` on the port of `link`."""
     rules = [f"to {lab.address(other, net)} ipproto udp dport {5405 + link} pref 99 blackhole" for other in others]
     for rule in rules:
         lab.exec(node, "sh", "-c", f"ip rule add {rule}", check=True)
@@ -133,13 +133,13 @@ REFUSALS: Mapping[str, Refusal] = {
     "links.priority-unknown-link": Refusal("links priority 5=10"),
     "links.duplicate-priority": Refusal("links priority 1=10 1=20"),
 }
-# Asked in another way than by a line on these nodes: the tests beside the table do.
+# These need a special setup and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {
     "conf.edit-node-not-configured": Refusal(PRIORITY),
     "links.last-link": Refusal("links remove 0"),
 }
 
-# By line, and by what goes wrong with the one step of its plan; all that can is in the table of `corosync set`.
+# Keyed by command line and failure. The table of `corosync set` covers the other failures of this step.
 FAILURES: Mapping[tuple[str, str], StepFailure] = {
     (ADD, "the new link does not connect a peer"): StepFailure(
         lambda lab: udp_blocked(lab, THIRD, EXECUTOR, OTHER), tells=(ROLLED_BACK,)

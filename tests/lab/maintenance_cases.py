@@ -1,4 +1,4 @@
-"""The tables of `maintenance enter` and `leave` on a lab of three: what forbids them, and how each step fails."""
+"""Refusal and step failure cases for `maintenance enter` and `leave`, on three nodes."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ def with_services(lab: Lab) -> Iterator[None]:
 
 
 def end_all_maintenance(lab: Lab) -> None:
-    """Of maintenance, and every service at home."""
+    """End maintenance on all nodes and wait for the services to return."""
     for node in lab.members:
         set_maintenance(lab, "disable", node)
     lab.wait_for(FIRST, command="! ha-manager status | grep -q 'maintenance mode'")
@@ -53,7 +53,7 @@ def set_maintenance(lab: Lab, verb: str, node: str) -> None:
 
 @contextmanager
 def entered(lab: Lab, *nodes: str) -> Iterator[None]:
-    """*nodes* are in maintenance, and their services away."""
+    """Put nodes into maintenance and wait for their services to leave."""
     for node in nodes:
         set_maintenance(lab, "enable", node)
         lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^lrm {node} (maintenance mode'")
@@ -66,20 +66,20 @@ def entered(lab: Lab, *nodes: str) -> Iterator[None]:
 
 
 def in_maintenance(*worlds: Scenario) -> Scenario:
-    """THIRD is in maintenance, and then what *worlds* add."""
+    """Put `THIRD` into maintenance, then apply the given scenarios."""
     return lambda lab: _all(lab, lambda lab: entered(lab, THIRD), *worlds)
 
 
 @contextmanager
-def _all(lab: Lab, *worlds: Scenario) -> Iterator[None]:
+def _all(lab: Lab, *scenarios: Scenario) -> Iterator[None]:
     with ExitStack() as stack:
-        for world in worlds:
+        for world in scenarios:
             stack.enter_context(world(lab))
         yield
 
 
 def read_only(lab: Lab) -> AbstractContextManager[None]:
-    """/etc/pve on every node."""
+    """Make /etc/pve read-only on every node."""
     ro, rw = (f"mount -o remount,{way},bind /etc/pve" for way in ("ro", "rw"))
     return _all(lab, *(_on(node, ro, rw) for node in lab.members))
 
@@ -105,9 +105,9 @@ def without_services(world: Scenario) -> Scenario:
 
 @contextmanager
 def fenced(lab: Lab) -> Iterator[None]:
-    """HA's manager takes THIRD for one that it must fence."""
-    says = f"""sed 's/"{THIRD}": "{{}}"/"{THIRD}": "{{}}"/' {MANAGER} >{MANAGER}.new && mv {MANAGER}.new {MANAGER}"""
-    with temporary_change(lab, FIRST, says.format("online", "fence"), says.format("fence", "unknown")):
+    """Mark `THIRD` for fencing in the HA manager status."""
+    wrapper = f"""sed 's/"{THIRD}": "{{}}"/"{THIRD}": "{{}}"/' {MANAGER} >{MANAGER}.new && mv {MANAGER}.new {MANAGER}"""
+    with temporary_change(lab, FIRST, wrapper.format("online", "fence"), wrapper.format("fence", "unknown")):
         yield
 
 
@@ -139,7 +139,7 @@ LEAVE_REFUSALS: Mapping[str, Refusal] = {
     "maintenance.no-writable-node": Refusal(LEAVE, in_maintenance(read_only)),
     "maintenance.facts-missing": Refusal(LEAVE, in_maintenance(silent_api)),
     "maintenance.unsupported": Refusal(LEAVE, in_maintenance(ha_package("3.5.0"))),
-    # In this order: what HA forgets while it is away does not come home.
+    # Order matters: a service removed from HA while migrated does not return.
     "maintenance.manager-idle": Refusal(LEAVE, without_services(in_maintenance(ha_package("4.0.3")))),
     "maintenance.not-enabled": Refusal(LEAVE),
 }
@@ -150,19 +150,19 @@ def _without_first(lab: Lab) -> AbstractContextManager[None]:
 
 
 def ha_fails(verb: str) -> Scenario:
-    """`ha-manager` takes no command, or says nothing of its status."""
+    """Make one `ha-manager` subcommand fail."""
     script = f'[ "$1" != {verb} ] || {{ echo "broken" >&2; exit 1; }}\nexec /usr/bin/ha-manager "$@"'
     return stub_tool(FIRST, "ha-manager", script)
 
 
 def another_service(lab: Lab) -> AbstractContextManager[None]:
-    """Somebody gives HA one more to look after."""
+    """Add an HA resource outside the bot."""
     return pve_file(lab, FIRST, RESOURCES, f"{SERVICES}vm: 301\n\tstate started\n\n")
 
 
 @contextmanager
 def ended_manually(lab: Lab) -> Iterator[None]:
-    """Somebody else ends it right before."""
+    """End maintenance outside the bot."""
     set_maintenance(lab, "disable", THIRD)
     lab.wait_for(FIRST, command=f"! ha-manager status | grep -q '^lrm {THIRD} (maintenance mode'")
     yield

@@ -1,9 +1,9 @@
-"""The table of an action on real nodes: every blocking finding and every failing step has its case, and nothing else has.
+"""Table-driven lab tests, with one case for every refusal and for every step that can fail.
 
-    REFUSALS = {"GUESTS": Refusal("remove pve03", lambda lab: guests(lab, "pve03", "vm:100")), …}
-    BREAKS = {"remove pve03": {0: Break(lambda lab: stopped(lab, "pve01", "sshd"), tells=left.NOT_SENT)}}
+    REFUSALS = {"remove.has-guests": Refusal("remove pve03", lambda lab: guests(lab, "pve03", "vm:100"))}
+    FAILURES = {0: StepFailure(lambda lab: lock_held(lab, "pve01"), tells=(LOCKED,))}
 
-A finding is known by its constant in the action's module of refusals: by its code, not by its wording.
+Refusals are keyed by finding code. tests/project/test_refusal_coverage.py checks that the tables are complete.
 """
 
 from __future__ import annotations
@@ -23,13 +23,13 @@ Scenario = Callable[[Lab], AbstractContextManager[object]]
 
 
 def unchanged(_lab: Lab) -> AbstractContextManager[object]:
-    """The nodes as they are found."""
+    """Leave the lab as it is."""
     return nullcontext()
 
 
 @dataclass(frozen=True)
 class Refusal:
-    """*line* is refused in *world*; *also*: other constants which that world brings with it."""
+    """A command `line` that is refused in scenario `world`. `also` lists other codes that the scenario triggers."""
 
     line: str
     world: Scenario = unchanged
@@ -38,8 +38,13 @@ class Refusal:
 
 @dataclass(frozen=True)
 class StepFailure:
-    """A step that does not succeed: *fault* comes right before it is sent and goes when its end is known, or with
-    *stays* when the bot is done. *tells*: what the report of what is left says, each anywhere in it.
+    """A way for a step to fail.
+
+    Attributes:
+        fault: Applied just before the step is sent, and undone once its outcome is known.
+        state: The expected final state of the request.
+        tells: Messages that must appear in the failure report.
+        stays: Keep the fault until the whole run has finished.
     """
 
     fault: Scenario
@@ -49,7 +54,7 @@ class StepFailure:
 
 
 def gaps(refusals: set[str], *cases: Mapping[str, Refusal]) -> list[str]:
-    """Empty cells, cells of nothing, and cells that are there twice."""
+    """List missing, obsolete and duplicate cases."""
     codes = [code for table in cases for code in table]
     return [
         *(f"{code} has no case" for code in sorted(refusals) if code not in codes),
@@ -68,17 +73,17 @@ def step_gaps(request: Request, breaks: Mapping[int, StepFailure]) -> list[str]:
 
 
 def blocking_codes(answer: Response) -> set[str]:
-    """Which constants forbid it; the words of a blocking finding that is none of them."""
+    """Return the codes of the blocking findings, or the English text of those without a code."""
     assert answer.report is not None, answer.refusal
     return {found.code or found.text.render("en") for found in answer.report.findings if found.blocks}
 
 
 def assert_refused(lab: Lab, bot: ChangeDriver, code: str, case: Refusal) -> Response:
-    """Assert that *case* is refused for *code* and for nothing that it does not announce."""
+    """Assert that the case is refused with exactly `code` and `case.also`."""
     wanted = {code, *case.also}
     with case.world(lab):
         answer = bot.ask(case.line)
-        if blocking_codes(answer) - wanted:  # where much else runs, a node may be late once
+        if blocking_codes(answer) - wanted:  # on a busy machine, a node may time out once
             answer = bot.ask(case.line)
     found = blocking_codes(answer)
     assert found == wanted, found
@@ -86,7 +91,7 @@ def assert_refused(lab: Lab, bot: ChangeDriver, code: str, case: Refusal) -> Res
 
 
 def assert_step_fails(lab: Lab, bot: ChangeDriver, line: str, number: int, case: StepFailure) -> tuple[Request, Report]:
-    """Assert that step *number* does not succeed, that those before it did, and that none after it was sent."""
+    """Assert that step `number` does not succeed, that those before it did, and that none after it was sent."""
     request = bot.file(line)
     bot.approve(request)
     with ExitStack() as world:

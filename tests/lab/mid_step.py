@@ -1,4 +1,4 @@
-"""Something happens in the midst of a step, as soon as a node says that it has come so far."""
+"""Run a hook in the middle of a step, once the node has reached a given point."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.lab.lab import Lab
 
 @dataclass(frozen=True)
 class _MidStepMonitor:
-    """A follower that waits for *command* to succeed on *node* before it follows a step."""
+    """A step monitor that waits for `command` to succeed on `node`, calls `happens`, then monitors as usual."""
 
     follower: StepMonitor
     lab: Lab
@@ -33,4 +33,4 @@ class _MidStepMonitor:
 def with_mid_step_hook(
     bot: ChangeDriver, lab: Lab, node: str, command: str, happens: Callable[[Request], object]
 ) -> ChangeDriver:
-    return replace(bot, follower=_MidStepMonitor(bot.follower, lab, node, command, happens))  # type: ignore[arg-type]  # a Follower but for the moment
+    return replace(bot, follower=_MidStepMonitor(bot.follower, lab, node, command, happens))  # type: ignore[arg-type]  # a duck-typed StepMonitor

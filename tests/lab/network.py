@@ -1,4 +1,4 @@
-"""Open sockets in the lab's network from any thread of a test, which itself stays where it is."""
+"""Open sockets in the lab's network without moving the calling thread there permanently."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from tests.lab.lab import Lab
 
 
 def connect(lab: Lab, host: str, port: int, timeout_s: float) -> socket.socket:
-    """As the SSH edge's own: a socket keeps the network it was made in."""
+    """Connect from the lab's network. A socket stays in the namespace it was created in."""
     with _inside(lab):
         return socket.create_connection((host, port), timeout_s)
 
@@ -24,7 +24,7 @@ def connector(lab: Lab) -> partial[socket.socket]:
 
 @contextmanager
 def _inside(lab: Lab) -> Iterator[None]:
-    """This thread only (setns(2))."""
+    """Enter the lab's network in this thread only (setns(2))."""
     own = os.open("/proc/thread-self/ns/net", os.O_RDONLY)
     theirs = os.open(lab.network, os.O_RDONLY)
     try:

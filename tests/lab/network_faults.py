@@ -1,6 +1,6 @@
-"""Bad luck on one network of one node: a cable that is slow, narrow or picky, and a card with another MTU.
+"""Network faults on one interface of one node: latency, dropped packets and MTU mismatches.
 
-*net* is `mgmt`, `link0`, `link1`. Each is undone at its end; `Lab.heal` mends the cable too.
+`net` is `mgmt`, `link0` or `link1`. Each fault is undone on exit; `Lab.heal` also restores the cable.
 """
 
 from __future__ import annotations
@@ -20,28 +20,28 @@ from tests.lab.topology import NETS
 
 @contextmanager
 def latency(lab: Lab, node: str, net: str, delay_ms: float) -> Iterator[None]:
-    """Each way takes *delay_ms* longer: a ping twice that."""
+    """Add `delay_ms` in each direction, so twice that to a ping."""
     with _through_relay(lab, node, net, delay_ms=delay_ms):
         yield
 
 
 @contextmanager
 def drop_large_packets(lab: Lab, node: str, net: str, max_bytes: int) -> Iterator[None]:
-    """IP packets of more bytes vanish, though both ends may send them: a switch with another MTU."""
+    """Drop IP packets larger than `max_bytes`, like a switch with a smaller MTU."""
     with _through_relay(lab, node, net, max_bytes=max_bytes):
         yield
 
 
 @contextmanager
 def drop_ports(lab: Lab, node: str, net: str, *dropped: str) -> Iterator[None]:
-    """What goes to these ports vanishes: `udp:5405` is corosync on link 0, `udp:5406` on link 1."""
+    """Drop packets to these ports. Corosync uses `udp:5405` on link 0 and `udp:5406` on link 1."""
     with _through_relay(lab, node, net, dropped=dropped):
         yield
 
 
 @contextmanager
 def other_mtu(lab: Lab, node: str, net: str, mtu: int) -> Iterator[None]:
-    """Of the node's own card."""
+    """Change the MTU of the node's interface."""
     card = f"eth{NETS.index(net)}"
     before = json.loads(lab.exec(node, "ip", "-j", "link", "show", card, check=True).stdout)[0]["mtu"]
     lab.exec(node, "ip", "link", "set", card, "mtu", str(mtu), check=True)
@@ -55,7 +55,7 @@ def other_mtu(lab: Lab, node: str, net: str, mtu: int) -> Iterator[None]:
 def _through_relay(
     lab: Lab, node: str, net: str, *, delay_ms: float = 0, max_bytes: int = 0, dropped: tuple[str, ...] = ()
 ) -> Iterator[None]:
-    """The node's port leaves its network and is joined to it again through a process that carries each frame."""
+    """Route the node's port through a `frame_relay` process."""
     port = cables.port(lab.nodes[node], NETS.index(net))
     ends = tuple(f"{port}-{side}" for side in ("n", "s"))
     apart = f"{port}-b"

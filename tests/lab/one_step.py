@@ -1,4 +1,4 @@
-"""One real node, the bot's way to it, and what became of a step there."""
+"""Helpers to run single steps on one lab node and inspect their outcome."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ PASSWORD = Secret("pw-7c1e$HOME%s'\"\\\n")
 
 @dataclass
 class Node:
-    """One node and the bot's way to it. Each ticket is new unless an id is given."""
+    """A lab node and the bot's connection to it. Every ticket gets a new ID."""
 
     lab: Lab
     nodes: SshNodes
@@ -49,7 +49,7 @@ class Node:
         return interpret_status(self.nodes.trace(ticket), self.boot_id)
 
     def ended(self, ticket: StepTicket) -> StepStatus:
-        """Once its unit is gone."""
+        """Wait for the ticket's unit to finish and return its status."""
         until(lambda: not self.nodes.trace(ticket).is_active)
         return self.nodes.trace(ticket)
 
@@ -59,7 +59,7 @@ class Node:
         return interpret_status(trace, self.boot_id), trace
 
     def sh(self, script: str) -> str:
-        """Past SSH."""
+        """Run a script on the node, bypassing SSH."""
         return self.lab.exec(PVE01, "sh", "-c", script, check=True).stdout
 
     def kept(self, ticket: StepTicket) -> list[str]:

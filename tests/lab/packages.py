@@ -1,4 +1,4 @@
-"""Packages on lab nodes, by the real dpkg and apt: a repository on the node's own disk, of what this machine has installed."""
+"""Package scenarios with real dpkg and apt, using a local repository rebuilt from the host's packages."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.lab.matrix import Scenario
 
 FOLDER, SOURCES, UPDATES = "/srv/packages", "/etc/apt/sources.list", "/var/lib/dpkg/updates"
 QDEVICE, QNETD = "corosync-qdevice", "corosync-qnetd"
-# What dpkg kept of an installed package is put together again. This machine may start no services; a node may.
+# Rebuild the packages from their installed files. Unlike the host, a node may start services.
 _MAKE = f"""set -e
 mkdir -p {FOLDER}; cd {FOLDER}
 rm -f /usr/sbin/policy-rc.d
@@ -33,19 +33,19 @@ for deb in *.deb; do
 done >Packages
 apt-get -qq update
 """
-# apt asked twice holds no lock for long; this one is another program that does.
+# apt holds its lock only briefly, so hold it from another program.
 _HOLD = "import fcntl,signal; f=open('/var/lib/dpkg/lock-frontend','w'); fcntl.lockf(f,fcntl.LOCK_EX); signal.pause()"
 
 
 def create_repository(lab: Lab, *nodes: str) -> None:
-    """Both packages can be installed there, and nothing else."""
+    """Create a repository with only corosync-qdevice and corosync-qnetd on each node."""
     for node in nodes:
         _sh(lab, node, f"{_MAKE}{_INDEX}")
 
 
 @contextmanager
 def missing(lab: Lab, node: str, package: str) -> Iterator[None]:
-    """There again at the end, whatever became of it."""
+    """Remove a package, and reinstall it on exit."""
     _sh(lab, node, f"systemctl stop {package}; dpkg --remove {package}")
     try:
         yield
@@ -54,7 +54,7 @@ def missing(lab: Lab, node: str, package: str) -> Iterator[None]:
 
 
 def unknown(node: str) -> Scenario:
-    """As where the repository of Proxmox VE is not configured."""
+    """Remove the apt source, as if the Proxmox VE repository were not configured."""
     away = f"mv {SOURCES} {SOURCES}.kept; apt-get -qq update"
     return lambda lab: temporary_change(lab, node, away, f"mv {SOURCES}.kept {SOURCES}; apt-get -qq update")
 
@@ -66,21 +66,21 @@ def unreadable(node: str) -> Scenario:
 
 
 def gone_from_repository(node: str) -> Scenario:
-    """The index is older than what is there."""
+    """Remove the package files but keep the stale index."""
     return lambda lab: temporary_change(
         lab, node, f"mkdir /srv/away; mv {FOLDER}/*.deb /srv/away", "mv /srv/away/* " + FOLDER
     )
 
 
 def interrupted(node: str) -> Scenario:
-    """As by a power cut in the middle of dpkg."""
+    """Leave dpkg interrupted, as after a power cut."""
     return lambda lab: temporary_change(
         lab, node, f"dpkg-query --status bash >{UPDATES}/0001 2>/dev/null", f"rm -f {UPDATES}/0001"
     )
 
 
 def wants_newer(node: str) -> Scenario:
-    """The package wants a corosync that is not yet there."""
+    """Make the package depend on a newer corosync than is installed."""
     newer = "\nPackage: corosync\nVersion: 99\nArchitecture: amd64\nMaintainer: x\nFilename: ./x.deb\nSize: 1\n"
     old = "s/corosync (>= 2)/corosync (>= 99)/"
     edit = f"cd {FOLDER}; sed -i {shlex.quote(old)} Packages; printf %s {shlex.quote(newer)} >>Packages"
@@ -99,7 +99,7 @@ def needed(node: str) -> Scenario:
 
 @contextmanager
 def locked(lab: Lab, node: str) -> Iterator[None]:
-    """Another apt is at work, and does not end."""
+    """Hold the dpkg lock, as a stuck apt process would."""
     _sh(lab, node, f"systemd-run --quiet --unit=holds-apt python3 -c {shlex.quote(_HOLD)}")
     lab.wait_for(node, command="! apt-get -qq check >/dev/null 2>&1")
     try:

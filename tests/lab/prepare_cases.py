@@ -1,4 +1,4 @@
-"""Worlds in which `qdevice setup --prepare` and `remove --server` are refused, and ways in which their steps fail."""
+"""Refusal and step failure cases for `qdevice setup --prepare` and `qdevice remove --server`."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ def package_missing(lab: Lab) -> AbstractContextManager[None]:
 
 
 def combine(*worlds: Scenario) -> Scenario:
-    """One inside of the other."""
+    """Nest scenarios, outermost first."""
 
     @contextmanager
     def world(lab: Lab) -> Iterator[None]:
@@ -48,7 +48,7 @@ def combine(*worlds: Scenario) -> Scenario:
 
 @contextmanager
 def bare(lab: Lab) -> Iterator[None]:
-    """One node lacks its package, the host has nothing, and nobody was ever let in there."""
+    """Remove one node's package, qnetd, and the SSH trust between the cluster and the qnetd host."""
     with ExitStack() as stack:
         stack.enter_context(edited(NODE, KNOWN, f"/{ADDRESS}/d; /^{QNETD} /d")(lab))
         stack.enter_context(edited(QNETD, LOGINS, f"/root@{NODE}$/d")(lab))
@@ -62,8 +62,8 @@ def signed(lab: Lab) -> AbstractContextManager[None]:
 
 
 def listed(*clusters: str) -> Scenario:
-    said = "".join(f'Cluster "{name}":\\n    Algorithm:\\tLMS\\n' for name in clusters)
-    return stub_tool(QNETD, packages.QNETD + "-tool", f"printf '{said}'")
+    output = "".join(f'Cluster "{name}":\\n    Algorithm:\\tLMS\\n' for name in clusters)
+    return stub_tool(QNETD, packages.QNETD + "-tool", f"printf '{output}'")
 
 
 # Keyed by finding code.
@@ -77,7 +77,7 @@ REFUSALS_PREPARE: Mapping[str, Refusal] = {
     "qdevice.install-would-upgrade": Refusal(PREPARE, combine(package_missing, packages.wants_newer(OTHER))),
     "qdevice.host-key-missing": Refusal(PREPARE, file_missing(QNETD, "/etc/ssh/ssh_host_ed25519_key.pub")),
 }
-# Keyed by finding code: of a cluster that has no device any more.
+# Keyed by finding code, for a cluster whose QDevice is already removed.
 REFUSALS_SERVER: Mapping[str, Refusal] = {
     "qdevice.qnetd-other-clients": Refusal(SERVER, listed("other")),
     "qdevice.qnetd-other-certs": Refusal(SERVER, signed),
@@ -88,7 +88,7 @@ TESTED_SEPARATELY = {code: Refusal(PREPARE) for code in ("qdevice.host-login-mis
 
 
 def folder_for(node: str, path: str) -> Scenario:
-    """Where a file is to be written lies a folder."""
+    """Create a directory where a file is about to be written."""
     return lambda lab: temporary_change(lab, node, f"mkdir {path}", f"rmdir {path}")
 
 
@@ -100,7 +100,7 @@ def replaced_by_folder(node: str, path: str) -> Scenario:
 
 @contextmanager
 def qnetd_fails(lab: Lab) -> Iterator[None]:
-    """It cannot be started any more."""
+    """Stop qnetd and prevent it from starting."""
     folder = f"/run/systemd/system/{packages.QNETD}.service.d"
     text = "[Service]\\nExecStart=\\nExecStart=/bin/false\\n"
     put = f"mkdir -p {folder} && printf '{text}' >{folder}/broken.conf && systemctl daemon-reload"
@@ -114,7 +114,7 @@ NOTHING, TRACES, WORKS = (
     setup.FAILURE_HEADLINES[each]
     for each in (setup.SetupProgress.NOTHING, setup.SetupProgress.TRACES, setup.SetupProgress.WORKS)
 )
-# Of a cluster of which one node lacks its package, and whose host has nothing: by number of the step, and what goes wrong.
+# Keyed by step number and failure. One node lacks its package, and qnetd is not installed.
 FAILURES_PREPARE: Mapping[tuple[int, str], StepFailure] = {
     (0, "another apt"): StepFailure(
         lambda lab: packages.locked(lab, OTHER),
@@ -157,7 +157,7 @@ FAILURES_PREPARE: Mapping[tuple[int, str], StepFailure] = {
         folder_for(NODE, f"{KNOWN}.pve-cluster-bot"), tells=(WORKS, prepare.LOGIN_REMOVED)
     ),
 }
-# Of a cluster that has its device.
+# For a cluster with a QDevice.
 FAILURES_SERVER: Mapping[int, StepFailure] = {
     0: StepFailure(conf_version_bumped, State.ABORTED, (remove.STILL_CONFIGURED, remove.QNETD_RUNNING)),
     1: StepFailure(signed, State.ABORTED, (remove.REMOVED, remove.QNETD_RUNNING)),
@@ -172,7 +172,7 @@ FAILURES_SERVER: Mapping[int, StepFailure] = {
 
 @contextmanager
 def set_up(lab: Lab) -> Iterator[None]:
-    """With its device; qnetd is there and runs again at the end."""
+    """Set up the QDevice, and make sure that qnetd is installed and running on exit."""
     try:
         with qdevice_cases.set_up(lab):
             yield

@@ -1,4 +1,4 @@
-"""The hub's process as seen from outside: started, found again, asked to boot a node, ended with all that it holds."""
+"""Start, find, control and stop the hub process from outside."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ _TRIES, _PAUSE_S = 500, 0.02
 
 
 def start(folder: Path) -> None:
-    """Raise `LabError` with the hub's own words if it does not start."""
+    """Start the hub, or raise `LabError` with its log."""
     argv = [sys.executable, "-m", MODULE, str(folder)]
     with (folder / LOG).open("a") as log:
         hub = subprocess.Popen(
@@ -73,7 +73,7 @@ def _is_hub(pid: int, folder: Path) -> bool:
 
 
 def systemd_of(hub: int, name: str) -> int | None:
-    """This machine's number of the systemd of a node; None while it is off."""
+    """Return the host PID of a node's systemd, or None if the node is off."""
     for nspawn in _nspawns(hub, name):
         for child in children(nspawn):
             with contextlib.suppress(OSError):
@@ -87,7 +87,7 @@ def _nspawns(hub: int, name: str) -> list[int]:
 
 
 def boot(folder: Path, *names: str) -> None:
-    """All at once; return when each one's sshd answers."""
+    """Boot nodes in parallel and wait for their sshd."""
     asked = [(name, _ask(folder, name)) for name in names]
     for name, connection in asked:
         with connection:
@@ -111,7 +111,7 @@ def _ask(folder: Path, name: str) -> socket.socket:
 
 
 def power_off(hub: int, systemds: dict[str, int]) -> None:
-    """Every process of these nodes ends at once; return when the hub has reaped what held them."""
+    """Kill the nodes' processes and wait until the hub has reaped their containers."""
     kill_and_wait(*systemds.values())
     for name in systemds:
         for _ in range(_TRIES):
@@ -121,7 +121,7 @@ def power_off(hub: int, systemds: dict[str, int]) -> None:
 
 
 def send(systemd: int, sign: signal.Signals) -> None:
-    """To every process of a node; those that start meanwhile too."""
+    """Signal every process of a node, including those started meanwhile."""
     done: set[int] = set()
     while new := {systemd, *descendants(systemd)} - done:
         for pid in new:
@@ -131,7 +131,7 @@ def send(systemd: int, sign: signal.Signals) -> None:
 
 
 def remove(folder: Path) -> None:
-    """End and remove everything; no harm when there is nothing."""
+    """Stop and remove the lab, if it exists."""
     if hub := find(folder):
         with contextlib.suppress(ProcessLookupError):
             kill_and_wait(hub)  # PID 1 of the lab: the kernel ends all the rest
@@ -154,7 +154,7 @@ def _remove_group(group: Path) -> None:
 
 
 def keep_logs(folder: Path) -> None:
-    """What a failed start leaves behind to look at: beside *folder*."""
+    """Copy the logs of a failed start to a sibling of `folder`."""
     kept = folder.with_name(f"{folder.name}-failed")
     shutil.rmtree(kept, ignore_errors=True)
     kept.mkdir()

@@ -1,4 +1,4 @@
-"""What may stand in the files of /etc/pve; each is put back at the end."""
+"""Temporary contents for files in /etc/pve, restored on exit."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ RESOURCES, MANAGER = "ha/resources.cfg", "/etc/pve/ha/manager_status"
 
 @contextmanager
 def pve_file(lab: Lab, node: str, path: str, text: str) -> Iterator[None]:
-    """*path* below /etc/pve says *text*; at the end what it said before, or it is gone."""
+    """Write `text` to `path` under /etc/pve, and restore or delete the file on exit."""
     file = shlex.quote(f"/etc/pve/{path}")
     before = lab.exec(node, "cat", f"/etc/pve/{path}")
     _write(lab, node, file, text)
@@ -30,7 +30,7 @@ def pve_file(lab: Lab, node: str, path: str, text: str) -> Iterator[None]:
 
 @contextmanager
 def ha_services(lab: Lab, node: str, *sids: str) -> Iterator[None]:
-    """`vm:100` and the like are guests of *node* and services of HA there: its manager has placed them."""
+    """Create guests such as `vm:100` on the node, and wait until HA manages them."""
     lab.guests(node, *sids)
     text = "".join(f"{kind}: {id_}\n\tstate started\n\n" for kind, _, id_ in (sid.partition(":") for sid in sids))
     wanted = " && ".join(f"grep -q '\"{sid}\"' {MANAGER}" for sid in sids)
@@ -38,7 +38,7 @@ def ha_services(lab: Lab, node: str, *sids: str) -> Iterator[None]:
         with pve_file(lab, node, RESOURCES, text):
             lab.wait_for(node, command=wanted)
             yield
-            with pve_file(lab, node, RESOURCES, ""):  # its manager lets go of them
+            with pve_file(lab, node, RESOURCES, ""):  # the HA manager releases them
                 lab.wait_for(node, command=f"""grep -q '"service_status": {{}}' {MANAGER}""")
     finally:
         lab.exec(node, "sh", "-c", f"rm -f {MANAGER} /etc/pve/nodes/*/lrm_status")
@@ -46,9 +46,9 @@ def ha_services(lab: Lab, node: str, *sids: str) -> Iterator[None]:
 
 
 def ha_holding(lab: Lab, node: str) -> AbstractContextManager[None]:
-    """HA's part on *node* has the watchdog, and no service: as for ten minutes after the last one has gone."""
-    said = {"mode": "active", "results": {}, "state": "active", "timestamp": int(time.time())}
-    return pve_file(lab, node, f"nodes/{node}/lrm_status", json.dumps(said))
+    """Make the LRM hold the watchdog without services, as it does for ten minutes after the last one leaves."""
+    output = {"mode": "active", "results": {}, "state": "active", "timestamp": int(time.time())}
+    return pve_file(lab, node, f"nodes/{node}/lrm_status", json.dumps(output))
 
 
 @contextmanager
@@ -73,14 +73,14 @@ def storage(lab: Lab, node: str, name: str, nodes: tuple[str, ...]) -> Iterator[
 
 @contextmanager
 def replication(lab: Lab, node: str, guest: int, target: str) -> Iterator[None]:
-    """The disks of *guest* are copied to *target* now and then."""
+    """Add a replication job for `guest` to `target`."""
     with pve_file(lab, node, "replication.cfg", f"local: {guest}-0\n\ttarget {target}\n\n"):
         yield
 
 
 @contextmanager
 def second_factor(lab: Lab, node: str) -> Iterator[None]:
-    """root@pam logs in with its password and a number."""
+    """Give root@pam a TOTP second factor."""
     entry = {"info": {"id": "0", "description": "phone", "created": 1, "enable": True}, "data": "otpauth://totp/root"}
     with pve_file(lab, node, "priv/tfa.cfg", json.dumps({"users": {"root@pam": {"totp": [entry]}}})):
         yield

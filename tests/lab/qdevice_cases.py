@@ -1,4 +1,4 @@
-"""Worlds in which a change of the QDevice is refused, and ways in which its steps fail: on a lab of two and a qnetd host."""
+"""Refusal and step failure cases for QDevice changes, on two nodes and a qnetd host."""
 
 from __future__ import annotations
 
@@ -32,20 +32,20 @@ def run(lab: Lab, node: str, script: str) -> str:
 
 
 def install_known_hosts(lab: Lab) -> None:
-    """Root of every node knows the host keys of all, as Proxmox VE sees to it; the qnetd host's a person put there."""
+    """Give root on every node all host keys, as Proxmox VE does for members and an administrator for qnetd."""
     for node in lab.members:
         lab.exec(node, "sh", "-c", f"cat >{KNOWN}", input=lab.known_hosts(), check=True)
 
 
 def reset_lab(lab: Lab, bot: ChangeDriver) -> Lab:
-    """Without a QDevice; connections stand, as they do in a bot that runs."""
+    """Remove any QDevice and open the bot's connections."""
     remove_qdevice(lab)
     bot.ask("status")
     return lab
 
 
 def remove_qdevice(lab: Lab) -> None:
-    """No QDevice, whatever there was."""
+    """Remove the QDevice and any leftovers."""
     if run(lab, NODE, f"grep -c '^  device' {CONF} || true").strip() != "0":
         run(lab, NODE, "pvecm qdevice remove")
     for node in lab.members:
@@ -58,7 +58,7 @@ def remove_qdevice(lab: Lab) -> None:
 
 
 def edited(node: str, path: str, sed: str) -> Scenario:
-    """A file that sed(1) has gone over, put back at the end."""
+    """Edit a file with sed, and restore it on exit."""
     put = f"cp -p {path} {path}.kept; sed -i {shlex.quote(sed)} {path}"
     return lambda lab: temporary_change(lab, node, put, f"cat {path}.kept >{path}; rm {path}.kept")
 
@@ -68,7 +68,7 @@ def file_missing(node: str, path: str) -> Scenario:
 
 
 def stub_tool(node: str, tool: str, script: str) -> Scenario:
-    """Another program comes first in the path of the node."""
+    """Shadow `tool` with a script earlier in the node's PATH."""
     path = f"/usr/local/bin/{tool}"
     put = f"cat >{path} <<'END'\n#!/bin/sh\n{script}\nEND\nchmod 755 {path}"
     return lambda lab: temporary_change(lab, node, put, f"rm -f {path}")
@@ -85,7 +85,7 @@ def set_up(lab: Lab) -> Iterator[None]:
 
 @contextmanager
 def half_configured(lab: Lab) -> Iterator[None]:
-    """As a `pvecm` leaves it that dies before it starts the daemons."""
+    """Leave the state of a pvecm that died before starting the daemons."""
     with set_up(lab):
         for node in lab.members:
             run(lab, node, "systemctl stop corosync-qdevice")
@@ -137,7 +137,7 @@ def qnetd_port_blocked(node: str, port: int) -> Scenario:
 
 
 def fake_edited_conf(node: str, sed: str) -> Scenario:
-    """What the bot reads of corosync.conf on one node."""
+    """Filter corosync.conf through sed when the bot reads it on this node."""
     return lambda lab: fake_conf(node, f"/usr/bin/cat {CONF} | sed {shlex.quote(sed)}; exit", lab)
 
 
@@ -157,11 +157,11 @@ COMMON: Mapping[str, Scenario] = {
 
 
 def fake_members(lab: Lab, old: str, new: str) -> AbstractContextManager[None]:
-    """Node and cluster file system say something else of themselves."""
+    """Replace `old` with `new` when the node reads /etc/pve/.members."""
     path = "/usr/local/bin/cat"
     changed = f"/usr/bin/cat /etc/pve/.members | sed {shlex.quote(f's/{old}/{new}/')}"
-    says = f'#!/bin/sh\n[ "$*" != /etc/pve/.members ] || {{ {changed}; exit; }}\nexec /usr/bin/cat "$@"\n'
-    return temporary_change(lab, NODE, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}")
+    wrapper = f'#!/bin/sh\n[ "$*" != /etc/pve/.members ] || {{ {changed}; exit; }}\nexec /usr/bin/cat "$@"\n'
+    return temporary_change(lab, NODE, f"printf %s {shlex.quote(wrapper)} >{path}; chmod 755 {path}", f"rm {path}")
 
 
 # Keyed by finding code: on a cluster without a QDevice.
@@ -210,13 +210,13 @@ def conf_version_bumped(lab: Lab) -> Iterator[None]:
 
 
 def failing(node: str, path: str) -> Scenario:
-    """A program that ends with an error, for `pvecm` too, which looks nowhere else."""
+    """Make a program fail in place, since pvecm ignores /usr/local/bin."""
     put = f"mv {path} {path}.kept; printf '#!/bin/sh\\nexit 9\\n' >{path}; chmod 755 {path}"
     return lambda lab: temporary_change(lab, node, put, f"mv {path}.kept {path}")
 
 
 def daemon_fails(node: str) -> Scenario:
-    """corosync-qdevice cannot be started, by systemd neither, which tries it again four times within a second."""
+    """Make corosync-qdevice fail to start, including on systemd's four retries within a second."""
     folder = "/run/systemd/system/corosync-qdevice.service.d"
     text = "[Service]\\nExecStart=\\nExecStart=/bin/false\\n"
     put = f"mkdir -p {folder} && printf '{text}' >{folder}/broken.conf && systemctl daemon-reload"
@@ -226,14 +226,14 @@ def daemon_fails(node: str) -> Scenario:
 
 
 def store_busy(node: str) -> Scenario:
-    """A folder of the certificates that cannot be removed, for something is mounted there."""
+    """Mount over the certificate directory so that it cannot be removed."""
     folder = "/etc/corosync/qdevice/net"
     return lambda lab: temporary_change(lab, node, f"mount -t tmpfs held {folder}", f"umount {folder}")
 
 
 @contextmanager
 def power_fails_mid_step(lab: Lab) -> Iterator[None]:
-    """The other node loses its power while the qnetd host signs the certificate, and has it back when the step is over."""
+    """Power off the other node while qnetd signs the certificate, and boot it after the step."""
     signer, signs = "/usr/bin/corosync-qnetd-certutil", "/run/signs"
     waits = f'[ "$1" != -s ] || {{ touch {signs}; while test -e {signs}; do sleep 0.1; done; }}'
     text = f'#!/bin/sh\n{waits}\nexec {signer}.kept "$@"\n'
@@ -251,7 +251,7 @@ def power_fails_mid_step(lab: Lab) -> Iterator[None]:
         failed.result()
 
 
-# The one step of `setup`, by what goes wrong with it; and what then is left.
+# Failures of the plan's single step.
 FAILURES_SETUP: Mapping[str, StepFailure] = {
     "the guard finds another version": StepFailure(
         conf_version_bumped, State.ABORTED, (setup.FAILURE_HEADLINES[setup.SetupProgress.NOTHING],)

@@ -1,4 +1,4 @@
-"""What the real tools answered, beside what the lab's stand-in answers in the same situation."""
+"""Replay recorded Proxmox VE commands in the lab and normalize both outputs for comparison."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ FOLDER = Path(__file__).parents[1] / "data/real-pve"
 # Recorded with one network for the nodes' names and link 0; a lab has one for each.
 TO_LAB = (("10.88.1.", "10.77.1."), ("10.88.2.", "10.77.2."))
 TO_RECORDING = (("10.77.0.", "10.88.1."), *((here, there) for there, here in TO_LAB))
-# A lab's /etc/pve is writable about 2 s after corosync is up, not 5 s; and it shows who its guests are a moment later.
+# In the lab, /etc/pve is writable about 2 s after corosync starts, not 5 s, and the guest list lags briefly.
 PACE = {
     "10a-right-after-create/addnode_alone": ("sleep 2; ", ""),
     "03-join-more/mk_guest_on_pve03": ("; cat", "; sleep 1; cat"),
     "03-join-more/rm_guest": ("; cat", "; sleep 1; cat"),
 }
-# What is another at each run.
+# Output that varies between runs.
 VOLATILE = (
     (r"(Date|Ring ID|Config Version):.*", r"\1: …"),
     (r"(version\"?): \d+", r"\1: …"),
@@ -36,7 +36,7 @@ VOLATILE = (
     (r'("config_version" ?: ?"|"type":"cluster","version":)\d+', r"\1…"),
     (r'("config_digest":")\w{40}', r"\1…"),
     (r"([0-9A-F]{2}:){31}[0-9A-F]{2}", "…"),
-    # systemd's own words, by its version.
+    # Wording that depends on the systemd version.
     (r"(with|Executing:) /usr/lib/systemd/", r"\1 /lib/systemd/"),
     (r"^Removed ['\"](.+)['\"]\.$", r"Removed \1"),
     # The real /etc/pve forbids each write by itself, the stand-in is mounted read-only.
@@ -47,7 +47,7 @@ VOLATILE = (
 
 @dataclass(frozen=True)
 class Recording:
-    """*name*: its file and its own name."""
+    """A recorded command. `name` is `FILE/ENTRY`; `said` is the exit code, stdout lines and stderr lines."""
 
     name: str
     node: str
@@ -68,7 +68,7 @@ def recordings() -> Mapping[str, Recording]:
 
 
 def replay(lab: Lab, recorded: Recording) -> tuple[int, list[str], list[str]]:
-    """The exit code and the lines of both outputs, without what is another at each run."""
+    """Run the command and return its exit code and normalized output lines."""
     command = recorded.command.replace(*PACE.get(recorded.name, ("", "")))
     for there, here in TO_LAB:
         command = command.replace(there, here)
@@ -90,6 +90,6 @@ def _lines(text: str) -> list[str]:
 
 
 def _sort_json_list(found: re.Match[str]) -> str:
-    """A list in JSON comes as Perl's hash has it: in another order at each run."""
+    """Sort a JSON list, whose order comes from a Perl hash and varies between runs."""
     rows = (json.dumps(row, separators=(",", ":"), ensure_ascii=False) for row in json.loads(found[0]))
     return f"[{','.join(sorted(rows))}]"

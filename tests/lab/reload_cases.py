@@ -1,4 +1,4 @@
-"""The table of `corosync reload` on a lab of three: what forbids it, and how its one step fails."""
+"""Refusal and step failure cases for `corosync reload`, on three nodes."""
 
 from __future__ import annotations
 
@@ -53,13 +53,13 @@ REFUSALS: Mapping[str, Refusal] = {
     ),
     "corosync.service-incompatible-setting": Refusal(LINE, edited(r"s/cluster_name: .*/cluster_name: other/")),
 }
-# Asked in another way than by a line on these nodes: the test beside the table does.
+# These need a special setup and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {"conf.edit-node-not-configured": Refusal(LINE)}
 
 
 @contextmanager
 def member_hangs(lab: Lab) -> Iterator[None]:
-    """The corosync of a member hangs from now on."""
+    """Freeze corosync on one member."""
     lab.exec(THIRD, "pkill", "-STOP", "-x", "corosync", check=True)
     try:
         yield
@@ -68,7 +68,7 @@ def member_hangs(lab: Lab) -> Iterator[None]:
         wait_settled(lab)
 
 
-# The one step of the plan, by what goes wrong with it.
+# Failures of the plan's single step.
 FAILURES: Mapping[str, StepFailure] = {
     "the guard finds another version": StepFailure(conf_version_bumped, State.ABORTED, (reload.DONE_DESPITE_ERROR,)),
     "somebody else holds the lock": StepFailure(

@@ -1,4 +1,4 @@
-"""Ways into and out of what `remove` meets in a lab of three: a node that is off, removed, or back; and its traces."""
+"""Helpers that power off, remove and restore the third node of a lab, and manage its leftovers."""
 
 from __future__ import annotations
 
@@ -21,12 +21,12 @@ def run(lab: Lab, node: str, script: str, **options: str) -> str:
 
 
 def write(lab: Lab, path: str, text: str) -> None:
-    """In /etc/pve, on the executing node."""
+    """Write a file on the executing node."""
     run(lab, EXECUTOR, f"cat >{path}", input=text)
 
 
 def wait_settled(lab: Lab) -> None:
-    """The two that stay see each other, and /etc/pve can be written."""
+    """Wait until the two remaining members see each other and /etc/pve is writable."""
     lab.wait_members(2, MEMBERS)
     lab.wait_for(*MEMBERS, command=f"test -w /etc/pve/priv && {QUORATE}")
 
@@ -39,11 +39,11 @@ def unplug(lab: Lab, node: str = NODE) -> None:
 def plug_in(lab: Lab, node: str = NODE) -> None:
     for number, _ in enumerate(lab.nodes[node].nets):
         lab.ip(f"link set {cables.port(lab.nodes[node], number)} up")
-    lab.ip("neigh flush all")  # nobody believes any longer that nobody is there
+    lab.ip("neigh flush all")  # forget failed ARP lookups
 
 
 def power_off(lab: Lab) -> None:
-    """As a power cut: its network cards are silent too."""
+    """Kill the node and unplug it, so that it does not answer ping either."""
     if lab.is_up(NODE):
         lab.kill(NODE)
     unplug(lab)
@@ -51,7 +51,7 @@ def power_off(lab: Lab) -> None:
 
 
 def power_on(lab: Lab) -> None:
-    """As a member: with the corosync.conf that the others have now."""
+    """Boot the node as a member, with the cluster's current corosync.conf."""
     plug_in(lab)
     lab.start(NODE)
     run(lab, NODE, f"cat >{LOCAL_CONF}", input=run(lab, EXECUTOR, f"cat {CONF}"))
@@ -61,7 +61,7 @@ def power_on(lab: Lab) -> None:
 
 
 def power_on_as_it_was(lab: Lab) -> None:
-    """With the corosync.conf that it had when it was removed: alone."""
+    """Boot the removed node with its old corosync.conf, which leaves it isolated."""
     plug_in(lab)
     lab.start(NODE)
     run(lab, NODE, "systemctl restart corosync")
@@ -75,7 +75,7 @@ def is_listed(lab: Lab) -> bool:
 
 
 def list_again(lab: Lab) -> None:
-    """Put it back into corosync.conf, as if it had never been removed: it is off, so nobody notices."""
+    """Add the powered-off node back to corosync.conf."""
     address = "".join(f"    ring{n}_addr: {lab.address(NODE, f'link{n}')}\n" for n in range(lab.nodes[NODE].links))
     block = f"  node {{\n    name: {NODE}\n    nodeid: 3\n    quorum_votes: 1\n{address}  }}\n"
     change_conf(lab, lambda text: text.replace("nodelist {\n", f"nodelist {{\n{block}", 1))
@@ -98,7 +98,7 @@ def remove_by_hand(lab: Lab) -> None:
 
 
 def create_leftovers(lab: Lab) -> None:
-    """All that a node can leave but guests, whatever of it is there already."""
+    """Create every kind of leftover of a removed node, except guests."""
     run(lab, EXECUTOR, f"rm -rf {FOLDER}; mkdir -p {FOLDER}/qemu-server {FOLDER}/lxc; echo old >{FOLDER}/lrm_status")
     run(lab, EXECUTOR, f"grep -q ' root@{NODE}$' {LOGINS} || echo '{KEY}' >>{LOGINS}")
     write(lab, HOSTS, f"{EXECUTOR} {HOST_KEY}1\n{NODE},{OTHER} {HOST_KEY}3\n{lab.address(NODE)} {HOST_KEY}3\n")

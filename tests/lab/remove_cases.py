@@ -1,6 +1,6 @@
-"""The table of `remove` on a lab of three whose third node is off: what forbids it, and how each of its steps fails.
+"""Refusal and step failure cases for `remove`, on three nodes with the third powered off.
 
-For a clean-up the third node is removed, and everything is there that a node can leave.
+For `--cleanup`, the third node is already removed and all its leftovers exist.
 """
 
 from __future__ import annotations
@@ -37,12 +37,12 @@ def script_scenario(enter: str, leave: str, node: str = EXECUTOR) -> Scenario:
 
 
 def with_pve_file(path: str, text: str) -> Scenario:
-    """A file below /etc/pve."""
+    """Temporarily write a file under /etc/pve."""
     return lambda lab: pve_file(lab, EXECUTOR, path, text)
 
 
 def stub_tool(node: str, tool: str, script: str) -> Scenario:
-    """Another program stands in the way of *tool*."""
+    """Shadow `tool` with a script earlier in the node's PATH."""
     path = f"/usr/local/bin/{tool}"
 
     def enter(lab: Lab) -> None:
@@ -74,19 +74,19 @@ def lowered(lab: Lab) -> Iterator[None]:
         run(lab, EXECUTOR, "pvecm expected 1")
         lab.wait_for(EXECUTOR, command=f"test -w /etc/pve/priv && {removal.QUORATE}")
         yield
-    run(lab, EXECUTOR, "corosync-cfgtool -R")  # counts what the file lists anew
+    run(lab, EXECUTOR, "corosync-cfgtool -R")  # restores the configured expected votes
     removal.wait_settled(lab)
 
 
 def plugged_in(lab: Lab) -> None:
-    """Something of it answers, no service does."""
+    """Make the node answer ping, with no services running."""
     removal.plug_in(lab)
     lab.wait_for(*MEMBERS, command=f"ping -c 1 -W 1 {lab.address(NODE)}")
 
 
 @contextmanager
 def ssh_unreachable(lab: Lab) -> Iterator[None]:
-    """The other member, of the bot; corosync has cables of its own."""
+    """Cut the bot off from the other member, leaving corosync's links up."""
     port = cables.port(lab.nodes[OTHER], 0)
     lab.cut_ssh(OTHER)
     try:
@@ -127,13 +127,13 @@ ALIVE = frozenset({"remove.node-online", "remove.node-answers-ssh", "remove.node
 REFUSALS: Mapping[str, Refusal] = {
     "remove.quorum-unknown": Refusal(REMOVE, NO_VIEW),
     "remove.unknown-node": Refusal("remove pve09"),
-    "remove.node-not-configured": Refusal(REMOVE),  # asked of a bot that was never told of it
+    "remove.node-not-configured": Refusal(REMOVE),  # uses a bot without this node
     "remove.no-quorum": Refusal(REMOVE, NO_QUORUM, also=frozenset({"remove.other-node-partitioned"})),
     "remove.read-only": Refusal(REMOVE, READ_ONLY),
     "remove.would-lose-quorum": Refusal(REMOVE, lowered, also=frozenset({"remove.other-node-partitioned"})),
     "remove.node-online": Refusal(REMOVE, BACK, also=ALIVE - {"remove.node-online"}),
     "remove.node-answers-ssh": Refusal(REMOVE, BACK, also=ALIVE - {"remove.node-answers-ssh"}),
-    "remove.node-answers-api": Refusal(REMOVE),  # asked of a bot that has a token for it
+    "remove.node-answers-api": Refusal(REMOVE),  # uses a bot with an API token
     "remove.node-answers-member": Refusal(REMOVE, PLUGGED_IN),
     "remove.probe-failed": Refusal(REMOVE, NO_PING),
     "remove.member-unreachable": Refusal(REMOVE, ssh_unreachable),
@@ -168,7 +168,7 @@ REFUSALS_CLEANUP: Mapping[str, Refusal] = {
 
 
 def cannot_be_replaced(path: str) -> Scenario:
-    """It is a mount point: no other file takes its name."""
+    """Make the file a mount point, so that renaming over it fails."""
     return script_scenario(f"mount --bind {path} {path}", f"umount {path}")
 
 

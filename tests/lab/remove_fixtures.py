@@ -1,4 +1,4 @@
-"""A lab of three whose third node is off, and the bots that are asked about it: for the tests of `remove`."""
+"""Fixtures for `remove` tests: three nodes with the third powered off."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from tests.lab.removal import EXECUTOR, FOLDER, MEMBERS, NODE, run
 
 @dataclass(frozen=True)
 class RemovalLab:
-    """*ignorant*: a bot that was never told of the third node. *with_api*: one to which its API answers."""
+    """A lab and three bots: `ignorant` lacks the third node in its configuration, and `with_api` reaches its API."""
 
     lab: Lab
     bot: ChangeDriver
@@ -54,7 +54,7 @@ def off(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Remov
 
 @pytest.fixture
 def dead(off: RemovalLab) -> RemovalLab:
-    """The third node is off, and listed; nothing is on it."""
+    """Leave the third node off, empty and still listed in corosync.conf."""
     if not removal.is_listed(off.lab):
         removal.list_again(off.lab)
     removal.remove_leftovers(off.lab)
@@ -64,7 +64,7 @@ def dead(off: RemovalLab) -> RemovalLab:
 
 @pytest.fixture
 def gone(off: RemovalLab) -> RemovalLab:
-    """The third node is off, and removed; everything that a node can leave is there."""
+    """Leave the third node off and removed, with all its leftovers."""
     if removal.is_listed(off.lab):
         removal.remove_by_hand(off.lab)
     removal.create_leftovers(off.lab)
@@ -72,7 +72,7 @@ def gone(off: RemovalLab) -> RemovalLab:
 
 
 def _ready(off: RemovalLab) -> RemovalLab:
-    """Connections stand, as they do in a bot that runs; nobody lists a guest of the third node any more."""
+    """Wait until no guest of the third node is listed, and open the bot's connections."""
     off.lab.wait_for(*MEMBERS, command=f"! grep -q {NODE} /etc/pve/.vmlist")
     removal.wait_settled(off.lab)
     off.bot.ask("status")

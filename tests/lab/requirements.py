@@ -1,4 +1,4 @@
-"""What the lab needs of this machine."""
+"""Check whether this machine can run the lab."""
 
 from __future__ import annotations
 

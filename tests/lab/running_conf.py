@@ -1,4 +1,4 @@
-"""The corosync.conf that the members of a lab have and run, and when nothing but the lack of a change would forbid one."""
+"""Inspect the corosync.conf that lab members have stored and loaded."""
 
 from __future__ import annotations
 
@@ -14,8 +14,8 @@ def conf(lab: Lab, node: str = EXECUTOR) -> str:
 
 
 def loaded_versions(lab: Lab) -> list[int]:
-    said = (lab.exec(node, "corosync-cmapctl", "-g", "totem.config_version").stdout for node in lab.members)
-    return [int(text.rpartition("= ")[2]) for text in said]
+    output = (lab.exec(node, "corosync-cmapctl", "-g", "totem.config_version").stdout for node in lab.members)
+    return [int(text.rpartition("= ")[2]) for text in output]
 
 
 def version(lab: Lab) -> int:
@@ -23,7 +23,7 @@ def version(lab: Lab) -> int:
 
 
 def assert_conf_active(lab: Lab, text: str, number: int) -> None:
-    """All nodes have that file, run it, and nobody's lock or preparation is left."""
+    """Assert that all nodes have and run this file, with no lock or staged copy left."""
     assert [conf(lab, node) for node in lab.members] == [text] * len(lab.members)
     assert loaded_versions(lab) == [number] * len(lab.members)
     assert lab.exec(EXECUTOR, "ls", f"{CONF}.new", LOCK).stdout == ""
@@ -34,7 +34,7 @@ def with_version(text: str, old: int, new: int) -> str:
 
 
 def wait_until_changeable(bot: ChangeDriver) -> None:
-    """Until nothing but the lack of a change would forbid one: connections stand again, and every node is there."""
+    """Wait until a no-op change is refused only for being a no-op, so all nodes are back and connected."""
     until(
         lambda: matrix.blocking_codes(bot.ask("corosync set totem.version=2")) == {"conf.edit-no-change"}, within_s=40
     )

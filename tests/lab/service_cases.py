@@ -1,4 +1,4 @@
-"""The table of corosync restart, stop and start on a lab of three: what forbids each."""
+"""Refusal cases for `corosync restart`, `stop` and `start`, on three nodes."""
 
 from __future__ import annotations
 
@@ -74,41 +74,41 @@ def renamed(node: str) -> Scenario:
 
 
 def fake_local_conf(script: str) -> Scenario:
-    """THIRD says something else of its own file."""
+    """Run `script` whenever `THIRD` reads its local corosync.conf with `cat`."""
     path = "/usr/local/bin/cat"
-    says = f'#!/bin/sh\n[ "$*" != {LOCAL} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
+    wrapper = f'#!/bin/sh\n[ "$*" != {LOCAL} ] || {{ {script}; }}\nexec /usr/bin/cat "$@"\n'
     return lambda lab: temporary_change(
-        lab, THIRD, f"printf %s {shlex.quote(says)} >{path}; chmod 755 {path}", f"rm {path}"
+        lab, THIRD, f"printf %s {shlex.quote(wrapper)} >{path}; chmod 755 {path}", f"rm {path}"
     )
 
 
 def stopped(world: Scenario | None = None) -> Scenario:
-    """corosync does not run on THIRD, and then what *world* adds."""
+    """Stop corosync on `THIRD`, then apply the given scenario."""
 
     @contextmanager
     def both(lab: Lab) -> Iterator[None]:
-        with ExitStack() as worlds:
-            worlds.enter_context(without_corosync(lab, THIRD))
+        with ExitStack() as scenarios:
+            scenarios.enter_context(without_corosync(lab, THIRD))
             if world is not None:
-                worlds.enter_context(world(lab))
+                scenarios.enter_context(world(lab))
             yield
 
     return both
 
 
 def fake_cmap(script: str) -> Scenario:
-    """SECOND says that it runs with something else."""
+    """Filter the output of corosync-cmapctl on `SECOND` through sed."""
     return stub_tool(SECOND, "corosync-cmapctl", f"/usr/sbin/corosync-cmapctl \"$@\" | sed '{script}'")
 
 
 def bad_uidgid(node: str) -> Scenario:
-    """corosync reads these files with its own, and takes none with a key that it does not know."""
+    """Add a uidgid.d file with an unknown key, which makes corosync reject its configuration."""
     path = "/etc/corosync/uidgid.d/bad"
     return lambda lab: temporary_change(lab, node, f"printf 'uidgid {{\\n  user: 1\\n}}\\n' >{path}", f"rm {path}")
 
 
 def edited(change: str) -> Scenario:
-    """Somebody edits the file by hand, and every corosync has taken of it what it takes while it runs."""
+    """Edit corosync.conf outside the bot, and let corosync reload what it can at runtime."""
 
     @contextmanager
     def world(lab: Lab) -> Iterator[None]:
@@ -124,7 +124,7 @@ def edited(change: str) -> Scenario:
 
 
 def _write_conf(lab: Lab, text: str) -> None:
-    """With the version after the one that is there."""
+    """Write corosync.conf with the next version and wait until it is loaded."""
     version = _version(lab.exec(FIRST, "cat", CONF, check=True).stdout) + 1
     bumped = re.sub(r"(config_version: )\d+", rf"\g<1>{version}", text)
     lab.exec(FIRST, "sh", "-c", f"cat >{CONF}.new && mv {CONF}.new {CONF}", input=bumped, check=True)
@@ -206,5 +206,5 @@ START_REFUSALS: Mapping[str, Refusal] = {
     ),
     "corosync.service-read-failed": Refusal(START, stopped(stub_tool(THIRD, "corosync", "exit 99"))),
 }
-# Asked in another way than by a line on these nodes: the test beside the table does.
+# These need a special setup and have their own tests.
 TESTED_SEPARATELY: Mapping[str, Refusal] = {"corosync.service-node-not-configured": Refusal(RESTART)}

@@ -1,4 +1,4 @@
-"""Ways in which the steps of corosync restart, stop and start fail."""
+"""Step failure cases for `corosync restart`, `stop` and `start`."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from tests.lab.service_cases import FIRST, SECOND, THIRD
 
 
 def with_unit(node: str, lines: str, after: str = "") -> Scenario:
-    """Right before corosync starts there the next time, something happens; at the end it starts as it should."""
+    """Add `lines` to corosync's unit; on exit, remove them and restart corosync."""
     folder = "/run/systemd/system/corosync.service.d"
     put = f"mkdir -p {folder} && printf '[Service]\\n{lines}\\n' >{folder}/fault.conf && systemctl daemon-reload"
     gone = f"rm {folder}/fault.conf; systemctl daemon-reload; {after} systemctl reset-failed corosync; systemctl restart corosync"
@@ -40,7 +40,7 @@ def does_not_start(node: str) -> Scenario:
 
 
 def comes_back_alone(node: str) -> Scenario:
-    """Between its end and its new start all its cables to the others are pulled."""
+    """Partition the node between corosync's stop and its next start."""
     go = "/run/cables-are-pulled"
 
     @contextmanager
@@ -75,7 +75,7 @@ def member_lost(node: str) -> Scenario:
 
 @contextmanager
 def disk_full(lab: Lab, node: str) -> Iterator[None]:
-    """There is no room for what the step is sent as; corosync itself has all it needs."""
+    """Fill the disk that holds step files, without affecting corosync."""
     lab.exec(node, "mkdir", "-p", NODE_STATE_DIR, check=True)
     with faults.full_disk(lab, node, NODE_STATE_DIR):
         yield
@@ -88,7 +88,7 @@ def started_by_hand(lab: Lab) -> Iterator[None]:
     yield
 
 
-# By the step, then by what goes wrong with it.
+# Keyed by step number and failure.
 RESTART_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
     0: {
         "the guard finds another version": StepFailure(

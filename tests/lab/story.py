@@ -1,6 +1,6 @@
-"""The whole story: four empty hosts become a cluster on two links with a QDevice, which loses a node and its quorum and gets both back.
+"""The full scenario: build a cluster of four with two links and a QDevice, lose a node and quorum, and recover.
 
-Alice asks for all of it in Slack, and Bob approves it; past the bot only power is cut, and comes back.
+Alice requests every change in Slack and Bob approves it. Only power is switched outside the bot.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ OPEN = ("waiting for approval", "approved, in line to run", "running")
 
 @dataclass(frozen=True)
 class CompletedRequest:
-    """*id*: of the request that *line* became. *took_s*: from the question to the card that says that it is done."""
+    """A finished request. `took_s` runs from the command until the card shows it as done."""
 
     line: str
     id: str
@@ -36,7 +36,7 @@ class CompletedRequest:
 
 @dataclass(frozen=True)
 class Story:
-    """*chapters*: the requests so far, in order."""
+    """The scenario. `chapters` lists the requests completed so far."""
 
     lab: Lab
     site: Site
@@ -50,7 +50,7 @@ class Story:
         self._replace()
 
     def _build(self) -> None:
-        qdevice_cases.install_known_hosts(self.lab)  # as whoever installed these hosts has seen to
+        qdevice_cases.install_known_hosts(self.lab)  # normally done at installation
         self._run_request(f"create {CLUSTER} --node {FIRST} --link0 {self._link_address(FIRST, 0)}")
         for node, more in ((SECOND, ""), (THIRD, " --use_ssh"), (LOST, "")):
             self._join(node, f"--link0 {self._link_address(node, 0)}{more}")
@@ -61,7 +61,7 @@ class Story:
         self._run_request("corosync set totem.token=1500")
 
     def _lose_the_quorum(self) -> None:
-        """Two of the four nodes and the host of the QDevice: two of five votes stay."""
+        """Power off two nodes and the QDevice host, leaving two of five votes."""
         self.lab.kill(THIRD, LOST, QNETD)
         for host in (THIRD, LOST, QNETD):
             removal.unplug(self.lab, host)
@@ -79,7 +79,7 @@ class Story:
         self.lab.wait_for(FIRST, SECOND, THIRD, command=f"{READY} && {WITH_QDEVICE}")
 
     def _replace(self) -> None:
-        """The fourth node: out of the list, back with the file of before, empty, a member again."""
+        """Remove the fourth node, boot it with its old configuration, reset it and join it again."""
         self._run_request(f"remove {LOST}", LOST)
         removal.plug_in(self.lab, LOST)
         self.lab.start(LOST)
@@ -102,8 +102,8 @@ class Story:
         self._run_request(f"join {self.lab.address(FIRST)} --node {node} {words}")
 
     def _run_request(self, line: str, typed: str = "") -> None:
-        """Asked for, approved, run; and what was seen afterwards is good. *typed*: by who approves."""
-        begun = time.monotonic()
+        """Request, approve and run a command, and require a good report. `typed` is the confirmation word."""
+        started = time.monotonic()
         card = submit_request(self.site, line)
         if "approve" in card.buttons:
             card.click("U0BOB", "approve")
@@ -112,14 +112,14 @@ class Story:
         until(lambda: card.state not in OPEN or None, lambda: card.text, ENDS_S)
         assert card.state == "done", f"{card.text}\n{card.thread}"
         until(lambda: any(told.startswith(GOOD) for told in card.thread) or None, lambda: f"{card.thread}")
-        self.chapters.append(CompletedRequest(line, request_id_of(card), time.monotonic() - begun))
+        self.chapters.append(CompletedRequest(line, request_id_of(card), time.monotonic() - started))
 
 
 def request_id_of(card: Card) -> str:
-    """Of its request."""
+    """Return the request ID shown on the card."""
     return card.text.splitlines()[1].split(" · ")[0].split()[-1]
 
 
 def qnetd_table(lab: Lab) -> str:
-    """Of the configuration: the bot has a login there."""
+    """Return the configuration table that gives the bot a login on the qnetd host."""
     return f'[clusters.{CLUSTER}.qnetd]\nname = "{QNETD}"\nhost = "{lab.address(QNETD)}"\n'

@@ -1,4 +1,4 @@
-"""Every read action on real nodes, in every way in which a cluster is broken: it answers, and says what it could not see."""
+"""Every read action answers on a broken cluster and reports what it could not read."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.lab.transitions import Change
 
 @dataclass(frozen=True)
 class Broken:
-    """*everywhere*: what each answer says, whatever was asked; *says*: by what was asked."""
+    """`everywhere`: what each answer says, whatever was asked; `says`: by what was asked."""
 
     enter: Change
     leave: Change

@@ -1,4 +1,4 @@
-"""build NAME on real systemd, sshd and corosync: three empty hosts on two links, in one run; then one that breaks off half-way."""
+"""`build` in the lab: three hosts on two links in one run, and a run that fails halfway."""
 
 from __future__ import annotations
 

@@ -1,7 +1,7 @@
-"""certs acme on real systemd, sshd and corosync: all that forbids it, what it does, each step that fails.
+"""`certs acme` in the lab: refusals, effects and step failures.
 
-There is no recording of the real pvenode: the stand-in prints and exits as its source and the manual of pve-manager 9.2
-have it (pvenode.pm, ACME.pm, ACMEPlugin.pm, NodeConfig.pm), and its authority signs at once.
+There is no recording of pvenode. The stand-in follows the manual and source of pve-manager 9.2 (pvenode.pm, ACME.pm,
+ACMEPlugin.pm, NodeConfig.pm), and its CA signs immediately.
 """
 
 from __future__ import annotations
@@ -59,7 +59,7 @@ def lab(booted: Lab, bot: ChangeDriver) -> Lab:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 

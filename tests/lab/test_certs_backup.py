@@ -1,4 +1,4 @@
-"""certs backup on real nodes: what it shows is what lies there, no key is in it, nothing changes; and its commands work as they stand."""
+"""`certs backup` in the lab shows the stored certificates and working commands, leaks no key and changes nothing."""
 
 from __future__ import annotations
 

@@ -1,8 +1,8 @@
-"""certs update, renew and renew-ca on real systemd, sshd and corosync: all that forbids them, what they do, each step that fails.
+"""`certs update`, `renew` and `renew-ca` in the lab: refusals, effects and step failures.
 
-The stand-in's `pvecm updatecerts` is held to recordings of the real one (test_recordings.py) in what it prints and how it
-exits; that it makes a CA anew where half of one is missing, and none of 14 days, is as Setup.pm has it. Its pveproxy shows
-what it had read when it was last started or reloaded, as the real one does.
+test_recordings.py checks the stand-in's `pvecm updatecerts` against recordings. Following Setup.pm, it recreates an
+incomplete CA and does not sign with one that expires within 14 days. Like the real pveproxy, the stand-in serves the
+certificate it read at its last start or reload.
 """
 
 from __future__ import annotations
@@ -72,7 +72,7 @@ def told(bot: ChangeDriver, line: str) -> list[str]:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 

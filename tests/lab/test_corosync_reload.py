@@ -1,4 +1,4 @@
-"""corosync reload on real nodes: what it does, all that forbids it, and its one step that fails."""
+"""`corosync reload` in the lab: effects, refusals and step failures."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def loaded(lab: Lab) -> list[str]:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 

@@ -1,4 +1,4 @@
-"""corosync restart of two real nodes with a QDevice, whose vote carries each while the other is away; and a bot that dies in mid-roll."""
+"""A rolling restart of two nodes kept quorate by a QDevice, including a bot crash midway."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""corosync restart, stop and start on real nodes: what they do, all that forbids them, each step that fails."""
+"""`corosync restart`, `stop` and `start` in the lab: effects, refusals and step failures."""
 
 from __future__ import annotations
 
@@ -69,7 +69,7 @@ def writes(lab: Lab, node: str) -> bool:
 
 
 @pytest.mark.parametrize(("verb", "name"), CASES)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
     cases = TABLES[verb]
     matrix.assert_refused(lab, bot, name, cases[name])
 

@@ -1,4 +1,4 @@
-"""corosync set on real nodes: a live change, all that can go wrong with its step, and the way back."""
+"""`corosync set` in the lab: a live change, step failures and rollback."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""corosync set on real nodes: all that forbids it."""
+"""Refusals of `corosync set` in the lab."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(booted: Lab, bot: ChangeDriver, name: str) -> None:
     wait_until_changeable(bot)
     before = conf(booted)
     matrix.assert_refused(booted, bot, name, REFUSALS[name])

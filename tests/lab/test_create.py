@@ -1,4 +1,4 @@
-"""create NAME on real systemd, sshd and corosync: everything that forbids it, each way to fail, then a cluster of two links."""
+"""`create` in the lab: refusals, step failures and a cluster with two links."""
 
 from __future__ import annotations
 
@@ -67,7 +67,7 @@ def empty(hosts: Lab, bot: ChangeDriver) -> Empty:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(empty: Empty, name: str) -> None:
+def test_refusal(empty: Empty, name: str) -> None:
     matrix.assert_refused(empty.lab, empty.bot, name, REFUSALS[name])
 
 

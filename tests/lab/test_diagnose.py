@@ -1,4 +1,4 @@
-"""`diagnose` on real nodes in real trouble: the right finding first, and nothing where nothing is wrong."""
+"""`diagnose` in the lab ranks the real cause first and finds nothing on a healthy cluster."""
 
 from __future__ import annotations
 
@@ -111,7 +111,7 @@ def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:
 
 
 def expired(node: str) -> str:
-    """A certificate of *node* that was over long ago."""
+    """A certificate of `node` that was over long ago."""
     key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, node)])
     built = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key()).serial_number(7)
     built = built.not_valid_before(datetime(2024, 1, 1, tzinfo=UTC)).not_valid_after(datetime(2024, 2, 1, tzinfo=UTC))

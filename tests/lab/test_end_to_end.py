@@ -1,4 +1,4 @@
-"""The whole bot against real nodes: typed in the local Slack over both transports, and at the server's shell."""
+"""The whole bot against lab nodes, through both Slack transports and the CLI."""
 
 import asyncio
 import json

@@ -1,4 +1,4 @@
-"""evacuate NODE on real systemd, sshd and corosync: all that forbids it, the moves, Stop between two, each step that fails."""
+"""`evacuate` in the lab: refusals, migrations, stopping between guests and step failures."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def approved(bot: ChangeDriver, line: str = LINE) -> Request:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 

@@ -1,4 +1,4 @@
-"""expected N on real corosync: a real minority, a real partition, and a world that changes under the bot's hands."""
+"""`expected N` on real corosync: a minority, a partition, and a cluster that changes during the request."""
 
 from __future__ import annotations
 

@@ -33,7 +33,7 @@ def cluster(count: int, folder: Path) -> Iterator[tuple[Lab, ChangeDriver]]:
 
 
 def wait_votes(lab: Lab, votes: int, *nodes: str) -> None:
-    """Wait until *votes* are both expected and present."""
+    """Wait until `votes` are both expected and present."""
     lab.wait_for(*nodes, command=f"[ $(corosync-quorumtool -s | grep -cE '^(Total|Expected) votes: +{votes}$') = 2 ]")
 
 
@@ -49,7 +49,7 @@ def offers(bot: ChangeDriver, line: str) -> dict[str, str]:
 
 
 def succeed(bot: ChangeDriver, line: str) -> None:
-    """Run *line* and compare the plan's prediction with corosync's counts."""
+    """Run `line` and compare the plan's prediction with corosync's counts."""
     request = bot.change(line)
     assert_state(request, State.SUCCEEDED)
     assert bot.reports[-1].level is Severity.GOOD, bot.reports[-1]

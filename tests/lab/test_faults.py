@@ -1,4 +1,4 @@
-"""Each kind of bad luck is what it says, and is gone at its end."""
+"""Each injected fault has its stated effect and is undone on exit."""
 
 from __future__ import annotations
 

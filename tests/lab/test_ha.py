@@ -1,4 +1,4 @@
-"""HA's verbs on real nodes: what they do, all that forbids them, each step that fails."""
+"""The `ha` subcommands in the lab: effects, refusals and step failures."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
 
 
 def needed(line: str, lab: Lab) -> AbstractContextManager[object]:
-    """What *line* takes to be allowed."""
+    """What `line` takes to be allowed."""
     return disarmed(lab) if line == ARM else nullcontext()
 
 
@@ -57,7 +57,7 @@ def kept(bot: ChangeDriver) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
 
 

@@ -1,4 +1,4 @@
-"""The Dockerfile, built and run by real engines. What is left of its build is a plain Debian beside the virtual environment."""
+"""The Dockerfile builds and runs on real engines, leaving only plain Debian and the virtual environment."""
 
 import shutil
 import subprocess

@@ -1,4 +1,4 @@
-"""join MEMBER --node NEW on real systemd, sshd and corosync: both ways, what forbids it, what breaks half-way."""
+"""`join` in the lab: over the API, over SSH, and its refusals."""
 
 from __future__ import annotations
 
@@ -15,8 +15,8 @@ __all__ = ["joining", "parts"]
 
 
 @pytest.mark.parametrize("name", CASES)
-def test_what_forbids_it(joining: JoinLab, name: str) -> None:
-    joining.bot.ask("status")  # connections that stand before a door is shut
+def test_refusal(joining: JoinLab, name: str) -> None:
+    joining.bot.ask("status")  # open connections before the fault
     case: Case = CASES[name]
     case.enter(joining.lab)
     try:

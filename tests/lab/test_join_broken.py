@@ -1,4 +1,4 @@
-"""A `join` that breaks: at each of its steps, and by bad luck. What is left is told, with what to do next."""
+"""A `join` that fails at any step reports the resulting state and what to do next."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ KNOWN, KEYS = "/root/.ssh/known_hosts", "/root/.ssh/authorized_keys"
 
 @dataclass(frozen=True)
 class Break:
-    """*node* and the tool that fails there; *state*: what is told to be left; *keeps*: whether the trust is still there."""
+    """`node` and the tool that fails there; `state`: what is told to be left; `keeps`: whether the trust is still there."""
 
     node: str
     tool: str

@@ -1,4 +1,4 @@
-"""A `join` that something disturbs in its middle: a member freezes, or a network is away and comes back."""
+"""`join` while a member freezes or a network drops out temporarily."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ exec {CMAPCTL}.real "$@"
 
 @contextmanager
 def once(lab: Lab, node: str, holds: str, *happens: Callable[[], object]) -> Iterator[None]:
-    """Beside what is done within: as soon as something *holds* on *node*, all of that, in order."""
+    """Beside what is done within: as soon as something `holds` on `node`, all of that, in order."""
 
     def beside() -> None:
         lab.wait_for(node, command=holds, timeout=60)

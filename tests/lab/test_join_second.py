@@ -1,4 +1,4 @@
-"""The second node of a cluster: from the moment that it is listed until it is there, there is no quorum."""
+"""Joining a second node, which costs quorum from when it is listed until it is online."""
 
 from __future__ import annotations
 

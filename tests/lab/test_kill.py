@@ -1,4 +1,4 @@
-"""A bot killed between the click and the report, with a real node that runs the commands. `make chaos` tries all points."""
+"""Kill the bot between approval and report, with steps on a lab node. `make chaos` tries every crash point."""
 
 from __future__ import annotations
 

@@ -14,7 +14,7 @@ FOLDER = "/var/lib/lab-test"
 
 
 def unit(name: str, *argv: str) -> str:
-    """A line that starts *argv* as a transient unit which burns its own ticket and writes down its result."""
+    """A line that starts `argv` as a transient unit which burns its own ticket and writes down its result."""
     result = f"set -C; echo $SERVICE_RESULT $EXIT_CODE $EXIT_STATUS > {FOLDER}/{name}.result"
     properties = (
         "Type=oneshot",

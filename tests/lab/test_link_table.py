@@ -1,4 +1,4 @@
-"""The table of a link test in real kernels: it matches corosync's port between the link's own addresses, and nothing else."""
+"""The nftables table of a link test matches only corosync's port between that link's addresses."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ PORT, BESIDE = "5406", "5506"
 
 
 def hears(lab: Lab, at: tuple[str, str, str], of: tuple[str, str, str]) -> bool:
-    """Whether what is sent from *of* arrives at *at*; both are node, address, port."""
+    """Whether what is sent from `of` arrives at `at`; both are node, address, port."""
     inside = ["nsenter", "-t", str(lab.leader(at[0])), "-m", "-n", "/usr/bin/python3", "-c", HEAR, *at[1:]]
     with subprocess.Popen(inside, stdout=subprocess.PIPE, text=True) as listening:
         assert listening.stdout is not None

@@ -1,4 +1,4 @@
-"""links add, remove and priority on real nodes: a link comes and goes and no member is lost, all that forbids it, and the way back."""
+"""`links add`, `remove` and `priority` in the lab: changes without member loss, refusals and rollback."""
 
 from __future__ import annotations
 
@@ -78,7 +78,7 @@ def calm(bot: ChangeDriver) -> None:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(booted: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(booted: Lab, bot: ChangeDriver, name: str) -> None:
     calm(bot)
     before = conf(booted)
     matrix.assert_refused(booted, bot, name, REFUSALS[name])

@@ -1,4 +1,4 @@
-"""links test on real corosync, nft and systemd: the switch, all that forbids it, and that the cut ends whoever dies in its midst."""
+"""`links test` in the lab: failover, refusals, and the link's recovery whichever process dies."""
 
 from __future__ import annotations
 
@@ -87,7 +87,7 @@ def is_clean(lab: Lab) -> None:
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, REFUSALS[name])
     wait_settled(lab)
     # The bot's connection that was cut is given up by whoever uses it next.

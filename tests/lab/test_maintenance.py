@@ -1,4 +1,4 @@
-"""maintenance enter and leave on real nodes: what they do, all that forbids them, each step that fails, the reminder."""
+"""`maintenance enter` and `leave` in the lab: effects, refusals, step failures and the reminder."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def said_before(bot: ChangeDriver) -> set[str]:
 
 
 @pytest.mark.parametrize(("verb", "name"), CASES)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, verb: str, name: str) -> None:
     cases = TABLES[verb]
     matrix.assert_refused(lab, bot, name, cases[name])
 

@@ -1,4 +1,4 @@
-"""On real corosync, joins, restarts and link tests cause no network warning, and a wrong key is not blamed on a firewall."""
+"""Joins, restarts and link tests cause no network warning, and a wrong key is not blamed on a firewall."""
 
 from bot.approvals.request import State
 from bot.config.loader import load

@@ -1,4 +1,4 @@
-"""Two real nodes and a real corosync-qnetd: what the QDevice's loss looks like, and what the bot says of it."""
+"""How the bot reports the loss of the QDevice, on two nodes and a real corosync-qnetd."""
 
 from collections.abc import Iterator
 from pathlib import Path

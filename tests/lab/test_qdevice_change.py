@@ -1,7 +1,7 @@
-"""qdevice setup and remove on real corosync, corosync-qdevice and corosync-qnetd: what they do, what forbids them, each step that fails.
+"""`qdevice setup` and `remove` with the real daemons: effects, refusals and step failures.
 
-`pvecm qdevice` is a stand-in that runs the same commands in the same order as the real one, certificates made by certutil and
-exchanged over SSH; it is held to recordings of the real one (test_recordings.py).
+The `pvecm qdevice` stand-in runs the same commands in the same order as the real one, creating certificates with
+certutil and exchanging them over SSH. test_recordings.py checks it against recordings.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
 
 
 @pytest.mark.parametrize("name", ALL)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, ALL[name])
 
 
@@ -92,7 +92,7 @@ def test_the_dead_node_of_a_pair_is_not_a_dead_end(lab: Lab, bot: ChangeDriver) 
 
 
 def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextManager[ChangeDriver]:
-    """One whose configuration says *new* where this one's says *old*."""
+    """One whose configuration says `new` where this one's says `old`."""
     path = config_file(lab, folder)
     text = path.read_text()
     assert old in text

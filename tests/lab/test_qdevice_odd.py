@@ -1,4 +1,4 @@
-"""qdevice setup on an odd number of real nodes: refused, and forced with the numbers that corosync then really counts."""
+"""`qdevice setup` on an odd node count is refused; when forced, the predicted votes match corosync's."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""qdevice setup --prepare and remove --server on real nodes: real dpkg and apt, real corosync-qnetd, and a login that comes and goes."""
+"""`qdevice setup --prepare` and `remove --server` with real dpkg, apt, qnetd and a temporary login."""
 
 from __future__ import annotations
 
@@ -63,7 +63,7 @@ def bot(two: tuple[Lab, ChangeDriver]) -> ChangeDriver:
 
 
 @pytest.mark.parametrize("name", ALL)
-def test_what_forbids_it(lab: Lab, bot: ChangeDriver, name: str) -> None:
+def test_refusal(lab: Lab, bot: ChangeDriver, name: str) -> None:
     matrix.assert_refused(lab, bot, name, ALL[name])
 
 

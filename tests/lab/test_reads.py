@@ -1,4 +1,4 @@
-"""Every read action against three real nodes on two links: healthy, then broken in every way that ends by itself."""
+"""Every read action on three nodes with two links, healthy and under transient faults."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The lab's pvecm and /etc/pve say what the real ones said when they were brought into the same situation."""
+"""The lab's pvecm and /etc/pve match recordings of the real ones."""
 
 from __future__ import annotations
 

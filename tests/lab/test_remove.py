@@ -1,4 +1,4 @@
-"""remove NODE on real systemd, sshd and corosync: all that forbids it, the removal, bad luck, and the step that fails."""
+"""`remove` in the lab: refusals, removal, faults and step failure."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ ASKED = {"remove.node-not-configured": "ignorant", "remove.node-answers-api": "w
 
 
 @pytest.mark.parametrize("name", REFUSALS)
-def test_what_forbids_it(dead: RemovalLab, name: str) -> None:
+def test_refusal(dead: RemovalLab, name: str) -> None:
     matrix.assert_refused(dead.lab, getattr(dead, ASKED.get(name, "bot")), name, REFUSALS[name])
 
 

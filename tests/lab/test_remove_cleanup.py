@@ -1,4 +1,4 @@
-"""remove NODE --cleanup on real nodes: all that forbids it, what it takes away and what not, and each step that fails."""
+"""`remove --cleanup` in the lab: refusals, what is deleted and kept, and step failures."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ STEPS = ("archive", "forget-logins", "forget-hosts", "pvesm", "ha-manager", "ha-
 
 
 @pytest.mark.parametrize("name", REFUSALS_CLEANUP)
-def test_what_forbids_it(gone: RemovalLab, name: str) -> None:
+def test_refusal(gone: RemovalLab, name: str) -> None:
     matrix.assert_refused(gone.lab, gone.bot, name, REFUSALS_CLEANUP[name])
 
 

@@ -1,4 +1,4 @@
-"""remove NODE on the one real node that is left of four: the shorter list takes its quorum, the same step gives it back."""
+"""`remove` on the last survivor of four: the new nodelist costs quorum, and the same step restores it."""
 
 from __future__ import annotations
 

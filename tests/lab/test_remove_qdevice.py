@@ -1,4 +1,4 @@
-"""remove NODE beside a QDevice: the documented order does not work with a dead node; the node goes first."""
+"""`remove` with a QDevice: the documented order fails with a dead node, so the node is removed first."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""reset NODE on real systemd, sshd and corosync: everything that forbids it, then the separation and a clean join."""
+"""`reset` in the lab: refusals, separation and a clean rejoin."""
 
 from __future__ import annotations
 

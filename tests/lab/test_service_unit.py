@@ -1,4 +1,4 @@
-"""deploy/: the bot under a real systemd, with all that its unit forbids."""
+"""The bot runs under real systemd with all the restrictions of the unit in deploy/."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the real tools do besides answering, and the lab's stand-in with them."""
+"""The Proxmox stand-ins have the same side effects as the real tools."""
 
 from __future__ import annotations
 

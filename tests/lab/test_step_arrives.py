@@ -1,4 +1,4 @@
-"""What a step is made of arrives on a real node as it was, or nothing of it starts; a secret shows nowhere."""
+"""A step reaches the node intact or does not start, and its secret is never exposed."""
 
 from __future__ import annotations
 

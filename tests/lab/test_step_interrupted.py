@@ -1,4 +1,4 @@
-"""A step on a real node, and everything that may come between: no SSH, no power, no room, no systemd."""
+"""A step interrupted by the loss of SSH, power, disk space or systemd."""
 
 from __future__ import annotations
 

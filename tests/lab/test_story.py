@@ -1,7 +1,4 @@
-"""The whole story on real nodes: a cluster is built of empty ones, a node dies, is removed, reset, and joins again.
-
-Only by requests that a second person approved; afterwards the ledger tells it.
-"""
+"""Build a cluster, then lose, remove, reset and rejoin a node, using only approved and audited requests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The whole story in the lab: only the bot changes anything, it ends well, and then the ledger tells it."""
+"""The full lab scenario succeeds with only the bot making changes, and the ledger records it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a lab is to be: its networks, its nodes, the corosync.conf they start with. Written to spec.json for the hub."""
+"""A lab's networks, nodes and initial corosync.conf, passed to the hub in spec.json."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ _TOTEM = {
 
 @dataclass(frozen=True)
 class Node:
-    """*host*: the last number of its addresses; *id* 0: the qnetd host, which is no member."""
+    """A lab host. `host` is the last octet of its addresses; `id` is 0 for the qnetd host, which is not a member."""
 
     name: str
     id: int
@@ -50,7 +50,7 @@ class Node:
 
 @dataclass(frozen=True)
 class Spec:
-    """*authkey* is hexadecimal; *conf* is "" where the nodes stand alone; *settings* are for the stand-ins."""
+    """A lab definition. `authkey` is hex, `conf` is empty for standalone nodes, and `settings` go to the stand-ins."""
 
     id: str
     nodes: Mapping[str, Node]
@@ -77,7 +77,7 @@ class Spec:
 def spec(
     id_: str, count: int, *, links: int, qnetd: bool, standalone: bool, token: int | None, settings: Mapping[str, Any]
 ) -> Spec:
-    """*token* in milliseconds; None: corosync's own."""
+    """Build a lab definition. `token` is in milliseconds, or None for corosync's default."""
     members = [Node(f"pve{i:02d}", i, 10 + i, links, clustered=not standalone) for i in range(1, count + 1)]
     others = [Node(QNETD, 0, 200, links, clustered=False)] if qnetd else []
     totem = {"token": str(token)} if token else {}

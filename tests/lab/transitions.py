@@ -1,4 +1,4 @@
-"""Ways to break a healthy lab and to make it whole again."""
+"""Operations that break a healthy lab or restore it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def cut_a_link(lab: Lab) -> None:
 
 
 def wait_healthy(lab: Lab) -> None:
-    """Until every node sees every other over every link again."""
+    """Wait until all nodes see each other on every link."""
     lab.wait_members(len(lab.members))
     lab.wait_for(*lab.members, command="corosync-cfgtool -s | grep -q nodeid && ! corosync-cfgtool -s | grep -q disc")
 
@@ -68,7 +68,7 @@ def thaw(node: str) -> Change:
 
 
 def new_host_key(node: str) -> Change:
-    """As after a reinstallation. Connections that are open stay so: the node is started again."""
+    """Replace the host key as a reinstall would, and reboot to close existing connections."""
 
     def install(lab: Lab) -> None:
         key = "/etc/ssh/ssh_host_ed25519_key"

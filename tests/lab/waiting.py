@@ -1,4 +1,4 @@
-"""Waiting for nodes, which leaves the processors to them."""
+"""Poll lab nodes without starving them of CPU."""
 
 from __future__ import annotations
 
@@ -11,15 +11,15 @@ PAUSE_S = 0.1
 
 
 def wait_until_clear(problem: Callable[[str], str], nodes: Iterable[str], timeout_s: float) -> None:
-    """Until *problem* says "" of each of *nodes*. Raise `LabError` with what it says of one after *timeout_s* seconds.
+    """Wait until `problem` returns an empty string for each node, or raise `LabError` with its message.
 
-    Between two looks it rests for twice as long as one takes.
+    Sleep twice as long as each poll takes.
     """
     end = time.monotonic() + timeout_s
     for node in nodes:
-        begun = time.monotonic()
-        while why := problem(node):
-            if begun > end:
-                raise LabError(why)
-            time.sleep(max(PAUSE_S, 2 * (time.monotonic() - begun)))
-            begun = time.monotonic()
+        started = time.monotonic()
+        while reason := problem(node):
+            if started > end:
+                raise LabError(reason)
+            time.sleep(max(PAUSE_S, 2 * (time.monotonic() - started)))
+            started = time.monotonic()

@@ -1,4 +1,4 @@
-"""A cluster of empty hosts, made by the wizard alone: alice answers its pages, bob approves."""
+"""Build a cluster through the wizard: Alice fills in the pages and Bob approves."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from tests.lab.lab import Lab
 
 @dataclass(frozen=True)
 class CountingSite(Site):
-    """*acts*: what people typed, pressed or sent there."""
+    """A site that records user interactions in `acts`."""
 
     acts: list[str] = field(default_factory=list)
 
@@ -24,7 +24,7 @@ class CountingSite(Site):
 
 
 def prepare_hosts(lab: Lab) -> None:
-    """With a certificate, as every host has one from its installation on."""
+    """Give each host the certificate that a real installation has."""
     for host in lab.members:
         run(lab, host, "pvecm updatecerts --silent")
 

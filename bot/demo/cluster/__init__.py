@@ -1,19 +1,20 @@
-r"""A simulated cluster: what its hosts would answer, computed from who is powered on, which links are up, and who is a member.
+"""A simulated Proxmox VE cluster, whose output is computed from node power, link state and membership.
 
-What a node can be asked stands in one file a topic, `Topic(answer, files, guarded)` of host.py, listed in system.TOPICS.
-A guard finds the real `/bin/sh` and text tools, the answers to what some topic lists under `guarded`, and `cat` of every
-file of the node; `[ -e PATH ]` would see the machine it runs on.
+`model` holds the state, `output` renders it as the real tools would, and `handlers` implements the commands.
 
-What a step of a plan does is an `Act` of acting.py: stages that each take their time and have their effect, a pure function
-of situation, node and clock. A plan's script `("sh", "-c", SCRIPT, NAME, words…)` is not interpreted: its NAME is looked up
-in SCRIPTS of separating.py, creating.py, joining.py or removing.py, which says what the script does when it is run as it
-stands, `{NAME: lambda asked: Act(…)}`; asked.words are the words after NAME, asked.secret what the step reads. What pvecm
-itself does is there too, to be built upon:
+To simulate a read, add it to a `ReadHandler` listed in `reads.HANDLERS`. Guards run in the real `/bin/sh` with the
+real text tools. They can `cat` any simulated file and run the commands a handler lists under `guarded`, but `[ -e
+PATH ]` would see the local machine.
 
-    SCRIPTS = {"create": lambda asked: Act((*pvecm_create(asked).stages, Stage(says("writable\n"), ready=is_writable)))}
+To simulate a plan step, write a `Program`: a sequence of timed stages, each a pure function of state, node and clock.
+A script `("sh", "-c", SCRIPT, NAME, *args)` is not interpreted. Its NAME is looked up in `changes.SCRIPTS`, and the
+entry receives the arguments and the step's secret as an `Invocation`:
 
-`GivenUp` ends it with any exit code; a stage that never gets ready hangs until the unit's time limit. Effects change /etc/pve
-by shared.write, which spreads to the ring; who was away catches up by itself. Seconds of real nodes are multiplied by PACE.
+    SCRIPTS = {"wait": lambda _: Program((Stage(print_effect("writable"), ready=is_writable),))}
+
+Raise `ProgramExitError` to stop with any exit code. A stage that never becomes ready hangs until the unit times out.
+Change /etc/pve through `pmxcfs.write`, which replicates to the partition; absent nodes catch up when they return.
+Multiply real durations by `PACE`.
 """
 
 from bot.demo.cluster.simulated import SimulatedCluster

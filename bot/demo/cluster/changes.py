@@ -1,4 +1,4 @@
-"""What the commands of a plan do to the simulated hosts: which text they print, and what is otherwise afterwards. Pure."""
+"""Map the command of a plan step to the program that simulates it."""
 
 from __future__ import annotations
 
@@ -50,12 +50,12 @@ SCRIPTS: Scripts = {
 }
 
 
-def _mask(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-    return ProcessOutput("", MASKED), replace(now, masked=now.masked | {node})
+def _mask(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    return ProcessOutput("", MASKED), replace(state, masked=state.masked | {node})
 
 
-def _unmask(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-    return ProcessOutput("", UNMASKED), replace(now, masked=now.masked - {node})
+def _unmask(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    return ProcessOutput("", UNMASKED), replace(state, masked=state.masked - {node})
 
 
 SYSTEMCTL: Mapping[tuple[str, ...], Effect] = {
@@ -77,7 +77,7 @@ TOOLS: Mapping[str, Callable[[tuple[str, ...], str], Program]] = {
 
 
 def resolve_program(argv: tuple[str, ...], secret: str = "") -> Program:
-    """*secret*: what the command finds on its standard input."""
+    """Return the program for `argv`, with `secret` as its standard input."""
     match argv:
         case ("pvecm", verb, *words) if verb in PVECM:
             return PVECM[verb](Invocation(tuple(words), secret))
@@ -96,17 +96,17 @@ def _resolve_system_program(argv: tuple[str, ...]) -> Program:
             return qnetd.apt_get(tuple(words))
         case ("systemctl", *words) if tuple(words) in SYSTEMCTL:
             return single_stage(SYSTEMCTL[tuple(words)])
-    return single_stage(lambda now, _node, _clock: (ProcessOutput("", f"{argv[0]}: not on this node\n", 127), now))
+    return single_stage(lambda state, _node, _clock: (ProcessOutput("", f"{argv[0]}: not on this node\n", 127), state))
 
 
-def _expected(now: ClusterState, node: str, n: str) -> tuple[ProcessOutput, ClusterState]:
-    if now.conf_of(node) is None:
-        return NO_CLUSTER, now
-    if not now.has_corosync(node):
-        return NO_CMAP, now
-    if not n.isdecimal() or not votes.accepts(now, node, int(n)):
-        return REFUSED, now
-    return ProcessOutput(), votes.force(now, node, int(n))
+def _expected(state: ClusterState, node: str, n: str) -> tuple[ProcessOutput, ClusterState]:
+    if state.conf_of(node) is None:
+        return NO_CLUSTER, state
+    if not state.has_corosync(node):
+        return NO_CMAP, state
+    if not n.isdecimal() or not votes.accepts(state, node, int(n)):
+        return REFUSED, state
+    return ProcessOutput(), votes.force(state, node, int(n))
 
 
 REFUSED = ProcessOutput("", "Unable to set expected votes: CS_ERR_INVALID_PARAM\n", 1)

@@ -1,4 +1,4 @@
-"""A guard on a simulated node: its own shell script, run by a real /bin/sh that finds the node's answers for its tools."""
+"""Run a guard script in a real /bin/sh, with stub tools that replay a simulated node's output."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.units import TIMED_OUT
 
 SHELL, TEXT_TOOLS = "/bin/sh", "/usr/bin:/bin"  # sed, grep, sort, date … are the real ones
-# Never the real ones: what runs here must not depend on this machine, nor change it.
+# Always stubbed: a guard must neither depend on this machine nor change it.
 SIMULATED = frozenset(
     {"cat", "ls", "stat", "mount", "find", "findmnt", "qm", "pct", "ha-manager", "pvesh", "ip", "getent"}
 )
@@ -21,7 +21,7 @@ Argv = tuple[str, ...]
 
 
 def run_guard(script: str, answers: Mapping[Argv, ProcessOutput], timeout_s: float) -> ProcessOutput:
-    """What *script* printed and its exit code. *answers*: of the node now, to all that a guard may ask."""
+    """Run `script`. `answers` holds the node's current output for every command a guard may use."""
     with tempfile.TemporaryDirectory(prefix="guard-") as name:
         tools = Path(name)
         node = tools / "node"
@@ -50,18 +50,18 @@ def _run(script: str, env: dict[str, str], timeout_s: float) -> ProcessOutput:
 
 
 def _build_stub_script(answers: Mapping[Argv, ProcessOutput]) -> str:
-    """One script under the names of all tools."""
-    cases = "".join(_case(argv, said) for argv, said in answers.items())
+    """Build one script that impersonates every tool, depending on the name it is called by."""
+    cases = "".join(_case(argv, output) for argv, output in answers.items())
     cases += "'findmnt '*) exit 1 ;;\n"
     text_only = f"'cat ') exec {_find_real_tool('cat')} ;;\n"
     unknown = """*) printf '%s: not on this node\n' "$*" >&2; exit 127 ;;\n"""
     return f'#!{SHELL}\ncase "${{0##*/}} $*" in\n{cases}{text_only}{unknown}esac\n'
 
 
-def _case(argv: Argv, said: ProcessOutput) -> str:
-    asked = shlex.quote(f"{argv[0]} {' '.join(argv[1:])}")
-    out, err = shlex.quote(said.stdout), shlex.quote(said.stderr)
-    return f"{asked}) printf %s {out}; printf %s {err} >&2; exit {said.exit} ;;\n"
+def _case(argv: Argv, output: ProcessOutput) -> str:
+    invocation = shlex.quote(f"{argv[0]} {' '.join(argv[1:])}")
+    out, err = shlex.quote(output.stdout), shlex.quote(output.stderr)
+    return f"{invocation}) printf %s {out}; printf %s {err} >&2; exit {output.exit} ;;\n"
 
 
 def _find_real_tool(tool: str) -> str:

@@ -1,4 +1,4 @@
-"""One simulated host at one moment, and what a topic says of it."""
+"""The interface of read handlers, and the context they receive."""
 
 from __future__ import annotations
 
@@ -12,12 +12,19 @@ from bot.demo.cluster.program import ProcessOutput
 
 Argv = tuple[str, ...]
 Files = Mapping[str, Callable[[], str]]
-"""By path, what it holds; a path that is not there is no file."""
+"""Content providers by path. An absent path is a missing file."""
 
 
 @dataclass(frozen=True)
 class HostContext:
-    """*clock*: Unix time in seconds. *bot_key*: with which the bot logs in. *host_keys*: of all hosts, by name."""
+    """One simulated host at one moment.
+
+    Attributes:
+        now: The cluster state.
+        clock: Unix time in seconds.
+        bot_key: The public key the bot logs in with.
+        host_keys: The SSH host keys of all hosts, by name.
+    """
 
     now: ClusterState
     node: str
@@ -30,16 +37,18 @@ class HostContext:
 
     @property
     def authority(self) -> SimulatedCa:
-        """Whose certificates it has: its own, or its cluster's."""
+        """The CA of this host or of its cluster."""
         return self.authorities.of(self.now.pve_of(self.node).root)
 
 
 @dataclass(frozen=True)
 class ReadHandler:
-    """What belongs together on a node. *answer*: to a command, None for one that is another topic's.
+    """A group of related reads.
 
-    *files*: those it has, for `cat` and `head`. *guarded*: the commands that a guard may run beyond `cat`; it finds
-    nothing else of the node.
+    Attributes:
+        answer: Returns a command's output, or None if another handler owns the command.
+        files: Returns the files available to `cat` and `head`.
+        guarded: Returns the only commands besides `cat` that a guard can run.
     """
 
     answer: Callable[[HostContext, Argv], ProcessOutput | None] = lambda _host, _argv: None

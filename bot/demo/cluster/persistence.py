@@ -1,4 +1,4 @@
-"""All that the simulated nodes keep, as a file: a later demo in the same directory finds them as they were."""
+"""Save and restore the simulated nodes, so that a demo restarted in the same directory resumes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ SAVED_FIELDS = tuple(one.name for one in fields(ClusterState) if one.name != "la
 
 @dataclass(frozen=True)
 class SavedState:
-    """*boots*: the boot id of each node. *tickets*: by node, what its disk keeps."""
+    """The saved cluster state, with each node's boot ID and ticket files."""
 
     situation: ClusterState
     boots: Mapping[str, str] = field(default_factory=dict)
@@ -28,7 +28,7 @@ class SavedState:
 
 
 def write(path: Path, kept: SavedState) -> None:
-    """All or nothing, also when the process is killed."""
+    """Write the state atomically."""
     situation = STATE_ADAPTER.dump_python(kept.situation, mode="json", include=set(SAVED_FIELDS))
     tickets = {node: {id_: asdict(left) for id_, left in own.items()} for node, own in kept.tickets.items()}
     new = path.with_suffix(".new")
@@ -37,7 +37,7 @@ def write(path: Path, kept: SavedState) -> None:
 
 
 def read(path: Path, begin: ClusterState) -> SavedState:
-    """As it was left; *begin*, where nothing was. What does not change is from *begin*, and what an older one did not keep."""
+    """Load the state. `begin` supplies the layout, fields that older files lack, and everything if there is no file."""
     if not path.exists():
         return SavedState(begin)
     kept: dict[str, Any] = json.loads(path.read_text())
@@ -47,9 +47,9 @@ def read(path: Path, begin: ClusterState) -> SavedState:
 
 def _restore_state(begin: ClusterState, kept: dict[str, Any]) -> ClusterState:
     read = STATE_ADAPTER.validate_python(kept)
-    now = replace(begin, **{name: getattr(read, name) for name in SAVED_FIELDS if name in kept})
-    return reduce(make_standalone, kept.get(LEGACY_SEPARATED_KEY, ()), now)
+    state = replace(begin, **{name: getattr(read, name) for name in SAVED_FIELDS if name in kept})
+    return reduce(make_standalone, kept.get(LEGACY_SEPARATED_KEY, ()), state)
 
 
 STATE_ADAPTER = TypeAdapter(ClusterState)
-LEGACY_SEPARATED_KEY = "separated"  # an earlier version kept so which nodes were in no cluster any more
+LEGACY_SEPARATED_KEY = "separated"  # older files list standalone nodes under this key

@@ -1,23 +1,17 @@
-"""MERGED
-
-What one command on a simulated node printed.
-
-What a command is to a simulated node: stages, each of which takes its time and has its effect. Pure.
-
-How the actions' scripts are simulated is told in the package's docstring.
-"""
+"""The model of a simulated command: timed stages that print output and change the cluster state."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 
+from bot.core.errors import BotError
 from bot.demo.cluster.model.state import ClusterState
 
 
 @dataclass(frozen=True)
 class ProcessOutput:
-    """What one command printed, and its exit code."""
+    """The output and exit code of a simulated command."""
 
     stdout: str = ""
     stderr: str = ""
@@ -25,16 +19,16 @@ class ProcessOutput:
 
 
 Effect = Callable[[ClusterState, str, float], tuple[ProcessOutput, ClusterState]]
-"""Of the situation, the node, and Unix time in seconds."""
+"""A function of the cluster state, the node and the Unix time in seconds."""
 Ready = Callable[[ClusterState, str, float], bool]
 
 PACE = 0.15
-"""Seconds here for one second of a real node, so that nobody waits."""
+"""Simulated seconds per second on a real node, to keep the demo quick."""
 
 
 @dataclass(frozen=True)
 class Stage:
-    """*takes_s*: how long until it is *ready* to have its *effect*; as long as it is not, it hangs."""
+    """One phase of a program: wait `takes_s`, block until `ready`, then apply `effect`."""
 
     effect: Effect
     takes_s: float = 0.0
@@ -43,21 +37,31 @@ class Stage:
 
 @dataclass(frozen=True)
 class Program:
-    """What is printed by the stages is appended; a `GivenUp` or an exit code that is not 0 ends it."""
+    """A sequence of stages whose output is concatenated. `ProgramExitError` or a non-zero exit code stops it."""
 
     stages: tuple[Stage, ...]
 
 
 @dataclass(frozen=True)
 class Invocation:
-    """*words*: a command's words, or what stands after a script's $0. *secret*: what it reads, "" for nothing."""
+    """The input of a program.
+
+    Attributes:
+        words: The command's arguments, or those after a script's $0.
+        secret: Standard input, or an empty string.
+    """
 
     words: tuple[str, ...]
     secret: str = ""
 
 
-class ProgramExitError(Exception):
-    """An effect goes no further: what it *said*, and the situation it leaves, None for the one it found."""
+class ProgramExitError(BotError):
+    """An early exit from a program.
+
+    Attributes:
+        said: The output and exit code.
+        now: The resulting cluster state, or None if it is unchanged.
+    """
 
     def __init__(self, said: ProcessOutput, now: ClusterState | None = None) -> None:
         super().__init__(said)
@@ -65,7 +69,7 @@ class ProgramExitError(Exception):
 
 
 Scripts = Mapping[str, Callable[[Invocation], Program]]
-"""By the name that a step's script has as $0."""
+"""Program factories, keyed by the $0 of a step's script."""
 
 
 def single_stage(effect: Effect, takes_s: float = 0.0) -> Program:
@@ -73,7 +77,7 @@ def single_stage(effect: Effect, takes_s: float = 0.0) -> Program:
 
 
 def print_effect(stdout: str, stderr: str = "") -> Effect:
-    return lambda now, _node, _clock: (ProcessOutput(stdout, stderr), now)
+    return lambda state, _node, _clock: (ProcessOutput(stdout, stderr), state)
 
 
 def no_effect(now: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
@@ -81,5 +85,5 @@ def no_effect(now: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutp
 
 
 def is_writable(now: ClusterState, node: str, clock: float) -> bool:
-    """Ready as soon as /etc/pve takes writes."""
+    """Return whether /etc/pve is writable; for use as `Stage.ready`."""
     return now.can_write(node, clock)

@@ -1,4 +1,4 @@
-"""What one node says beside corosync's own tools, by topic: whoever adds one writes a file and its line in TOPICS."""
+"""Dispatch reads, other than corosync's tools, to their handlers. Register new handlers in `HANDLERS`."""
 
 from __future__ import annotations
 
@@ -55,12 +55,12 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
             return _cat(_files(host), paths)
         case ("head", "-v", "-c", _, *paths):
             return _head(_files(host), paths)
-    said = (topic.answer(host, argv) for topic in HANDLERS)
-    return next((one for one in said if one is not None), None) or _unknown(argv)
+    output = (topic.answer(host, argv) for topic in HANDLERS)
+    return next((one for one in output if one is not None), None) or _unknown(argv)
 
 
 def guard_commands(host: HostContext) -> Iterator[Argv]:
-    """What a guard may ask of the node."""
+    """Yield the commands that a guard can run on the node."""
     yield from (("cat", path) for path in {**_files(host), **dict.fromkeys(OFTEN_MISSING)})
     for topic in HANDLERS:
         yield from topic.guarded(host)
@@ -87,4 +87,4 @@ def _head(known: Files, paths: list[str]) -> ProcessOutput:
     return ProcessOutput("\n".join(shown), "".join(missing), int(bool(missing)))
 
 
-OFTEN_MISSING = etc_pve.CONFS  # a guard is told so
+OFTEN_MISSING = etc_pve.CONFS  # guards get "No such file" for these

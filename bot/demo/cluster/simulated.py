@@ -1,4 +1,4 @@
-"""The simulated cluster: a situation that can be changed, and what each command answers in it."""
+"""The entry point of the simulation: holds the cluster state and runs commands against it."""
 
 from __future__ import annotations
 
@@ -24,23 +24,22 @@ from bot.demo.cluster.units import StageResult, TicketFiles, UnitManager
 
 
 def pve_prod() -> ClusterState:
-    """The situation of the reference's status screen: 4 of 5 votes, pve04 off. It has no guests: it can be reset."""
+    """Return the default demo cluster: 4 of 5 votes, with pve04 off and empty so that it can be reset."""
     layout = Layout(empty=frozenset({"pve04"}))
     return ClusterState(layout, outside=QnetdHostState(signed=(layout.cluster,))).with_power("pve04", Power.OFF)
 
 
 def pve_new() -> ClusterState:
-    """Three empty hosts of which a cluster is to be built."""
+    """Return three empty standalone hosts to build a cluster from."""
     nodes = ("new01", "new02", "new03")
     hosts = Layout("pve-new", nodes, prefix="10.20", has_qdevice=False, standalone=True, empty=frozenset(nodes))
     return ClusterState(hosts)
 
 
 class SimulatedCluster:
-    """Answers like real nodes with corosync 3.1.9 and Proxmox VE 9; may be used from several threads.
+    """A thread-safe simulation of nodes running Proxmox VE 9 and corosync 3.1.9.
 
-    *file*: where it is kept, so that it outlives this process; None for nowhere. *pace*: what a second of what commands
-    take lasts.
+    The state is saved to `file`, if given. `pace` scales the duration of commands.
     """
 
     def __init__(
@@ -72,34 +71,34 @@ class SimulatedCluster:
         return (*layout.nodes, *([QNETD] if layout.has_qdevice and not layout.standalone else []))
 
     def power(self, host: str, power: str) -> None:
-        """Raise `ValueError` if there is no such host or power. What runs on a node that goes off ends there."""
-        self.change(lambda now: now.with_power(host, Power(power)))
+        """Set a host's power state; powering off kills its steps. Raise `ValueError` for an unknown host or state."""
+        self.change(lambda state: state.with_power(host, Power(power)))
         if power == Power.OFF and host in self._units:
             self._units[host].power_off()
             self._boots[host] = str(uuid4())
             self._save()
 
     def link(self, node: str, number: int, up: bool) -> None:  # noqa: FBT001 - as the local Slack calls it
-        """Raise `ValueError` if there is no such link."""
-        self.change(lambda now: now.with_link(node, number, up=up))
+        """Plug or unplug a link. Raise `ValueError` if it does not exist."""
+        self.change(lambda state: state.with_link(node, number, up=up))
 
     def service(self, node: str, name: str, *, runs: bool) -> None:
-        """Raise `ValueError` if there is no such node or service."""
-        self.change(lambda now: now.with_service(node, Service(name), runs=runs))
+        """Start or stop a service. Raise `ValueError` for an unknown node or service."""
+        self.change(lambda state: state.with_service(node, Service(name), runs=runs))
 
     def change(self, changed: Callable[[ClusterState], ClusterState]) -> None:
-        """As if somebody had been at the hosts themselves."""
+        """Apply a state change made outside the bot."""
         with self._lock:
             self._now = converge(changed(self._now))
             self._save()
 
     def close(self) -> None:
-        """End what runs on the nodes."""
+        """Stop all running steps."""
         for units in self._units.values():
             units.power_off()
 
     def run(self, node: str, argv: tuple[str, ...], stdin: Stdin = lambda _most: b"") -> ProcessOutput:
-        """Wrappers that change nothing of the answer (`exec`, `timeout`, `env`, `sudo`) are taken off first."""
+        """Run a command on a node, ignoring `exec`, `timeout`, `env` and `sudo` wrappers."""
         argv, host = _strip_wrappers(argv), self._host(node)
         if node == QNETD:
             return tickets.answer(self._units[node], host.boot_id, argv, stdin) or qnetd.answer(host, argv)
@@ -126,21 +125,21 @@ class SimulatedCluster:
 
     def _run_guard(self, node: str, script: str, limit_s: float) -> ProcessOutput:
         host = self._host(node)
-        asked = (
+        invocation = (
             qnetd.guard_commands(host)
             if node == QNETD
             else [*corosync_tools.GUARD_COMMANDS, *reads.guard_commands(host)]
         )
-        return guard.run_guard(script, {argv: self.run(node, argv) for argv in asked}, limit_s)
+        return guard.run_guard(script, {argv: self.run(node, argv) for argv in invocation}, limit_s)
 
     def _run_stage(self, node: str, stage: Stage) -> StageResult:
         with self._lock:
             try:
-                said, now = stage.effect(self._now, node, self._clock())
-                step = StageResult(said, goes_on=not said.exit)
+                output, state = stage.effect(self._now, node, self._clock())
+                step = StageResult(output, goes_on=not output.exit)
             except ProgramExitError as given_up:
-                now, step = given_up.now or self._now, StageResult(given_up.said, goes_on=False)
-            self._now = converge(now)
+                state, step = given_up.now or self._now, StageResult(given_up.said, goes_on=False)
+            self._now = converge(state)
         return step
 
     def _save(self) -> None:

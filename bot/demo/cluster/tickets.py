@@ -1,4 +1,4 @@
-"""What the bot sends to run a change, as a simulated node understands it: start, trace and burn of a ticket; able?"""
+"""Simulate the run-once protocol: the capability probe, and starting, inspecting and spending a step ticket."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from bot.demo.cluster.program import ProcessOutput
 from bot.demo.cluster.units import TicketFiles, UnitManager, parse_unit
 
 Stdin = Callable[[int], bytes]
-"""As many bytes as asked for, fewer at the end."""
+"""Reads the requested number of bytes, or fewer at the end of input."""
 
 QUICK_S = 5
 FOLDER = "/var/lib/pve-cluster-bot"
 
 
 def answer(units: UnitManager, boot_id: str, argv: tuple[str, ...], stdin: Stdin) -> ProcessOutput | None:
-    """None: *argv* is none of these."""
+    """Handle a protocol command, or return None for any other command."""
     match argv:
         case ("sh", "-c", script) if "command -v systemd-run" in script:
             return units.judge("date +%s", QUICK_S)
@@ -36,7 +36,7 @@ def answer(units: UnitManager, boot_id: str, argv: tuple[str, ...], stdin: Stdin
 
 
 def _start(units: UnitManager, words: tuple[str, ...], sizes: tuple[int, ...], stdin: Stdin) -> ProcessOutput:
-    """What came in only in part starts nothing."""
+    """Start the unit, unless its input arrived truncated."""
     came = [stdin(size) for size in sizes]
     if any(len(one) != size for one, size in zip(came, sizes, strict=True)):
         return ProcessOutput(exit=1)
@@ -46,7 +46,7 @@ def _start(units: UnitManager, words: tuple[str, ...], sizes: tuple[int, ...], s
 
 
 def parse_command(command: str) -> tuple[str, ...]:
-    """Of `exec WORDS`: the unit's own command is only a shell that reads it."""
+    """Parse `exec ARGS`, the line that the unit's shell reads and runs."""
     return tuple(shlex.split(command)[1:])
 
 

@@ -1,4 +1,4 @@
-"""Transient systemd units on one simulated node: each burns its ticket, asks its guard, acts, and leaves its result."""
+"""Simulate transient systemd units, which spend a ticket, run a guard and a command, and record the result."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from itertools import pairwise
 from bot.demo.cluster.program import ProcessOutput, Program, Stage
 
 PRE_START_PROPERTIES, SPEND_COMMAND = ("ExecCondition", "ExecStartPre"), "/usr/bin/mkdir"
-LIMIT_S = 90.0  # systemd's own, where a unit names none
+LIMIT_S = 90.0  # systemd's default start timeout
 TIMED_OUT = 124
 TIMEOUT_RESULT = "timeout killed TERM"
 POLL_S = 0.02
@@ -20,7 +20,7 @@ POLL_S = 0.02
 
 @dataclass(frozen=True)
 class TicketFiles:
-    """What a node's disk keeps of one ticket."""
+    """The files that a node keeps for one ticket."""
 
     guard: str = ""
     spent: bool = False
@@ -31,7 +31,7 @@ class TicketFiles:
 
 @dataclass(frozen=True)
 class TransientUnit:
-    """What `systemd-run` was told, as far as it matters here. *before*: what runs first, in order."""
+    """The relevant `systemd-run` arguments. `before` lists the pre-start commands in order."""
 
     ticket: str
     before: tuple[tuple[str, ...], ...]
@@ -42,7 +42,7 @@ class TransientUnit:
 
 @dataclass(frozen=True)
 class StageResult:
-    """What became of a stage. *goes_on*: the next one comes."""
+    """The output of a stage, and whether the next stage runs."""
 
     said: ProcessOutput
     goes_on: bool = True
@@ -50,14 +50,14 @@ class StageResult:
 
 @dataclass
 class RunningUnit:
-    """*cut*: its node lost power."""
+    """A unit's thread. `cut` is set when the node loses power."""
 
     cut: threading.Event = field(default_factory=threading.Event)
     thread: threading.Thread | None = None
 
 
 def parse_unit(words: tuple[str, ...]) -> TransientUnit:
-    """Of the words after `systemd-run`. Raise `ValueError` for what is no such unit."""
+    """Parse `systemd-run` arguments, or raise `ValueError`."""
     at = words.index("--")
     options = words[:at]
     properties = [value.partition("=")[::2] for flag, value in pairwise(options) if flag == "-p"]
@@ -69,10 +69,16 @@ def parse_unit(words: tuple[str, ...]) -> TransientUnit:
 
 @dataclass
 class UnitManager:
-    """*judge* runs a shell script on the node, for so many seconds at most.
+    """The transient units of one node.
 
-    *act*: what a command with its secret is; *ready*: whether a stage of it can be done now; *do* does it.
-    *changed* is told whenever something on the disk did. *pace*: what a second of a stage's time lasts.
+    Attributes:
+        judge: Runs a shell script on the node, with a timeout in seconds.
+        act: Resolves a command and its secret to a program.
+        ready: Returns whether a stage can run now.
+        do: Runs a stage.
+        changed: Called whenever ticket files change.
+        pace: Scales stage durations.
+        kept: Ticket files by ticket ID.
     """
 
     judge: Callable[[str, float], ProcessOutput]
@@ -86,7 +92,7 @@ class UnitManager:
     _lock: threading.RLock = field(default_factory=threading.RLock)
 
     def start(self, unit: TransientUnit, guard: str) -> ProcessOutput:
-        """`systemd-run --no-block`: started, not awaited."""
+        """Start the unit without waiting, like `systemd-run --no-block`."""
         with self._lock:
             self._record(unit, guard=guard)
             if unit.ticket in self._running:
@@ -103,7 +109,7 @@ class UnitManager:
         return ticket in self._running
 
     def burn(self, ticket: str) -> bool:
-        """Whether this burnt it."""
+        """Mark the ticket as spent. Return False if it already was."""
         with self._lock:
             if self.ticket_files(ticket).spent:
                 return False
@@ -112,7 +118,7 @@ class UnitManager:
             return True
 
     def power_off(self) -> None:
-        """End all that runs, where it stands and without a trace, as when the power goes."""
+        """Stop all units without recording a result, as a power cut does."""
         with self._lock:
             ended = list(self._running.values())
             self._running.clear()
@@ -132,7 +138,7 @@ class UnitManager:
             del self._running[unit.ticket]
 
     def _run_stages(self, unit: TransientUnit, running: RunningUnit) -> str:
-        """How it ended; the last stage has written it down already, together with what it did."""
+        """Run the stages and return the result, which is saved together with the last stage's effect."""
         end = time.monotonic() + unit.limit_s
         stages = self.act(unit.argv, unit.secret).stages
         for number, stage in enumerate(stages, 1):
@@ -149,7 +155,7 @@ class UnitManager:
         return result
 
     def _wait_for_stage(self, stage: Stage, running: RunningUnit, end: float) -> bool:
-        """Wait until its time has come and it is ready: false when the unit's own time was over before."""
+        """Wait until the stage is due and ready. Return False if the unit times out first."""
         takes_s, left_s = stage.takes_s * self.pace, max(end - time.monotonic(), 0)
         running.cut.wait(min(takes_s, left_s))
         while not running.cut.is_set() and (takes_s > left_s or not self.ready(stage)):
@@ -159,12 +165,12 @@ class UnitManager:
         return True
 
     def _pre_start_failure(self, unit: TransientUnit, words: tuple[str, ...]) -> str:
-        """$SERVICE_RESULT if what runs before the command did not succeed, else ""."""
-        said = self._run_pre_start(unit, words)
-        if said.exit:
-            self._record(unit, said=said)
-        why = "exec-condition" if words[0] == SPEND_COMMAND else "exit-code"
-        return {0: "", TIMED_OUT: "timeout"}.get(said.exit, why)
+        """Run a pre-start command. Return $SERVICE_RESULT if it fails, else an empty string."""
+        output = self._run_pre_start(unit, words)
+        if output.exit:
+            self._record(unit, said=output)
+        reason = "exec-condition" if words[0] == SPEND_COMMAND else "exit-code"
+        return {0: "", TIMED_OUT: "timeout"}.get(output.exit, reason)
 
     def _run_pre_start(self, unit: TransientUnit, words: tuple[str, ...]) -> ProcessOutput:
         match words:
@@ -181,7 +187,7 @@ class UnitManager:
     def _record(
         self, unit: TransientUnit, said: ProcessOutput | None = None, result: str = "", guard: str | None = None
     ) -> None:
-        """Output is appended; a result that is there stays (`set -C`)."""
+        """Append output, and store the result unless one exists (`set -C`)."""
         said = said or ProcessOutput()
         with self._lock:
             old = self.ticket_files(unit.ticket)

@@ -1,1 +1,1 @@
-"""What is put into every node of a lab."""
+"""Files installed on every lab node."""

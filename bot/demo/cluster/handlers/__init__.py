@@ -1,0 +1,1 @@
+"""Simulated commands, one module per subject: `HANDLER` answers reads and `SCRIPTS` runs plan steps."""

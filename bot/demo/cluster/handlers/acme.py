@@ -1,4 +1,4 @@
-"""Proxmox VE's ACME client on simulated nodes. The authority that it asks is simulated too, and signs at once."""
+"""Simulate the Proxmox VE ACME client, with a CA that signs immediately."""
 
 from __future__ import annotations
 
@@ -17,85 +17,88 @@ def pvenode(words: tuple[str, ...], secret: str) -> Program:
     name = next((name for name in PVENODE if " ".join(words).startswith(name)), "")
     if not name:
         return single_stage(
-            lambda now, _node, _clock: (ProcessOutput("", f"ERROR: unknown command 'pvenode {words[:1]}'\n", 255), now)
+            lambda state, _node, _clock: (
+                ProcessOutput("", f"ERROR: unknown command 'pvenode {words[:1]}'\n", 255),
+                state,
+            )
         )
     return PVENODE[name](Invocation(words[2:] if name.startswith("config") else words[3:], secret))
 
 
-def _register(asked: Invocation) -> Program:
-    name, mail, directory = asked.words
+def _register(invocation: Invocation) -> Program:
+    name, mail, directory = invocation.words
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        _require_writable(now, node, clock)
-        if f"{FOLDER}/{name}" in dict(now.pve_of(node).files):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(state, node, clock)
+        if f"{FOLDER}/{name}" in dict(state.pve_of(node).files):
             raise ProgramExitError(
                 ProcessOutput("", REFUSED.format(f"name: ACME account config file '{name}' already exists."), 255)
             )
         return ProcessOutput(REGISTERED.format(directory=directory)), _write_file(
-            now, node, f"{FOLDER}/{name}", f"{mail}\n"
+            state, node, f"{FOLDER}/{name}", f"{mail}\n"
         )
 
     return single_stage(effect, 3 * PACE)
 
 
-def _plugin_add(asked: Invocation) -> Program:
-    """What it reads is not kept."""
-    _, name, _, api, *_ = asked.words
+def _plugin_add(invocation: Invocation) -> Program:
+    """Add a DNS plugin, without storing its credentials."""
+    _, name, _, api, *_ = invocation.words
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        _require_writable(now, node, clock)
-        old = dict(now.pve_of(node).files).get(PLUGINS, "")
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(state, node, clock)
+        old = dict(state.pve_of(node).files).get(PLUGINS, "")
         if f"dns: {name}\n" in old:
             raise ProgramExitError(ProcessOutput("", f"ACME plugin ID '{name}' already exists\n", 255))
-        if not asked.secret:
+        if not invocation.secret:
             raise ProgramExitError(ProcessOutput("", "missing value for required option 'data'\n", 255))
         return ProcessOutput(), _write_file(
-            now, node, PLUGINS, f"{old}dns: {name}\n\tapi {api}\n\tdata c2ltdWxhdGVk\n\n"
+            state, node, PLUGINS, f"{old}dns: {name}\n\tapi {api}\n\tdata c2ltdWxhdGVk\n\n"
         )
 
     return single_stage(effect, PACE)
 
 
-def _config_set(asked: Invocation) -> Program:
-    """`pvenode config set`: its options are keys of the node's settings."""
-    given = dict(zip(asked.words[::2], asked.words[1::2], strict=True))
+def _config_set(invocation: Invocation) -> Program:
+    """Simulate `pvenode config set`, whose options are node configuration keys."""
+    given = dict(zip(invocation.words[::2], invocation.words[1::2], strict=True))
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        _require_writable(now, node, clock)
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(state, node, clock)
         gone = given.get("--delete", "").split(",")
-        keys = {key: value for key, value in _settings(now, node).items() if key not in gone}
+        keys = {key: value for key, value in _settings(state, node).items() if key not in gone}
         keys |= {option.removeprefix("--"): value for option, value in given.items() if option != "--delete"}
         text = "".join(f"{key}: {value}\n" for key, value in sorted(keys.items()))
-        return ProcessOutput(), _write_file(now, node, f"nodes/{node}/config", text)
+        return ProcessOutput(), _write_file(state, node, f"nodes/{node}/config", text)
 
     return single_stage(effect, PACE)
 
 
-def _order(_asked: Invocation) -> Program:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        _require_writable(now, node, clock)
-        domains = [value for key, value in _settings(now, node).items() if key.startswith("acmedomain")]
+def _order(_invocation: Invocation) -> Program:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _require_writable(state, node, clock)
+        domains = [value for key, value in _settings(state, node).items() if key.startswith("acmedomain")]
         if not domains:
             raise ProgramExitError(ProcessOutput("", "ACME domain list in node configuration is missing!\n", 255))
-        pve = now.pve_of(node)
-        return ProcessOutput(ORDERED), pmxcfs.write(now, node, certs=pve.certs.with_order(node))
+        pve = state.pve_of(node)
+        return ProcessOutput(ORDERED), pmxcfs.write(state, node, certs=pve.certs.with_order(node))
 
     return single_stage(effect, 5 * PACE)
 
 
-def _require_writable(now: ClusterState, node: str, clock: float) -> None:
-    if not now.can_write(node, clock):
+def _require_writable(state: ClusterState, node: str, clock: float) -> None:
+    if not state.can_write(node, clock):
         raise ProgramExitError(ProcessOutput("", "cluster not ready - no quorum?\n", 255))
 
 
-def _settings(now: ClusterState, node: str) -> dict[str, str]:
-    text = dict(now.pve_of(node).files).get(f"nodes/{node}/config", "")
+def _settings(state: ClusterState, node: str) -> dict[str, str]:
+    text = dict(state.pve_of(node).files).get(f"nodes/{node}/config", "")
     return dict(line.split(": ", 1) for line in text.splitlines())
 
 
-def _write_file(now: ClusterState, node: str, path: str, text: str) -> ClusterState:
-    files = {**dict(now.pve_of(node).files), path: text}
-    return pmxcfs.write(now, node, files=tuple(sorted(files.items())))
+def _write_file(state: ClusterState, node: str, path: str, text: str) -> ClusterState:
+    files = {**dict(state.pve_of(node).files), path: text}
+    return pmxcfs.write(state, node, files=tuple(sorted(files.items())))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

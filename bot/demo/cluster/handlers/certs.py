@@ -1,4 +1,4 @@
-"""`pvecm updatecerts`, pveproxy and the cluster's authority on simulated nodes."""
+"""Simulate `pvecm updatecerts`, pveproxy reloads and removal of the cluster CA."""
 
 from __future__ import annotations
 
@@ -14,22 +14,22 @@ from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.program import PACE, Invocation, ProcessOutput, Program, ProgramExitError, Scripts, single_stage
 
 UPDATE_S = 4 * PACE
-INITIAL_MTIME_S = 1_767_225_600.0  # when the files were written of which nobody knows
+INITIAL_MTIME_S = 1_767_225_600.0  # for files that were never rewritten
 
 
 def pvecm_updatecerts(asked: Invocation) -> Program:
-    """*asked*: the words after it."""
+    """Simulate `pvecm updatecerts`."""
     force = any(word in {"--force", "-force", "-f"} for word in asked.words)
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if not now.can_write(node, clock):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", NO_QUORUM, 4))
-        pve = now.pve_of(node)
-        root = pve.root or f"{node} {now.changes}"
+        pve = state.pve_of(node)
+        root = pve.root or f"{node} {state.changes}"
         certs = pve.certs.with_written(node, clock)
         if force or not pve.root:
             certs = certs.with_own(node, IssuedCert(root, certs.own_of(node, root).number + 1))
-        return ProcessOutput(FORCED if force else ""), pmxcfs.write(now, node, certs=certs, root=root)
+        return ProcessOutput(FORCED if force else ""), pmxcfs.write(state, node, certs=certs, root=root)
 
     return single_stage(effect, UPDATE_S)
 
@@ -39,21 +39,21 @@ def reload_pveproxy(now: ClusterState, node: str, _clock: float) -> tuple[Proces
     return ProcessOutput(), pmxcfs.write(now, node, certs=pve.certs.with_served(node, pve.certs.own_of(node, pve.root)))
 
 
-def _remove_ca(_asked: Invocation) -> Program:
-    """Certificates that are there stay what they are."""
+def _remove_ca(_invocation: Invocation) -> Program:
+    """Remove the CA, leaving existing node certificates unchanged."""
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if not now.can_write(node, clock):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.can_write(node, clock):
             raise ProgramExitError(
                 ProcessOutput("", "pve-cluster-bot: STOPPED with exit code 1 while archiving; nothing was removed\n", 1)
             )
-        pve, certs = now.pve_of(node), now.pve_of(node).certs
+        pve, certs = state.pve_of(node), state.pve_of(node).certs
         for name in pve.nodes:
             certs = certs.with_own(name, certs.own_of(name, pve.root)).with_served(
                 name, certs.served_of(name, pve.root)
             )
         made = datetime.fromtimestamp(clock, UTC).strftime("%Y%m%dT%H%M%SZ")
-        return ProcessOutput(REMOVED.format(made=made)), pmxcfs.write(now, node, certs=certs, root="")
+        return ProcessOutput(REMOVED.format(made=made)), pmxcfs.write(state, node, certs=certs, root="")
 
     return single_stage(effect, PACE)
 

@@ -1,4 +1,4 @@
-"""What a removed node leaves in /etc/pve of simulated nodes, and what `remove` asks and does about it."""
+"""Simulate the leftovers of a removed node in /etc/pve, and the reads and scripts that clean them up."""
 
 from __future__ import annotations
 
@@ -25,46 +25,46 @@ ABSENT = "find: ‘{path}’: No such file or directory\n"
 NO_CEPH = "Error initializing cluster client: ObjectNotFound('RADOS object not found (error calling conf_read_file)')\n"
 
 
-def _archive(asked: Invocation) -> Program:
-    node = "".join(asked.words)
+def _archive(invocation: Invocation) -> Program:
+    node = "".join(invocation.words)
 
-    def effect(now: ClusterState, here: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    def effect(state: ClusterState, here: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
         made = datetime.fromtimestamp(clock, UTC).strftime("%Y%m%dT%H%M%SZ")
-        said = ProcessOutput(
+        output = ProcessOutput(
             f"{OUTPUT_PREFIX}archive {ARCHIVES}{node}-{made}.tar\n{OUTPUT_PREFIX}removed {NODES_DIR}/{node}\n"
         )
-        return said, pmxcfs.write(now, here, nodes=tuple(one for one in now.pve_of(here).nodes if one != node))
+        return output, pmxcfs.write(state, here, nodes=tuple(one for one in state.pve_of(here).nodes if one != node))
 
     return single_stage(_if_writable(effect))
 
 
-def _forget_logins(asked: Invocation) -> Program:
-    node = "".join(asked.words)
+def _forget_logins(invocation: Invocation) -> Program:
+    node = "".join(invocation.words)
 
-    def effect(now: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        left = tuple(key for key in now.pve_of(here).keys if key != root_key_comment(node))
+    def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        left = tuple(key for key in state.pve_of(here).keys if key != root_key_comment(node))
         return ProcessOutput(f"{keys.root_public_key(node)}{OUTPUT_PREFIX}taken out of {LOGINS}\n"), pmxcfs.write(
-            now, here, keys=left
+            state, here, keys=left
         )
 
     return single_stage(_if_writable(effect))
 
 
-def _forget_hosts(asked: Invocation) -> Program:
-    """*words*: names and addresses. Which lines they were is not printed here."""
+def _forget_hosts(invocation: Invocation) -> Program:
+    """Remove the given names and addresses from known_hosts, without printing the removed lines."""
 
-    def effect(now: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        left = tuple(host for host in now.pve_of(here).hosts if host not in asked.words)
-        return ProcessOutput(f"{OUTPUT_PREFIX}taken out of {HOSTS}\n"), pmxcfs.write(now, here, hosts=left)
+    def effect(state: ClusterState, here: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        left = tuple(host for host in state.pve_of(here).hosts if host not in invocation.words)
+        return ProcessOutput(f"{OUTPUT_PREFIX}taken out of {HOSTS}\n"), pmxcfs.write(state, here, hosts=left)
 
     return single_stage(_if_writable(effect))
 
 
 def _if_writable(effect: Effect) -> Effect:
-    def tried(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if not now.can_write(node, clock):
+    def tried(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", "mv: cannot move: Permission denied\n", 1))
-        return effect(now, node, clock)
+        return effect(state, node, clock)
 
     return tried
 

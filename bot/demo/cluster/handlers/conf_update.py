@@ -1,4 +1,4 @@
-"""Another corosync.conf on simulated nodes: tried by corosync, and put in the place of the cluster's by the bot's script."""
+"""Simulate testing, replacing and reloading corosync.conf."""
 
 from __future__ import annotations
 
@@ -30,8 +30,8 @@ def _answer(_host: HostContext, argv: Argv) -> ProcessOutput | None:
     return None
 
 
-def _swap(asked: Invocation) -> Program:
-    new, back, approved, version, _members, _ha, _twice, *links = asked.words
+def _swap(invocation: Invocation) -> Program:
+    new, back, approved, version, _members, _ha, _twice, *links = invocation.words
     stages = (
         Stage(_install(new, approved, int(version)), RELOAD_S),
         Stage(_verify_or_roll_back(int(version), back, links), 0.0),
@@ -40,43 +40,45 @@ def _swap(asked: Invocation) -> Program:
 
 
 def _install(new: str, approved: str, version: int) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        conf = now.member_conf(node)
-        if not now.can_write(node, clock):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = state.member_conf(node)
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", READ_ONLY, 1))
         if sha256(files.corosync_conf(conf).encode()).hexdigest() != approved:
             raise ProgramExitError(ProcessOutput("", NOT_APPROVED, 1))
-        return ProcessOutput(COPIES), pmxcfs.write(now, node, conf=with_text(conf, new, version))
+        return ProcessOutput(COPIES), pmxcfs.write(state, node, conf=with_text(conf, new, version))
 
     return effect
 
 
 def _verify_or_roll_back(version: int, back: str, links: list[str]) -> Effect:
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        conf = now.member_conf(node)
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = state.member_conf(node)
         peers = [name for name in conf.names if name != node]
-        if now.is_quorate(node) and all(now.connected(node, peer, int(link)) for peer in peers for link in links):
-            return ProcessOutput(f"pve-cluster-bot: version {version} {IN_FORCE}\n"), now
-        old = pmxcfs.write(now, node, conf=with_text(conf, back, version + 1))
+        if state.is_quorate(node) and all(state.connected(node, peer, int(link)) for peer in peers for link in links):
+            return ProcessOutput(f"pve-cluster-bot: version {version} {IN_FORCE}\n"), state
+        old = pmxcfs.write(state, node, conf=with_text(conf, back, version + 1))
         raise ProgramExitError(ProcessOutput("", ROLLED_BACK.format(version=version, next=version + 1), 1), old)
 
     return effect
 
 
-def _reload(asked: Invocation) -> Program:
-    """Simulated nodes load what they have: there is nothing that could be late."""
-    version, members, _ha = asked.words
+def _reload(invocation: Invocation) -> Program:
+    """Simulate a reload. Simulated nodes always have their current file loaded."""
+    version, members, _ha = invocation.words
 
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if not now.has_corosync(node) or len(now.members(node)) != int(members):
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.has_corosync(node) or len(state.members(node)) != int(members):
             raise ProgramExitError(ProcessOutput("", NOT_LOADED, 1))
-        return ProcessOutput(f"Reloading corosync.conf...\nDone\npve-cluster-bot: version {version} {IN_FORCE}\n"), now
+        return ProcessOutput(
+            f"Reloading corosync.conf...\nDone\npve-cluster-bot: version {version} {IN_FORCE}\n"
+        ), state
 
     return Program((Stage(effect, RELOAD_S),))
 
 
 def with_text(conf: SimulatedConf, text: str, version: int) -> SimulatedConf:
-    """As somebody wrote it. What pvecm makes of it later keeps links, priorities and the token, and no other setting."""
+    """Apply a manually edited file. A later pvecm change keeps only its links, priorities and token."""
     token, written = parse(text).last("totem", "token"), CorosyncConf.from_tree(parse(text))
     listed = {str(name): tuple(sorted(node.addresses.items())) for name, node in written.nodes.items()}
     return replace(

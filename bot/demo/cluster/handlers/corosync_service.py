@@ -1,4 +1,4 @@
-"""corosync's unit on simulated nodes: what systemd says of it, and what starts, restarts and stops it."""
+"""Simulate corosync's systemd unit: status, start, restart and stop."""
 
 from __future__ import annotations
 
@@ -34,49 +34,49 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _unit(host: HostContext) -> str:
-    now, node = host.now, host.node
-    idle = "failed" if node in now.killed else "inactive"
-    load, active = ("masked" if node in now.masked else "loaded"), ("active" if now.has_corosync(node) else idle)
-    number = dict(now.starts).get(node, 0)
+    state, node = host.now, host.node
+    idle = "failed" if node in state.killed else "inactive"
+    load, active = ("masked" if node in state.masked else "loaded"), ("active" if state.has_corosync(node) else idle)
+    number = dict(state.starts).get(node, 0)
     return (
         f"LoadState={load}\nActiveState={active}\nInvocationID={uuid5(NAMESPACE_OID, f'{host.boot_id} {number}').hex}\n"
     )
 
 
 def _set_running(*, runs: bool) -> Effect:
-    """As systemd has it: a masked unit does not start."""
+    """Return an effect that starts or stops corosync. A masked unit does not start."""
 
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if runs and node in now.masked:
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if runs and node in state.masked:
             raise ProgramExitError(ProcessOutput("", MASKED, 1))
-        return ProcessOutput(), now.with_service(node, Service.COROSYNC, runs=runs)
+        return ProcessOutput(), state.with_service(node, Service.COROSYNC, runs=runs)
 
     return effect
 
 
 def _print_status(text: str) -> Effect:
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        ring = {"members": len(now.members(node)), "votes": now.votes(node)}
-        return ProcessOutput(text.format(node=node, quorate="Yes" if now.is_quorate(node) else "No", **ring)), now
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        ring = {"members": len(state.members(node)), "votes": state.votes(node)}
+        return ProcessOutput(text.format(node=node, quorate="Yes" if state.is_quorate(node) else "No", **ring)), state
 
     return effect
 
 
 def _require_members(members: int, *, quorate: bool) -> Effect:
-    """What the scripts wait for has come, or does not come any more."""
+    """Return an effect that times out unless the membership the script waits for has formed."""
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if len(now.members(node)) < members or (quorate and not is_writable(now, node, clock)):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if len(state.members(node)) < members or (quorate and not is_writable(state, node, clock)):
             raise ProgramExitError(
-                ProcessOutput("", TIMED_OUT.format(found=len(now.members(node)), members=members), 1)
+                ProcessOutput("", TIMED_OUT.format(found=len(state.members(node)), members=members), 1)
             )
-        return ProcessOutput(), now
+        return ProcessOutput(), state
 
     return effect
 
 
-def _restart(asked: Invocation) -> Program:
-    _node, members, _votes, _ha = asked.words
+def _restart(invocation: Invocation) -> Program:
+    _node, members, _votes, _ha = invocation.words
     return Program(
         (
             Stage(_set_running(runs=False), STOP_S),
@@ -91,8 +91,8 @@ def _restart(asked: Invocation) -> Program:
     )
 
 
-def _start(asked: Invocation) -> Program:
-    members, quorate = asked.words
+def _start(invocation: Invocation) -> Program:
+    members, quorate = invocation.words
     return Program(
         (
             Stage(_set_running(runs=True), START_S),

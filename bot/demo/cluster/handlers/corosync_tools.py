@@ -1,4 +1,4 @@
-"""corosync's own tools and `pvecm` on one node: which text they print, and the exit code."""
+"""Answer reads through corosync's tools and `pvecm`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.demo.cluster.program import ProcessOutput
 
 
 def answer(now: ClusterState, node: str, argv: tuple[str, ...], clock: float) -> ProcessOutput | None:
-    """None: this is none of them. *clock* is Unix time in seconds."""
+    """Return the tool's output at `clock` (Unix time in seconds), or None for any other command."""
     match argv:
         case ("corosync-qdevice-tool", "-s"):
             return _answer_qdevice_tool(now, node)
@@ -24,48 +24,48 @@ def answer(now: ClusterState, node: str, argv: tuple[str, ...], clock: float) ->
     return None
 
 
-def _answer_qdevice_tool(now: ClusterState, node: str) -> ProcessOutput:
-    if node in now.lacking:
+def _answer_qdevice_tool(state: ClusterState, node: str) -> ProcessOutput:
+    if node in state.lacking:
         return ProcessOutput("", "sh: 1: corosync-qdevice-tool: not found\n", 127)
-    return ProcessOutput(corosync.qdevice_tool(now, node)) if now.has_daemon(node) else NO_DAEMON
+    return ProcessOutput(corosync.qdevice_tool(state, node)) if state.has_daemon(node) else NO_DAEMON
 
 
 def _stopped(conf: SimulatedConf, rest: list[str]) -> ProcessOutput:
     return ProcessOutput(_header(conf) if rest == ["status"] else "", NO_CMAP.stderr, 1)
 
 
-def _answer_corosync(now: ClusterState, node: str, argv: tuple[str, ...], clock: float) -> ProcessOutput | None:
-    said: ProcessOutput | None = None
+def _answer_corosync(state: ClusterState, node: str, argv: tuple[str, ...], clock: float) -> ProcessOutput | None:
+    output: ProcessOutput | None = None
     match argv:
         case ("corosync-quorumtool", "-s"):
-            said = ProcessOutput(_status(now, node, clock, ips=False), exit=_exit(now, node))
+            output = ProcessOutput(_status(state, node, clock, ips=False), exit=_exit(state, node))
         case ("corosync-quorumtool", "-siH"):
-            said = ProcessOutput(_status(now, node, clock, ips=True), exit=_exit(now, node))
+            output = ProcessOutput(_status(state, node, clock, ips=True), exit=_exit(state, node))
         case ("pvecm", "status"):
-            said = ProcessOutput(
-                _header(now.member_conf(node)) + _status(now, node, clock, ips=True), exit=_exit(now, node)
+            output = ProcessOutput(
+                _header(state.member_conf(node)) + _status(state, node, clock, ips=True), exit=_exit(state, node)
             )
         case ("corosync-quorumtool", "-l") | ("pvecm", "nodes"):
-            said = ProcessOutput("\n" + corosync.membership(now, node, ips=False, hexadecimal=False))
+            output = ProcessOutput("\n" + corosync.membership(state, node, ips=False, hexadecimal=False))
         case ("corosync-cfgtool", "-s"):
-            said = ProcessOutput(corosync.cfgtool_status(now, node))
+            output = ProcessOutput(corosync.cfgtool_status(state, node))
         case ("corosync-cfgtool", "-n"):
-            said = ProcessOutput(corosync.cfgtool_nodes(now, node))
+            output = ProcessOutput(corosync.cfgtool_nodes(state, node))
         case ("corosync-cmapctl", "-m", "stats", *prefix):
-            said = ProcessOutput(cmap.format_keys(cmap.statistics(now, node), "".join(prefix)))
+            output = ProcessOutput(cmap.format_keys(cmap.statistics(state, node), "".join(prefix)))
         case ("corosync-cmapctl", "-g", key):
-            said = ProcessOutput(cmap.format_keys(cmap.configuration(now.member_conf(node)), key))
+            output = ProcessOutput(cmap.format_keys(cmap.configuration(state.member_conf(node)), key))
         case ("corosync-cmapctl", *prefix):
-            said = ProcessOutput(cmap.format_keys(cmap.configuration(now.member_conf(node)), "".join(prefix)))
-    return said
+            output = ProcessOutput(cmap.format_keys(cmap.configuration(state.member_conf(node)), "".join(prefix)))
+    return output
 
 
-def _status(now: ClusterState, node: str, clock: float, *, ips: bool) -> str:
-    return corosync.quorumtool(now, node, clock, ips=ips, hexadecimal=ips)
+def _status(state: ClusterState, node: str, clock: float, *, ips: bool) -> str:
+    return corosync.quorumtool(state, node, clock, ips=ips, hexadecimal=ips)
 
 
-def _exit(now: ClusterState, node: str) -> int:
-    return 0 if now.is_quorate(node) else 2  # quorumtool(8): 2 is "not quorate", an answer
+def _exit(state: ClusterState, node: str) -> int:
+    return 0 if state.is_quorate(node) else 2  # quorumtool(8): 2 is "not quorate", an answer
 
 
 def _header(conf: SimulatedConf) -> str:
@@ -96,4 +96,4 @@ GUARD_COMMANDS: tuple[tuple[str, ...], ...] = (
     ("corosync-qdevice-tool", "-s"),
     *(("pvecm", verb) for verb in ("status", "nodes")),
 )
-"""What a guard may ask."""
+"""The commands that a guard can run."""

@@ -1,4 +1,4 @@
-"""`pvecm create` on a simulated host, as recorded, and the script of `create`."""
+"""Simulate `pvecm create`, following recordings."""
 
 from __future__ import annotations
 
@@ -17,42 +17,42 @@ SCRIPTS: Scripts = {}
 
 
 def pvecm_create(asked: Invocation) -> Program:
-    """*asked*: the words after `pvecm create`. /etc/pve takes writes only READ_ONLY_S later."""
+    """Simulate `pvecm create`. /etc/pve becomes writable `READ_ONLY_S` later."""
     return Program((Stage(_validate(asked)), Stage(_create(asked), CREATE_S)))
 
 
-def _validate(asked: Invocation) -> Effect:
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        words = pvecm_args.parse(asked.words, CREATE_USAGE)
+def _validate(invocation: Invocation) -> Effect:
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        words = pvecm_args.parse(invocation.words, CREATE_USAGE)
         pvecm_args.check_name(words.name, "clustername", CREATE_USAGE, most=pvecm_args.MAX_NAME_LENGTH)
-        if now.conf_of(node) is not None:
+        if state.conf_of(node) is not None:
             raise ProgramExitError(
                 ProcessOutput("", "cluster config '/etc/pve/corosync.conf' already exists\n", USAGE_EXIT_CODE)
             )
-        return ProcessOutput(), now
+        return ProcessOutput(), state
 
     return effect
 
 
-def _create(asked: Invocation) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        words = pvecm_args.parse(asked.words, CREATE_USAGE)
-        made = pmxcfs.write(_restart_corosync(now, node), node, conf=_initial_conf(now, node, words), hosts=(node,))
+def _create(invocation: Invocation) -> Effect:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        words = pvecm_args.parse(invocation.words, CREATE_USAGE)
+        made = pmxcfs.write(_restart_corosync(state, node), node, conf=_initial_conf(state, node, words), hosts=(node,))
         busy = {**dict(made.busy_until), node: clock + READ_ONLY_S}
         return ProcessOutput(CREATED), replace(made, busy_until=tuple(sorted(busy.items())))
 
     return effect
 
 
-def _initial_conf(now: ClusterState, node: str, words: PvecmArgs) -> SimulatedConf:
-    """The list of one; without links, that of the host's name. Each create makes a key of its own."""
-    given = words if words.links else replace(words, links={0: (now.layout.management(node), None)})
-    return SimulatedConf(words.name, 1, (given.member(node, 1),), f"{node} {now.changes}", given.priorities)
+def _initial_conf(state: ClusterState, node: str, words: PvecmArgs) -> SimulatedConf:
+    """Build a single-node configuration with a new key. Link 0 defaults to the hostname's address."""
+    given = words if words.links else replace(words, links={0: (state.layout.management(node), None)})
+    return SimulatedConf(words.name, 1, (given.member(node, 1),), f"{node} {state.changes}", given.priorities)
 
 
-def _restart_corosync(now: ClusterState, node: str) -> ClusterState:
-    """What is masked does not start."""
-    return now if node in now.masked else replace(now, stopped=now.stopped - {(node, Service.COROSYNC)})
+def _restart_corosync(state: ClusterState, node: str) -> ClusterState:
+    """Start corosync unless it is masked."""
+    return state if node in state.masked else replace(state, stopped=state.stopped - {(node, Service.COROSYNC)})
 
 
 CREATE_USAGE = "pvecm create <clustername> [OPTIONS]"

@@ -1,4 +1,4 @@
-"""What lies on one node's disk and runs there besides the cluster: guests, mounts."""
+"""Answer reads about a node's guest files, guest processes and mounts."""
 
 from __future__ import annotations
 
@@ -16,29 +16,31 @@ PROCESSES = {"qemu": "kvm", "lxc": "lxc-start"}
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    now, node = host.now, host.node
+    state, node = host.now, host.node
     match argv:
         case ("findmnt", *_, "--types", _):
             return ProcessOutput(exit=1)  # findmnt(8): nothing found
         case ("findmnt", *_):
             return ProcessOutput(MOUNTS)
         case ("pgrep", "-x", names):
-            return _pgrep(now, node, names.split("|"))
+            return _pgrep(state, node, names.split("|"))
         case ("find", top, "-mindepth", _, "-maxdepth", _, "-name", "*.conf", *paths) if top.startswith(NODES):
             part = paths[1].strip("*") if paths else ""
             return ProcessOutput(
-                "".join(f"{path}\n" for path in _files(now, node) if path.startswith(top) and part in path)
+                "".join(f"{path}\n" for path in _files(state, node) if path.startswith(top) and part in path)
             )
     return None
 
 
-def _pgrep(now: ClusterState, node: str, names: list[str]) -> ProcessOutput:
-    pids = [id_ for id_, owner, kind, runs in guests(now, node) if owner == node and runs and PROCESSES[kind] in names]
+def _pgrep(state: ClusterState, node: str, names: list[str]) -> ProcessOutput:
+    pids = [
+        id_ for id_, owner, kind, runs in guests(state, node) if owner == node and runs and PROCESSES[kind] in names
+    ]
     return ProcessOutput("".join(f"{1000 + id_}\n" for id_ in pids), exit=0 if pids else 1)
 
 
-def _files(now: ClusterState, node: str) -> list[str]:
-    return [f"{NODES}/{owner}/{FOLDERS[kind]}/{id_}.conf" for id_, owner, kind, _ in guests(now, node)]
+def _files(state: ClusterState, node: str) -> list[str]:
+    return [f"{NODES}/{owner}/{FOLDERS[kind]}/{id_}.conf" for id_, owner, kind, _ in guests(state, node)]
 
 
 def _guard_commands(host: HostContext) -> Iterator[Argv]:

@@ -1,4 +1,4 @@
-"""The files in /etc/pve of a simulated node, its certificates, and what corosync reads of them."""
+"""Serve a node's files in /etc/pve, including certificates, and its local corosync.conf."""
 
 from __future__ import annotations
 
@@ -9,17 +9,17 @@ from bot.demo.cluster.model.pve import IssuedCert
 from bot.demo.cluster.output import files
 
 ROOT = "/etc/pve"
-EXTERNAL_CA = "elsewhere"  # who signs what is no cluster's
+EXTERNAL_CA = "elsewhere"  # the issuer of custom certificates
 
 
 def _files(host: HostContext) -> Files:
-    now, node = host.now, host.node
-    pve, conf = now.pve_of(node), now.conf_of(node)
+    state, node = host.now, host.node
+    pve, conf = state.pve_of(node), state.conf_of(node)
     return {
-        f"{ROOT}/.members": lambda: files.members(now, node, host.clock),
-        f"{ROOT}/.vmlist": lambda: files.vmlist(now, node),
+        f"{ROOT}/.members": lambda: files.members(state, node, host.clock),
+        f"{ROOT}/.vmlist": lambda: files.vmlist(state, node),
         f"{ROOT}/.rrd": lambda: (
-            files.node_metrics(now, node, host.clock, host.blemishes.clock_off_s) + files.rrd(now, node, host.clock)
+            files.node_metrics(state, node, host.clock, host.blemishes.clock_off_s) + files.rrd(state, node, host.clock)
         ),
         **({f"{ROOT}/pve-root-ca.pem": lambda: host.authority.own} if pve.root else {}),
         **{f"{ROOT}/{path}": partial(str, text) for path, text in pve.files},
@@ -29,7 +29,7 @@ def _files(host: HostContext) -> Files:
 
 
 def served_certificate(host: HostContext, node: str) -> str:
-    """The certificate that pveproxy of *node* shows."""
+    """Return the certificate that the node's pveproxy presents."""
     pve = host.now.pve_of(node)
     return _custom(host, node) if _has_custom(host, node) else _signed(host, node, pve.certs.served_of(node, pve.root))
 
@@ -47,7 +47,7 @@ def _has_custom(host: HostContext, node: str) -> bool:
 
 
 def _certificates(host: HostContext, nodes: tuple[str, ...]) -> Files:
-    """Of every node that has a directory there and was there once; `local` is this one's."""
+    """Return the certificate files of every node that has joined, plus this node's under `local`."""
     made = [node for node in nodes if host.now.pve_of(node).root == host.now.pve_of(host.node).root]
     places = {f"{ROOT}/nodes/{node}": node for node in made} | {f"{ROOT}/local": host.node}
     pve = host.now.pve_of(host.node)

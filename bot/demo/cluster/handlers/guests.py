@@ -1,4 +1,4 @@
-"""Guests of simulated nodes: what the API says of them, and how they move from one node to another."""
+"""Simulate the guest API and migrations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.actions.evacuate import scripts
 from bot.cluster.ha.status import Ha
 from bot.cluster.pve import migration_settings
 from bot.cluster.pve.resources import LXC, QEMU, Resources
-from bot.demo.cluster.handlers import ha as handlers_ha
+from bot.demo.cluster.handlers import ha
 from bot.demo.cluster.handlers.disk import FOLDERS, NODES
 from bot.demo.cluster.host import Argv, Files, HostContext, ReadHandler
 from bot.demo.cluster.model import pmxcfs
@@ -49,8 +49,8 @@ class _Guest:
         return f"{NODES}/{self.node}/{FOLDERS[self.kind]}/{self.id}.conf"
 
 
-def _guests(now: ClusterState, node: str) -> list[_Guest]:
-    return [_Guest(*one) for one in guests(now, node)]
+def _guests(state: ClusterState, node: str) -> list[_Guest]:
+    return [_Guest(*one) for one in guests(state, node)]
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -69,16 +69,16 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 def _rows(host: HostContext) -> Iterator[dict[str, object]]:
     online = host.now.last_seen(host.node)
     known = _guests(host.now, host.node)
-    manager = handlers_ha.HANDLER.files(host).get(Ha.ARGV[-1])
-    ha = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
+    manager = ha.HANDLER.files(host).get(Ha.ARGV[-1])
+    ha_status = json.loads(manager()) if manager else {"node_status": {}, "service_status": {}}
     for guest in known:
-        service = ha["service_status"].get(f"{handlers_ha.KINDS[guest.kind]}:{guest.id}")
+        service = ha_status["service_status"].get(f"{ha.KINDS[guest.kind]}:{guest.id}")
         yield _row(guest, is_known=guest.node in online) | ({"hastate": service["state"]} if service else {})
     for node in host.now.pve_of(host.node).nodes:
         row: dict[str, object] = {"id": f"node/{node}", "type": "node", "node": node, "level": "", "cgroup-mode": 2}
         row |= {"maxmem": NODE_MEMORY, "maxcpu": CPUS, "maxdisk": 96 * _GIB}
-        if node in ha["node_status"]:
-            row["hastate"] = ha["node_status"][node]
+        if node in ha_status["node_status"]:
+            row["hastate"] = ha_status["node_status"][node]
         used = USED + sum(MEMORY[guest.kind] // 2 for guest in known if guest.node == node and guest.runs)
         here = {"status": "online", "mem": used, "cpu": 0.02, "disk": 12 * _GIB, "uptime": 8640}
         yield row | (here if node in online else {"status": "offline"})
@@ -122,42 +122,42 @@ def _conditions(host: HostContext, guest: _Guest) -> str:
 
 
 def migrate(tool: str, words: tuple[str, ...]) -> Program:
-    """`qm migrate` and `pct migrate`: it prints where it is, and exits with what became of it."""
+    """Simulate `qm migrate` or `pct migrate`, with progress output and exit code."""
     verb, id_, target, *_options = words
     if verb != "migrate":
         return single_stage(print_effect("", f"ERROR: unknown command '{tool} {verb}'\n"))
-    begins = Stage(lambda now, node, _clock: (ProcessOutput(_begin(now, node, tool, id_, target)), now))
-    return Program((begins, Stage(lambda now, node, clock: _move(now, node, clock, int(id_), target), MOVE_S)))
+    begins = Stage(lambda state, node, _clock: (ProcessOutput(_begin(state, node, tool, id_, target)), state))
+    return Program((begins, Stage(lambda state, node, clock: _move(state, node, clock, int(id_), target), MOVE_S)))
 
 
-def _begin(now: ClusterState, node: str, tool: str, id_: str, target: str) -> str:
+def _begin(state: ClusterState, node: str, tool: str, id_: str, target: str) -> str:
     kind, word = TOOLS[tool]
-    if not any((guest.id, guest.node, guest.kind) == (int(id_), node, kind) for guest in _guests(now, node)):
+    if not any((guest.id, guest.node, guest.kind) == (int(id_), node, kind) for guest in _guests(state, node)):
         folder = f"nodes/{node}/{FOLDERS[kind]}"
         raise ProgramExitError(ProcessOutput("", f"Configuration file '{folder}/{id_}.conf' does not exist\n", 2))
-    return f"starting migration of {word} {id_} to node '{target}' ({now.layout.management(target)})\n"
+    return f"starting migration of {word} {id_} to node '{target}' ({state.layout.management(target)})\n"
 
 
-def _move(now: ClusterState, node: str, clock: float, id_: int, target: str) -> tuple[ProcessOutput, ClusterState]:
-    if not now.can_write(node, clock) or target not in now.members(node):
-        said = "ERROR: migration aborted (duration 00:00:20): Can't connect to destination address using public key\n"
-        raise ProgramExitError(ProcessOutput(said, "migration aborted\n", 255))
-    homes = dict(now.pve_of(node).homes) | {id_: target}
-    moved = pmxcfs.write(now, node, homes=tuple(sorted(homes.items())))
+def _move(state: ClusterState, node: str, clock: float, id_: int, target: str) -> tuple[ProcessOutput, ClusterState]:
+    if not state.can_write(node, clock) or target not in state.members(node):
+        output = "ERROR: migration aborted (duration 00:00:20): Can't connect to destination address using public key\n"
+        raise ProgramExitError(ProcessOutput(output, "migration aborted\n", 255))
+    homes = dict(state.pve_of(node).homes) | {id_: target}
+    moved = pmxcfs.write(state, node, homes=tuple(sorted(homes.items())))
     return ProcessOutput("migration finished successfully (duration 00:00:20)\n"), moved
 
 
-def _migrate_by_ha(asked: Invocation) -> Program:
-    sid, target, _wait_s, *along = asked.words
+def _migrate_by_ha(invocation: Invocation) -> Program:
+    sid, target, _wait_s, *along = invocation.words
     told = f"pve-cluster-bot: HA is told to move {sid} to {target}\npve-cluster-bot: {sid}: migrate\n"
     arrive = (Stage(partial(_move_by_ha, one, target), MOVE_S) for one in (sid, *along))
     return Program((Stage(print_effect(told)), *arrive))
 
 
 def _move_by_ha(
-    sid: str, target: str, now: ClusterState, node: str, clock: float
+    sid: str, target: str, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    _, moved = _move(now, node, clock, int(sid.partition(":")[2]), target)
+    _, moved = _move(state, node, clock, int(sid.partition(":")[2]), target)
     return ProcessOutput(f"pve-cluster-bot: {sid} is on {target}\n"), moved
 
 

@@ -1,4 +1,4 @@
-"""HA of simulated nodes: what its manager and its part on each node say, and its maintenance mode."""
+"""Simulate HA manager and LRM status, and node maintenance mode."""
 
 from __future__ import annotations
 
@@ -39,26 +39,26 @@ MOVE_S = 20 * PACE
 OFFLINE_AGE_S = 90  # an offline node's LRM stops writing; the simulation does not record when
 
 
-def _configured(now: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
-    text = dict(now.pve_of(node).files).get(RESOURCES, "")
+def _configured(state: ClusterState, node: str) -> dict[str, Mapping[str, str]]:
+    text = dict(state.pve_of(node).files).get(RESOURCES, "")
     return {f"{one.type}:{one.id}": one.keys for one in parse_sections(text)}
 
 
 def services(now: ClusterState, node: str) -> dict[str, tuple[str, str]]:
-    """Where each service is by its guest, and in which state; what is ignored is none."""
+    """Return the node and state of each service that is not ignored."""
     wanted = {sid: keys.get("state", "started") for sid, keys in _configured(now, node).items()}
     places = {f"{KINDS[kind]}:{id_}": place for id_, place, kind, _ in guests(now, node)}
     return {sid: (places[sid], state) for sid, state in wanted.items() if sid in places and state != "ignored"}
 
 
-def _is_used(now: ClusterState, node: str) -> bool:
-    return bool(_configured(now, node)) or now.pve_of(node).ha != HaManagerState()
+def _is_used(state: ClusterState, node: str) -> bool:
+    return bool(_configured(state, node)) or state.pve_of(node).ha != HaManagerState()
 
 
-def _states(now: ClusterState, node: str) -> dict[str, str]:
-    ring, asked = now.last_seen(node), now.pve_of(node).ha.asked
-    names = now.member_conf(node).names
-    return {name: MAINTENANCE if name in asked else "online" if name in ring else "unknown" for name in names}
+def _states(state: ClusterState, node: str) -> dict[str, str]:
+    ring, invocation = state.last_seen(node), state.pve_of(node).ha.asked
+    names = state.member_conf(node).names
+    return {name: MAINTENANCE if name in invocation else "online" if name in ring else "unknown" for name in names}
 
 
 def _manager(host: HostContext) -> str:
@@ -74,14 +74,14 @@ def _manager(host: HostContext) -> str:
         }
         for sid, (place, state) in services(now, node).items()
     }
-    said = {
+    output = {
         "master_node": now.last_seen(node)[0],
         **({"node_request": {name: {"maintenance": 1} for name in kept.asked}} if kept.asked else {}),
         "node_status": _states(now, node),
         "service_status": own,
         "timestamp": int(host.clock),
     }
-    return json.dumps(said | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
+    return json.dumps(output | ({"disarm": {"mode": kept.disarm, "state": "disarmed"}} if kept.disarm else {}))
 
 
 def _lrm(host: HostContext, node: str) -> str:
@@ -91,8 +91,8 @@ def _lrm(host: HostContext, node: str) -> str:
     state = MAINTENANCE if is_in else "active" if active and not disarmed else "wait_for_agent_lock"
     mode = MAINTENANCE if is_in else "disarm" if disarmed else "active"
     age_s = 0 if node in host.now.last_seen(host.node) else OFFLINE_AGE_S
-    said = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock) - age_s}
-    return json.dumps(said)
+    output = {"mode": mode, "state": state, "results": {}, "timestamp": int(host.clock) - age_s}
+    return json.dumps(output)
 
 
 def _files(host: HostContext) -> Files:
@@ -127,7 +127,7 @@ def _log(host: HostContext) -> ProcessOutput:
 
 
 def _status(host: HostContext) -> Iterator[str]:
-    """As API2/HA/Status.pm has it."""
+    """Yield the lines of `ha-manager status`, following API2/HA/Status.pm."""
     now, node, moment = host.now, host.node, ctime(host.clock)
     yield "quorum OK" if now.is_quorate(node) else f"quorum No quorum on node '{node}'!"
     if now.conf_of(node) is None or not _is_used(now, node):
@@ -152,32 +152,32 @@ def _status(host: HostContext) -> Iterator[str]:
 
 
 def node_maintenance(words: tuple[str, ...]) -> Program:
-    """`ha-manager crm-command node-maintenance enable|disable NODE`. Here HA does at once what takes it some turns there."""
+    """Simulate `ha-manager crm-command node-maintenance`. Unlike real HA, it takes effect immediately."""
     match words:
         case ("crm-command", "node-maintenance", "enable" | "disable" as verb, name):
             return single_stage(partial(_set_maintenance, name, is_in=verb == "enable"))
-    return single_stage(lambda now, _node, _clock: (ProcessOutput("", "400 not enough arguments\n", 255), now))
+    return single_stage(lambda state, _node, _clock: (ProcessOutput("", "400 not enough arguments\n", 255), state))
 
 
 def _set_maintenance(
-    name: str, now: ClusterState, node: str, clock: float, *, is_in: bool
+    name: str, state: ClusterState, node: str, clock: float, *, is_in: bool
 ) -> tuple[ProcessOutput, ClusterState]:
-    if not now.can_write(node, clock):
-        return ProcessOutput("", "cluster not ready - no quorum?\n", 255), now
-    if name not in now.member_conf(node).names:
-        return ProcessOutput("", f"no such cluster node '{name}'\n", 255), now
-    kept = now.pve_of(node).ha
-    asked = tuple(sorted({*kept.asked, name} if is_in else {*kept.asked} - {name}))
+    if not state.can_write(node, clock):
+        return ProcessOutput("", "cluster not ready - no quorum?\n", 255), state
+    if name not in state.member_conf(node).names:
+        return ProcessOutput("", f"no such cluster node '{name}'\n", 255), state
+    kept = state.pve_of(node).ha
+    invocation = tuple(sorted({*kept.asked, name} if is_in else {*kept.asked} - {name}))
     states = ("online", MAINTENANCE) if is_in else (MAINTENANCE, "online")
-    turns = kept.turns if asked == kept.asked else (*kept.turns, (clock, name, *states))
-    told = pmxcfs.write(now, node, ha=replace(kept, asked=asked, turns=turns))
+    turns = kept.turns if invocation == kept.asked else (*kept.turns, (clock, name, *states))
+    told = pmxcfs.write(state, node, ha=replace(kept, asked=invocation, turns=turns))
     return ProcessOutput(), _apply_moves(
         told, node, _plan_moves_away(told, node, name) if is_in else _plan_moves_back(told, node, name)
     )
 
 
 def _plan_moves_away(now: ClusterState, node: str, name: str) -> Mapping[str, str]:
-    """Each service that runs there goes to where the fewest are."""
+    """Assign each running service of node `name` to the node with the fewest services."""
     placed = services(now, node)
     free = [other for other, state in _states(now, node).items() if state == "online"]
     load = {other: sum(place == other for place, _ in placed.values()) for other in free}
@@ -189,22 +189,22 @@ def _plan_moves_away(now: ClusterState, node: str, name: str) -> Mapping[str, st
     return found
 
 
-def _plan_moves_back(now: ClusterState, node: str, name: str) -> Mapping[str, str]:
-    is_there = name in now.last_seen(node)
-    configured = _configured(now, node).items()
+def _plan_moves_back(state: ClusterState, node: str, name: str) -> Mapping[str, str]:
+    is_there = name in state.last_seen(node)
+    configured = _configured(state, node).items()
     back = {
         sid for sid, keys in configured if keys.get("state", "started") == "started" and keys.get("failback") != "0"
     }
-    return {sid: name for sid, home in now.pve_of(node).ha.homes if home == name and is_there and sid in back}
+    return {sid: name for sid, home in state.pve_of(node).ha.homes if home == name and is_there and sid in back}
 
 
-def _apply_moves(now: ClusterState, node: str, moves: Mapping[str, str]) -> ClusterState:
-    pve, placed = now.pve_of(node), services(now, node)
+def _apply_moves(state: ClusterState, node: str, moves: Mapping[str, str]) -> ClusterState:
+    pve, placed = state.pve_of(node), services(state, node)
     homes = {sid: home for sid, home in pve.ha.homes if moves.get(sid) != home}
     homes |= {sid: placed[sid][0] for sid, target in moves.items() if (sid, target) not in pve.ha.homes}
     guests_at = dict(pve.homes) | {int(sid.partition(":")[2]): target for sid, target in moves.items()}
     ha = replace(pve.ha, homes=tuple(sorted(homes.items())))
-    return pmxcfs.write(now, node, ha=ha, homes=tuple(sorted(guests_at.items())))
+    return pmxcfs.write(state, node, ha=ha, homes=tuple(sorted(guests_at.items())))
 
 
 def _wait(asked: Invocation) -> Program:
@@ -214,19 +214,19 @@ def _wait(asked: Invocation) -> Program:
 
 
 def _print(text: str) -> Effect:
-    return lambda now, _node, _clock: (ProcessOutput(f"pve-cluster-bot: {text}\n"), now)
+    return lambda state, _node, _clock: (ProcessOutput(f"pve-cluster-bot: {text}\n"), state)
 
 
 def _finish_wait(
-    name: str, way: str, wait_s: str, now: ClusterState, node: str, _clock: float
+    name: str, way: str, wait_s: str, state: ClusterState, node: str, _clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    is_in = name in now.pve_of(node).ha.asked
+    is_in = name in state.pve_of(node).ha.asked
     if is_in != (way == IN):
         late = (
             f"pve-cluster-bot: after {wait_s} {TIMEOUT_MARKER}{name} is {'still' if is_in else 'not'} in maintenance\n"
         )
         raise ProgramExitError(ProcessOutput("", late, 1))
-    return ProcessOutput(f"pve-cluster-bot: {DONE_MARKER}\n"), now
+    return ProcessOutput(f"pve-cluster-bot: {DONE_MARKER}\n"), state
 
 
 SCRIPTS: Scripts = {NAME: _wait}

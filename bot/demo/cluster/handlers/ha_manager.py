@@ -1,4 +1,4 @@
-"""HA of simulated nodes, as people tell it what to look after, and to let go of its watchdogs."""
+"""Simulate the `ha-manager` commands that edit resources and arm or disarm HA."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ NO_QUORUM = ProcessOutput("", "cluster not ready - no quorum?\n", 255)
 
 
 def ha_manager(words: tuple[str, ...]) -> Program:
-    """`ha-manager add|remove|set` and `crm-command`. Here HA does at once what takes it some turns there."""
+    """Simulate `ha-manager`. Changes apply immediately, whereas real HA takes several rounds."""
     match words:
         case ("add", sid, *options):
             return single_stage(partial(_edit_resources, partial(_add, sid, options)))
@@ -37,40 +37,40 @@ def ha_manager(words: tuple[str, ...]) -> Program:
 
 
 def _edit_resources(
-    change: Callable[[Resources, ClusterState, str], str | None], now: ClusterState, node: str, clock: float
+    change: Callable[[Resources, ClusterState, str], str | None], state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    """*change*: what is wrong with it, or None when it has changed what HA is told."""
-    if not now.can_write(node, clock):
-        return NO_QUORUM, now
-    files = dict(now.pve_of(node).files)
+    """Apply `change`, which edits the resources in place or returns an error message."""
+    if not state.can_write(node, clock):
+        return NO_QUORUM, state
+    files = dict(state.pve_of(node).files)
     known = {f"{one.type}:{one.id}": dict(one.keys) for one in parse_sections(files.get(ha.RESOURCES, ""))}
-    if problem := change(known, now, node):
-        return ProcessOutput("", f"{problem}\n", 255), now
+    if problem := change(known, state, node):
+        return ProcessOutput("", f"{problem}\n", 255), state
     files[ha.RESOURCES] = "".join(_section(sid, keys) for sid, keys in sorted(known.items()))
-    return ProcessOutput(), pmxcfs.write(now, node, files=tuple(sorted(files.items())))
+    return ProcessOutput(), pmxcfs.write(state, node, files=tuple(sorted(files.items())))
 
 
 def _section(sid: str, keys: Mapping[str, str]) -> str:
     return sid.replace(":", ": ") + "".join(f"\n\t{key} {value}" for key, value in sorted(keys.items())) + "\n\n"
 
 
-def _add(sid: str, options: Sequence[str], known: Resources, now: ClusterState, node: str) -> str | None:
+def _add(sid: str, options: Sequence[str], known: Resources, state: ClusterState, node: str) -> str | None:
     if sid in known:
         return f"resource ID '{sid}' already defined"
-    if sid not in {f"{ha.KINDS[kind]}:{id_}" for id_, _, kind, _ in guests(now, node)}:
+    if sid not in {f"{ha.KINDS[kind]}:{id_}" for id_, _, kind, _ in guests(state, node)}:
         return f"guest '{sid}' does not exist"
     known[sid] = {"state": "started", **_options(options)}
     return None
 
 
-def _remove(sid: str, known: Resources, _now: ClusterState, _node: str) -> str | None:
+def _remove(sid: str, known: Resources, _state: ClusterState, _node: str) -> str | None:
     if sid not in known:
         return f"cannot delete service '{sid}', not HA managed!"
     del known[sid]
     return None
 
 
-def _set(sid: str, options: Sequence[str], known: Resources, _now: ClusterState, _node: str) -> str | None:
+def _set(sid: str, options: Sequence[str], known: Resources, _state: ClusterState, _node: str) -> str | None:
     if sid not in known:
         return f"no such resource '{sid}'"
     known[sid] |= _options(options)
@@ -81,10 +81,10 @@ def _options(words: Sequence[str]) -> dict[str, str]:
     return {key.removeprefix("--"): value for key, value in zip(words[::2], words[1::2], strict=True)}
 
 
-def _set_disarm_mode(mode: str, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-    if not now.can_write(node, clock):
-        return NO_QUORUM, now
-    return ProcessOutput(), pmxcfs.write(now, node, ha=replace(now.pve_of(node).ha, disarm=mode))
+def _set_disarm_mode(mode: str, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    if not state.can_write(node, clock):
+        return NO_QUORUM, state
+    return ProcessOutput(), pmxcfs.write(state, node, ha=replace(state.pve_of(node).ha, disarm=mode))
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:

@@ -1,6 +1,6 @@
-"""`pvecm add` on a simulated host, as recorded and as pve-cluster says it, and the scripts of `join`.
+"""Simulate `pvecm add` and the scripts of `join`, following recordings and the pve-cluster source.
 
-It exits 0 also when it fails. What goes wrong on the member comes on standard output, the last word on standard error.
+`pvecm add` exits with 0 even when it fails. Errors from the member go to stdout, and the final error to stderr.
 """
 
 from __future__ import annotations
@@ -40,7 +40,7 @@ SCRIPTS: Scripts = {
 
 @dataclass(frozen=True)
 class JoinArgs:
-    """*words* after `pvecm add`; *secret*: the password it reads when it does not use ssh."""
+    """The arguments of `pvecm add`, and the password it reads unless it uses SSH."""
 
     words: PvecmArgs
     secret: str
@@ -54,106 +54,106 @@ JoinPhase = Callable[[JoinArgs, ClusterState, str, float], tuple[ProcessOutput, 
 
 
 def pvecm_add(asked: Invocation) -> Program:
-    """*asked*: the words after `pvecm add`."""
+    """Simulate `pvecm add`."""
     stages = ((_validate, 0.0), (_log_in, LOGIN_S), (_add_node, ADDNODE_S), (_start_services, START_S))
     return Program(
         (
             *(Stage(_effect(asked, part), takes_s) for part, takes_s in stages),
-            Stage(_effect(asked, _merge_keys), QUORUM_S, lambda now, node, clock: now.can_write(node, clock)),
+            Stage(_effect(asked, _merge_keys), QUORUM_S, lambda state, node, clock: state.can_write(node, clock)),
         )
     )
 
 
-def _effect(asked: Invocation, part: JoinPhase) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        joining = JoinArgs(pvecm_args.parse(asked.words, ADD_USAGE), asked.secret)
-        return part(joining, now, node, clock)
+def _effect(invocation: Invocation, part: JoinPhase) -> Effect:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        joining = JoinArgs(pvecm_args.parse(invocation.words, ADD_USAGE), invocation.secret)
+        return part(joining, state, node, clock)
 
     return effect
 
 
-def _validate(joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _validate(joining: JoinArgs, state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
     if not joining.uses_ssh and not joining.secret:
         raise ProgramExitError(ProcessOutput("", "EOF while reading password\n"))
-    if wrong := "".join(f"* {line}\n" for line in _precheck_errors(joining.words, now, node)):
+    if wrong := "".join(f"* {line}\n" for line in _precheck_errors(joining.words, state, node)):
         text = f"detected the following error(s):\n{wrong}"
         raise ProgramExitError(ProcessOutput(text, "Check if node may join a cluster failed!\n"))
-    return ProcessOutput(), now
+    return ProcessOutput(), state
 
 
-def _precheck_errors(words: PvecmArgs, now: ClusterState, node: str) -> Iterator[str]:
-    if now.conf_of(node) is not None:
+def _precheck_errors(words: PvecmArgs, state: ClusterState, node: str) -> Iterator[str]:
+    if state.conf_of(node) is not None:
         yield "authentication key '/etc/corosync/authkey' already exists"
         yield "cluster config '/etc/pve/corosync.conf' already exists"
-    if any(owner == node for _, owner, _, _ in guests(now, node)):
+    if any(owner == node for _, owner, _, _ in guests(state, node)):
         yield "this host already contains virtual guests"
-    if now.has_corosync(node):
+    if state.has_corosync(node):
         yield "corosync is already running, is this node already in a cluster?!"
-    own = {one.address for one in networks.interfaces(now, node)}
+    own = {one.address for one in networks.interfaces(state, node)}
     for link, (address, _) in sorted(words.links.items()):
         if address not in own:
             yield f"link{link}: cannot use IP '{address}', not found on local node!\n"
 
 
-def _log_in(joining: JoinArgs, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _log_in(joining: JoinArgs, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     if joining.uses_ssh:
-        return _log_in_ssh(joining.words.name, now, node)
-    return _log_in_api(joining, now, node, clock)
+        return _log_in_ssh(joining.words.name, state, node)
+    return _log_in_api(joining, state, node, clock)
 
 
-def _log_in_ssh(member: str, now: ClusterState, node: str) -> tuple[ProcessOutput, ClusterState]:
-    host = networks.host_of(now, member)
-    if host is None or not _is_reachable(now, node, member) or member not in dict(now.known).get(node, ()):
+def _log_in_ssh(member: str, state: ClusterState, node: str) -> tuple[ProcessOutput, ClusterState]:
+    host = networks.host_of(state, member)
+    if host is None or not _is_reachable(state, node, member) or member not in dict(state.known).get(node, ()):
         raise ProgramExitError(ProcessOutput("", "unable to copy ssh ID: exit code 1\n"))
-    if not ssh_trust.is_authorized(now, node, host):
+    if not ssh_trust.is_authorized(state, node, host):
         raise ProgramExitError(
             ProcessOutput("", f"unable to copy ssh ID: root@{member}: Permission denied (publickey,password).\n")
         )
-    return ProcessOutput(), now
+    return ProcessOutput(), state
 
 
-def _log_in_api(joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _log_in_api(joining: JoinArgs, state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
     member = joining.words.name
-    begun = f"Establishing API connection with host '{member}'\n"
-    if networks.host_of(now, member) is None or not _is_reachable(now, node, member):
-        raise ProgramExitError(ProcessOutput(begun, f"500 Can't connect to {member}:8006 (Connection timed out)\n"))
+    started = f"Establishing API connection with host '{member}'\n"
+    if networks.host_of(state, member) is None or not _is_reachable(state, node, member):
+        raise ProgramExitError(ProcessOutput(started, f"500 Can't connect to {member}:8006 (Connection timed out)\n"))
     if joining.secret != ROOT_PASSWORD:
-        raise ProgramExitError(ProcessOutput(begun, "401 authentication failure\n"))
-    return ProcessOutput(f"{begun}Login succeeded.\ncheck cluster join API version\n"), now
+        raise ProgramExitError(ProcessOutput(started, "401 authentication failure\n"))
+    return ProcessOutput(f"{started}Login succeeded.\ncheck cluster join API version\n"), state
 
 
-def _is_reachable(now: ClusterState, node: str, member: str) -> bool:
-    host = networks.host_of(now, member) or ""
-    return networks.latency_ms(now, node, member) is not None and now.power_of(host) is Power.ON
+def _is_reachable(state: ClusterState, node: str, member: str) -> bool:
+    host = networks.host_of(state, member) or ""
+    return networks.latency_ms(state, node, member) is not None and state.power_of(host) is Power.ON
 
 
-def _add_node(joining: JoinArgs, now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-    """`addnode` on the member: from here on the cluster waits for the vote of *node*."""
-    words, host = joining.words, networks.host_of(now, joining.words.name) or ""
-    own = now.layout.management(node)
+def _add_node(joining: JoinArgs, state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    """Run `addnode` on the member. From here on, the cluster expects the new node's vote."""
+    words, host = joining.words, networks.host_of(state, joining.words.name) or ""
+    own = state.layout.management(node)
     given = words if words.links else replace(words, links={0: (own, None)})
-    said = "" if words.links else f"{FALLBACK.format(address=own)}\n"
-    said += "" if joining.uses_ssh else "Request addition of this node\n"
-    conf = now.conf_of(host)
-    wrong = _addnode_error(joining, now, given, host, node, clock)
-    if wrong or conf is None or not _is_reachable(now, node, words.name):
-        raise ProgramExitError(_format_addnode_error(joining, said, wrong, node, own))
+    output = "" if words.links else f"{FALLBACK.format(address=own)}\n"
+    output += "" if joining.uses_ssh else "Request addition of this node\n"
+    conf = state.conf_of(host)
+    wrong = _addnode_error(joining, state, given, host, node, clock)
+    if wrong or conf is None or not _is_reachable(state, node, words.name):
+        raise ProgramExitError(_format_addnode_error(joining, output, wrong, node, own))
     if node in conf.names:
-        said += f"forcing overwrite of configured node '{node}'\n"
-    return ProcessOutput(said), _with_node(now, host, node, conf, given)
+        output += f"forcing overwrite of configured node '{node}'\n"
+    return ProcessOutput(output), _with_node(state, host, node, conf, given)
 
 
-def _with_node(now: ClusterState, host: str, node: str, conf: SimulatedConf, given: PvecmArgs) -> ClusterState:
+def _with_node(state: ClusterState, host: str, node: str, conf: SimulatedConf, given: PvecmArgs) -> ClusterState:
     id_ = conf.member(node).id if node in conf.names else conf.free_id
-    old = now.pve_of(host)
+    old = state.pve_of(host)
     nodes = old.nodes if node in old.nodes else (*old.nodes, node)
-    return pmxcfs.write(now, host, conf=conf.with_member(given.member(node, id_)), nodes=nodes)
+    return pmxcfs.write(state, host, conf=conf.with_member(given.member(node, id_)), nodes=nodes)
 
 
-def _addnode_error(joining: JoinArgs, now: ClusterState, given: PvecmArgs, host: str, node: str, clock: float) -> str:
-    """What `addnode` on *host* has against it; "" for nothing."""
-    conf = now.conf_of(host)
-    if conf is None or not now.can_write(host, clock):
+def _addnode_error(joining: JoinArgs, state: ClusterState, given: PvecmArgs, host: str, node: str, clock: float) -> str:
+    """Return the error of `addnode` on `host`, or an empty string."""
+    conf = state.conf_of(host)
+    if conf is None or not state.can_write(host, clock):
         return "cluster not ready - no quorum?\n"
     if node in conf.names and not joining.uses_ssh:  # over ssh it is always forced
         return f"can't add existing node '{node}'\n"
@@ -176,40 +176,42 @@ def _link_errors(typed: PvecmArgs, given: PvecmArgs, others: list[ConfMember]) -
             yield f"corosync: address '{address}' already used on link ring{link}_addr by node '{owner}'\n"
 
 
-def _format_addnode_error(joining: JoinArgs, said: str, wrong: str, node: str, own: str) -> ProcessOutput:
-    """*own*: the address of the host's name, which stands in for links that were not given."""
+def _format_addnode_error(joining: JoinArgs, output: str, wrong: str, node: str, own: str) -> ProcessOutput:
+    """Format a failed `addnode`. `own` is the hostname's address, used when no links were given."""
     words = joining.words
     if not joining.uses_ssh:
-        return ProcessOutput(said, f"An error occurred on the cluster node: {wrong}Cluster join aborted!\n")
+        return ProcessOutput(output, f"An error occurred on the cluster node: {wrong}Cluster join aborted!\n")
     given = "".join(f" --link{link} {address}" for link, (address, _) in sorted(words.links.items()))
     command = f"ssh {words.name} -o BatchMode=yes pvecm addnode {node} --force 1{given or f' --new_node_ip {own}'}"
-    return ProcessOutput(f"{said}{wrong}", f"unable to add node: command failed ({command})\n")
+    return ProcessOutput(f"{output}{wrong}", f"unable to add node: command failed ({command})\n")
 
 
 def _start_services(
-    joining: JoinArgs, now: ClusterState, node: str, clock: float
+    joining: JoinArgs, state: ClusterState, node: str, clock: float
 ) -> tuple[ProcessOutput, ClusterState]:
-    """Its own /etc/pve is put away, and corosync starts with the cluster's list."""
-    host = networks.host_of(now, joining.words.name) or ""
-    if not _is_reachable(now, node, joining.words.name):
+    """Back up the node's /etc/pve and start corosync with the cluster's configuration."""
+    host = networks.host_of(state, joining.words.name) or ""
+    if not _is_reachable(state, node, joining.words.name):
         raise ProgramExitError(
             ProcessOutput("", f"unable to copy corosync config: no answer from {joining.words.name}\n")
         )
     how = "copy corosync auth key\n" if joining.uses_ssh else "Join request OK, finishing setup locally\n"
-    said = f"{how}stopping pve-cluster service\n{BACKUP.format(second=int(clock))}waiting for quorum..."
-    return ProcessOutput(said), pmxcfs.adopt_conf(now, node, now.member_conf(host))
+    output = f"{how}stopping pve-cluster service\n{BACKUP.format(second=int(clock))}waiting for quorum..."
+    return ProcessOutput(output), pmxcfs.adopt_conf(state, node, state.member_conf(host))
 
 
-def _merge_keys(_joining: JoinArgs, now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-    """The cluster's list of keys has taken the place of its own, and gets its key."""
-    pve: PveFilesystem = now.pve_of(node)
+def _merge_keys(
+    _joining: JoinArgs, state: ClusterState, node: str, _clock: float
+) -> tuple[ProcessOutput, ClusterState]:
+    """Add the node's keys to the cluster's lists, which have replaced its own."""
+    pve: PveFilesystem = state.pve_of(node)
     keys = pve.keys if root_key_comment(node) in pve.keys else (*pve.keys, root_key_comment(node))
     hosts = (*(host for host in pve.hosts if host != node), node)
-    return ProcessOutput(f"OK\n{JOINED.format(node=node)}"), pmxcfs.write(now, node, keys=keys, hosts=hosts)
+    return ProcessOutput(f"OK\n{JOINED.format(node=node)}"), pmxcfs.write(state, node, keys=keys, hosts=hosts)
 
 
 ROOT_PASSWORD = "simulated"
-"""Of root on every simulated host."""
+"""The root password of every simulated host."""
 READY_MESSAGE = "pve-cluster-bot: {votes} votes, /etc/pve takes writes\n"
 ADD_USAGE = "pvecm add <hostname> [OPTIONS]"
 PERL_LOCATION = " at /usr/share/perl5/PVE/API2/ClusterConfig.pm line 375, <DATA> line 960.\n"

@@ -1,4 +1,4 @@
-"""The keys of the simulated nodes: who may log in, with what each root logs in elsewhere, what each host shows of itself."""
+"""Serve a node's SSH keys: authorized keys, root's public key and the host key."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ HOST_KEY = "/etc/ssh/ssh_host_ed25519_key.pub"
 
 
 def authorized_keys(host: HostContext) -> str:
-    """Who is let in, in the order in which they came."""
+    """Render authorized_keys in insertion order."""
     return "".join(_login(host, key) for key in host.now.pve_of(host.node).keys)
 
 
@@ -28,7 +28,7 @@ def _login(host: HostContext, key: str) -> str:
 
 
 def _temporary_login(host: HostContext, comment: str) -> str:
-    """As `join` lets root of another host in."""
+    """Render the restricted entry that `join` adds for another host's root."""
     node = comment.rpartition(" ")[2]
     addresses = ",".join(one.address for one in networks.interfaces(host.now, node))
     key = " ".join(root_public_key(node).split()[:2])
@@ -40,7 +40,7 @@ def root_public_key(node: str) -> str:
 
 
 def host_key(host: HostContext, node: str) -> str:
-    """What its SSH server shows."""
+    """Return the public key that the node's SSH server presents."""
     known = host.host_keys.get(node)
     return f"{known} root@{node}\n" if known else _line("host", node)
 
@@ -55,7 +55,7 @@ def _files(host: HostContext) -> Files:
 
 
 def _line(kind: str, node: str) -> str:
-    """A public key that nobody has the other half of, the same each time."""
+    """Return a deterministic public key that has no private key."""
     parts = (b"ssh-ed25519", sha256(f"{kind} {node}".encode()).digest())
     blob = b"".join(len(part).to_bytes(4, "big") + part for part in parts)
     return f"ssh-ed25519 {b64encode(blob).decode()} root@{node}\n"

@@ -1,4 +1,4 @@
-"""The test of a link on simulated nodes: cut by the bot's script, watched, and joined again; nft, its timer, its record."""
+"""Simulate `links test`: the cut and recovery, the nftables table, the revert timer and the result file."""
 
 from __future__ import annotations
 
@@ -39,43 +39,43 @@ def last_link_test(now: ClusterState, node: str) -> LinkTestState | None:
     return next((trial for trial in now.trials if trial.node == node), None)
 
 
-def _store(now: ClusterState, trial: LinkTestState) -> ClusterState:
-    return replace(now, trials=(*(one for one in now.trials if one.node != trial.node), trial))
+def _store(state: ClusterState, trial: LinkTestState) -> ClusterState:
+    return replace(state, trials=(*(one for one in state.trials if one.node != trial.node), trial))
 
 
-def _test_link(asked: Invocation) -> Program:
-    _rules, link, seconds, *_ = asked.words
+def _test_link(invocation: Invocation) -> Program:
+    _rules, link, seconds, *_ = invocation.words
     return Program((Stage(_cut(int(link), int(seconds))), Stage(_restore_link, int(seconds) * PACE)))
 
 
 def _cut(link: int, seconds: int) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        conf, others = now.member_conf(node), [peer for peer in now.members(node) if peer != node]
-        if not all(now.connected(node, peer, link) for peer in others):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf, others = state.member_conf(node), [peer for peer in state.members(node) if peer != node]
+        if not all(state.connected(node, peer, link) for peer in others):
             raise ProgramExitError(ProcessOutput("", NOT_CONNECTED.format(link=link), 1))
-        end, cut_us = now.layout.end_of(conf.member(node).address(link) or ""), int(clock * 1_000_000)
+        end, cut_us = state.layout.end_of(conf.member(node).address(link) or ""), int(clock * 1_000_000)
         carried = "yes" if link == min(conf.member(node).links) else "no"
         shared = "no" if "link_mode: passive" in files.corosync_conf(conf) else "yes"
-        record = f"link={link}\nring={ring_id(now, node)}\ncarried={carried}\nshared={shared}\ncut_us={cut_us}\n"
+        record = f"link={link}\nring={ring_id(state, node)}\ncarried={carried}\nshared={shared}\ncut_us={cut_us}\n"
         trial = LinkTestState(node, link, end[1] if end else link, True, record, cut_us, seconds=seconds)
-        return ProcessOutput(ARMED.format(seconds=seconds + GRACE_S)), _store(now, trial)
+        return ProcessOutput(ARMED.format(seconds=seconds + GRACE_S)), _store(state, trial)
 
     return effect
 
 
-def _restore_link(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-    trial = last_link_test(now, node)
+def _restore_link(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+    trial = last_link_test(state, node)
     if trial is None or not trial.cuts:
         raise ProgramExitError(ProcessOutput("", GONE, 1))
     joined = replace(trial, cuts=False, up_us=int(clock * 1_000_000) + BACK_MS * 1000)
-    after = _store(now, joined)
-    if now.members(node) != after.members(node) or not now.is_quorate(node):
+    after = _store(state, joined)
+    if state.members(node) != after.members(node) or not state.is_quorate(node):
         lost = replace(joined, record=joined.record + "lost=ring\n")
-        raise ProgramExitError(ProcessOutput("", LOST, 1), _store(now, lost))
+        raise ProgramExitError(ProcessOutput("", LOST, 1), _store(state, lost))
     times = {"down_ms": DOWN_MS, "switched_ms": DOWN_MS, "back_ms": BACK_MS}
     record = joined.record + "".join(f"{key}={value}\n" for key, value in times.items()) + "held=yes\n"
-    said = f"pve-cluster-bot: link {trial.link}: {TIMES}\npve-cluster-bot: {QUORUM_HELD}\n"
-    return ProcessOutput(said), _store(now, replace(joined, record=record))
+    output = f"pve-cluster-bot: link {trial.link}: {TIMES}\npve-cluster-bot: {QUORUM_HELD}\n"
+    return ProcessOutput(output), _store(state, replace(joined, record=record))
 
 
 HANDLER = ReadHandler(_answer, _files)

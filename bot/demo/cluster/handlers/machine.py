@@ -1,4 +1,4 @@
-"""What a simulated node says of itself as a machine: name, clock, packages, services, /proc."""
+"""Answer operating system reads: hostname, clock, packages, services and /proc."""
 
 from __future__ import annotations
 
@@ -10,25 +10,25 @@ from bot.demo.cluster.program import ProcessOutput
 
 
 def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    said = _answer_systemd(host, argv)
+    output = _answer_systemd(host, argv)
     match argv:
         case ("true",):
-            said = ProcessOutput()
+            output = ProcessOutput()
         case ("hostname",):
-            said = ProcessOutput(host.node + "\n")
+            output = ProcessOutput(host.node + "\n")
         case ("id", "-u"):
-            said = ProcessOutput("0\n")
+            output = ProcessOutput("0\n")
         case ("date", "+%s.%N"):
-            said = ProcessOutput(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
+            output = ProcessOutput(f"{host.clock + host.blemishes.clock_off_s.get(host.node, 0):.9f}\n")
         case ("dpkg-query", "--status", "pve-manager"):
-            said = ProcessOutput(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
+            output = ProcessOutput(files.package("pve-manager", host.blemishes.pve.get(host.node, PVE)))
         case ("df", "-P", "/"):
-            said = ProcessOutput(ROOT_DISK)
+            output = ProcessOutput(ROOT_DISK)
         case ("df", "--output=itotal,iavail", "/"):
-            said = ProcessOutput(" Inodes   IFree\n6291456 6203114\n")
+            output = ProcessOutput(" Inodes   IFree\n6291456 6203114\n")
         case ("corosync", "-v"):
-            said = ProcessOutput(COROSYNC_VERSION)
-    return said
+            output = ProcessOutput(COROSYNC_VERSION)
+    return output
 
 
 def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
@@ -45,15 +45,15 @@ def _answer_systemd(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _is_active(host: HostContext, unit: str, *, is_quiet: bool) -> ProcessOutput:
-    now, node = host.now, host.node
-    runs = {"corosync": now.has_corosync(node), "corosync-qdevice": now.has_daemon(node), "pve-cluster": True}
-    dead = "failed" if unit == "corosync" and node in now.killed else "inactive"
+    state, node = host.now, host.node
+    runs = {"corosync": state.has_corosync(node), "corosync-qdevice": state.has_daemon(node), "pve-cluster": True}
+    dead = "failed" if unit == "corosync" and node in state.killed else "inactive"
     word = "active" if runs.get(unit) else dead
     return ProcessOutput("" if is_quiet else f"{word}\n", exit=0 if runs.get(unit) else 3)  # systemctl(1), EXIT STATUS
 
 
 def _systemctl_show(host: HostContext, unit: str) -> str:
-    """`systemctl show`, the properties that the bot asks for."""
+    """Render the `systemctl show` properties that the bot reads."""
     runs = unit in {PMXCFS, *DAEMONS} or host.now.has_corosync(host.node)
     was_killed, is_masked = host.node in host.now.killed, host.node in host.now.masked and unit == "corosync"
     active = "active" if runs else "failed" if was_killed else "inactive"
@@ -63,11 +63,11 @@ def _systemctl_show(host: HostContext, unit: str) -> str:
 
 
 def _files(host: HostContext) -> Files:
-    now, node = host.now, host.node
+    state, node = host.now, host.node
     uptime_s = host.blemishes.uptime_s.get(node, DAY_S) + host.clock % DAY_S
     return {
         "/etc/hostname": lambda: node + "\n",
-        "/proc/sys/kernel/hostname": lambda: f"{node}.{now.layout.domain}\n",
+        "/proc/sys/kernel/hostname": lambda: f"{node}.{state.layout.domain}\n",
         "/proc/uptime": lambda: f"{uptime_s:.2f} 8123.45\n",
         "/proc/sys/kernel/osrelease": lambda: KERNEL + "\n",
         "/proc/sys/kernel/random/boot_id": lambda: host.boot_id + "\n",
@@ -75,8 +75,8 @@ def _files(host: HostContext) -> Files:
 
 
 def _guard_commands(_host: HostContext) -> tuple[Argv, ...]:
-    asked = (("systemctl", "is-active", *quiet, unit) for unit in UNITS for quiet in ((), ("--quiet",)))
-    return (("hostname",), ("id", "-u"), *asked)
+    invocation = (("systemctl", "is-active", *quiet, unit) for unit in UNITS for quiet in ((), ("--quiet",)))
+    return (("hostname",), ("id", "-u"), *invocation)
 
 
 UNITS = ("corosync", "corosync-qdevice", "pve-cluster")

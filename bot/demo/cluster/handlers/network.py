@@ -1,4 +1,4 @@
-"""What a simulated node says of its networks: its interfaces, its own name, what comes back from others, and what is left of a cluster."""
+"""Answer reads about interfaces, name resolution, reachability and leftover cluster files."""
 
 from __future__ import annotations
 
@@ -29,8 +29,8 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
     return None
 
 
-def _interfaces(now: ClusterState, node: str) -> Iterator[dict[str, object]]:
-    for one in networks.interfaces(now, node):
+def _interfaces(state: ClusterState, node: str) -> Iterator[dict[str, object]]:
+    for one in networks.interfaces(state, node):
         info = {"family": "inet", "local": one.address, "prefixlen": one.length, "scope": "global", "label": one.name}
         yield {"ifname": one.name, "mtu": one.mtu, "operstate": "UP", "link_type": "ether", "addr_info": [info]}
 
@@ -47,8 +47,8 @@ def _triples(words: list[str]) -> Iterator[tuple[str, str, str]]:
 
 def _probe(host: HostContext, kind: str, address: str, size: str) -> str:
     if kind == "tcp":
-        code, said = _CODES[networks.tcp(host.now, host.node, address, int(size))]
-        return f"tcp {address} {size} {code}|{said}\n"
+        code, output = _CODES[networks.tcp(host.now, host.node, address, int(size))]
+        return f"tcp {address} {size} {code}|{output}\n"
     latency = networks.latency_ms(host.now, host.node, address)
     received = PING_COUNT if latency is not None and int(size) + _HEADERS <= host.now.layout.mtu else 0
     each = f"{int(size) + 8} bytes from {address}: icmp_seq=%d ttl=64 time={latency} ms|"

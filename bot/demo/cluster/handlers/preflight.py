@@ -1,4 +1,4 @@
-"""What a simulated host says of whether it can begin a cluster: /etc/pve takes writes, and which corosync is installed."""
+"""Answer preflight reads: whether /etc/pve is writable, and the corosync and HA package versions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The words after `pvecm create` and `pvecm add`, and what pvecm's schema says to them. Pure."""
+"""Parse and validate pvecm arguments as its schema does."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ USAGE_EXIT_CODE = 255
 
 @dataclass(frozen=True)
 class PvecmArgs:
-    """*links*: number → address and priority, None for none."""
+    """Parsed arguments. `links` maps a link number to its address and optional priority."""
 
     name: str
     links: dict[int, tuple[str, int | None]]
@@ -36,7 +36,7 @@ class PvecmArgs:
 
 
 def parse(words: tuple[str, ...], usage: str) -> PvecmArgs:
-    """Raise `GivenUp` as pvecm does, with *usage*, when there is nothing to act on."""
+    """Parse the arguments, or raise `ProgramExitError` with `usage` unless there is exactly one name."""
     left, links, options = list(words), dict[int, tuple[str, int | None]](), dict[str, str]()
     names = []
     while left:
@@ -60,7 +60,7 @@ def parse(words: tuple[str, ...], usage: str) -> PvecmArgs:
 
 
 def check_name(name: str, key: str, usage: str, *, most: int | None = None) -> None:
-    """Raise `GivenUp` as the schema's format `pve-node` does."""
+    """Raise `ProgramExitError` unless `name` matches the `pve-node` format and has at most `most` characters."""
     wrong = ""
     if not NODE.fullmatch(name):
         wrong = f"{key}: invalid format - value does not look like a valid node name\n\n"

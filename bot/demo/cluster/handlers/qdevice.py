@@ -1,4 +1,4 @@
-"""`pvecm qdevice` on simulated nodes, as recorded, what is asked before and after it, and the undoing of a broken one."""
+"""Simulate `pvecm qdevice` following recordings, the related reads, and cleanup after a failed setup."""
 
 from __future__ import annotations
 
@@ -32,77 +32,77 @@ ERROR_EXIT_CODE = 255
 
 
 def pvecm_qdevice(asked: Invocation) -> Program:
-    """*asked*: the words after `pvecm qdevice`."""
+    """Simulate `pvecm qdevice`."""
     match asked.words:
         case ("setup", address, *options):
             force = "--force" in options
             return Program((Stage(_validate(_setup_error(address, force=force))), Stage(_set_up(address), SETUP_S)))
         case ("remove",):
             return Program((Stage(_validate(_remove_error)), Stage(_remove, REMOVE_S)))
-    return single_stage(lambda now, _node, _clock: (ProcessOutput("", USAGE, ERROR_EXIT_CODE), now))
+    return single_stage(lambda state, _node, _clock: (ProcessOutput("", USAGE, ERROR_EXIT_CODE), state))
 
 
 def _validate(problem: Callable[[ClusterState, str, SimulatedConf], str]) -> Effect:
-    """What pvecm looks at before it changes anything."""
+    """Return an effect that runs pvecm's checks before any change."""
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        conf = now.conf_of(node)
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = state.conf_of(node)
         if conf is None:
             raise ProgramExitError(ProcessOutput("", NO_CONF, 2))
-        off = next((name for name in conf.names if name not in now.last_seen(node)), None)
-        said = OFFLINE.format(node=off) if off else problem(now, node, conf)
-        if not said and not now.can_write(node, clock):
-            said = NOT_READY
-        if said:
-            raise ProgramExitError(ProcessOutput("", said, ERROR_EXIT_CODE))
-        return ProcessOutput(), now
+        off = next((name for name in conf.names if name not in state.last_seen(node)), None)
+        output = OFFLINE.format(node=off) if off else problem(state, node, conf)
+        if not output and not state.can_write(node, clock):
+            output = NOT_READY
+        if output:
+            raise ProgramExitError(ProcessOutput("", output, ERROR_EXIT_CODE))
+        return ProcessOutput(), state
 
     return effect
 
 
 def _setup_error(address: str, *, force: bool) -> Callable[[ClusterState, str, SimulatedConf], str]:
-    def problem(now: ClusterState, node: str, conf: SimulatedConf) -> str:
+    def problem(state: ClusterState, node: str, conf: SimulatedConf) -> str:
         if conf.has_qdevice:
             return REMOVE_FIRST if force else ALREADY
         if len(conf.members) % 2 and not force:
             return ODD
-        if node in now.traces and not force:
+        if node in state.traces and not force:
             return INITIALISED
-        return "" if networks.tcp(now, node, address, 22) == "open" else UNREACHED.format(address=address)
+        return "" if networks.tcp(state, node, address, 22) == "open" else UNREACHED.format(address=address)
 
     return problem
 
 
 def _set_up(address: str) -> Effect:
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        conf = now.member_conf(node).with_qdevice(address)
-        signed = {**dict.fromkeys(now.outside.signed), conf.name: None}
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        conf = state.member_conf(node).with_qdevice(address)
+        signed = {**dict.fromkeys(state.outside.signed), conf.name: None}
         runs = replace(
-            now,
-            outside=replace(now.outside, signed=tuple(signed)),
-            traces=now.traces - {*conf.names},
-            stopped=now.stopped - {(name, Service.QDEVICE) for name in conf.names},
+            state,
+            outside=replace(state.outside, signed=tuple(signed)),
+            traces=state.traces - {*conf.names},
+            stopped=state.stopped - {(name, Service.QDEVICE) for name in conf.names},
         )
         started = "".join(STARTED.format(node=name) for name in conf.names)
-        said = ProcessOutput(f"{''.join(f'{chr(10)}INFO: {each}{chr(10)}' for each in STAGES)}{started}{RELOADED}")
-        return said, pmxcfs.write(runs, node, conf=conf)
+        output = ProcessOutput(f"{''.join(f'{chr(10)}INFO: {each}{chr(10)}' for each in STAGES)}{started}{RELOADED}")
+        return output, pmxcfs.write(runs, node, conf=conf)
 
     return effect
 
 
-def _remove_error(_now: ClusterState, _node: str, conf: SimulatedConf) -> str:
+def _remove_error(_state: ClusterState, _node: str, conf: SimulatedConf) -> str:
     return "" if conf.has_qdevice else NONE
 
 
-def _remove(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-    conf = now.member_conf(node).without_qdevice()
-    return ProcessOutput(f"{RELOADED}\nRemoved Qdevice.\n"), pmxcfs.write(now, node, conf=conf)
+def _remove(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+    conf = state.member_conf(node).without_qdevice()
+    return ProcessOutput(f"{RELOADED}\nRemoved Qdevice.\n"), pmxcfs.write(state, node, conf=conf)
 
 
-def _undo(_asked: Invocation) -> Program:
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _undo(_invocation: Invocation) -> Program:
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
         return ProcessOutput(f"pve-cluster-bot: removed {common.QDEVICE_DIR}\n"), replace(
-            now, traces=now.traces - {node}
+            state, traces=state.traces - {node}
         )
 
     return single_stage(effect)
@@ -120,24 +120,24 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _list_store(host: HostContext, paths: list[str]) -> ProcessOutput:
-    """/etc/pve keeps nothing of a setup here, for none breaks off half-way."""
+    """List the certificate store. A simulated setup never stops halfway, so it leaves nothing in /etc/pve."""
     found = [path for path in paths if path == NSS_DB and _has_store(host.now, host.node)]
     missing = "".join(f"ls: cannot access '{path}': No such file or directory\n" for path in paths if path not in found)
     return ProcessOutput("".join(f"{path}\n" for path in found), missing, 2 if missing else 0)
 
 
-def _has_store(now: ClusterState, node: str) -> bool:
-    conf = now.conf_of(node)
-    return node in now.traces or (conf is not None and conf.has_qdevice)
+def _has_store(state: ClusterState, node: str) -> bool:
+    conf = state.conf_of(node)
+    return node in state.traces or (conf is not None and conf.has_qdevice)
 
 
 def _probe_login(host: HostContext, address: str) -> str:
-    said = _log_in(host, address)
-    return f"{address} {said.exit}|{said.stderr.strip()}\n"
+    output = _log_in(host, address)
+    return f"{address} {output.exit}|{output.stderr.strip()}\n"
 
 
 def _log_in(host: HostContext, address: str) -> ProcessOutput:
-    """With root's own key: on all nodes of its ring, and on the QDevice's host, where a person has put it."""
+    """Log in with root's key, which the other nodes and the QDevice host accept."""
     if networks.tcp(host.now, host.node, address, 22) != "open":
         return ProcessOutput("", f"ssh: connect to host {address} port 22: Connection timed out\n", 255)
     return ProcessOutput()

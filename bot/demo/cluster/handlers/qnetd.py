@@ -1,4 +1,4 @@
-"""The simulated host of the QDevice: its qnetd, whose certificates it has signed, and what apt does there and on the nodes."""
+"""Simulate the QDevice host: qnetd, its signed certificates, and apt there and on the nodes."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ VERSION, INSTALL_S = "3.0.3-1", 8 * PACE
 
 
 def answer(host: HostContext, argv: Argv) -> ProcessOutput:
-    """What the host outside says over the bot's own login there. It lets the nodes in for ever, and nobody for a while."""
+    """Answer a read on the QDevice host, which authorizes the nodes permanently and has no temporary logins."""
     here = host.now.outside
     if argv == BriefLogins.argv(argv[-2] if len(argv) > 1 else ""):
         return ProcessOutput(exit=1)
@@ -36,8 +36,8 @@ def answer(host: HostContext, argv: Argv) -> ProcessOutput:
         ("ip", "-o", "addr"): lambda: ProcessOutput(f"2: eth0    inet {host.now.layout.qnetd}/24 scope global eth0\n"),
         _find_other_certs_argv(host): ProcessOutput,
     }
-    said = answer_apt_dry_run(host, argv)
-    return said or known.get(argv, lambda: ProcessOutput("", f"sh: 1: {argv[0]}: not found\n", 127))()
+    output = answer_apt_dry_run(host, argv)
+    return output or known.get(argv, lambda: ProcessOutput("", f"sh: 1: {argv[0]}: not found\n", 127))()
 
 
 def guard_commands(host: HostContext) -> list[Argv]:
@@ -47,7 +47,7 @@ def guard_commands(host: HostContext) -> list[Argv]:
 
 
 def answer_apt_dry_run(host: HostContext, argv: Argv) -> ProcessOutput | None:
-    """What apt would do, as a trial asks it and as a guard does."""
+    """Answer an apt dry run from a fact or a guard."""
     match argv:
         case ("sh", "-c", _, apt.NAME, *words) | ("apt-get", "-q", "-s", "-y", *words):
             return ProcessOutput(_dry_run_output(host.now, host.node, words))
@@ -55,58 +55,60 @@ def answer_apt_dry_run(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def apt_get(words: tuple[str, ...]) -> Program:
-    """*words*: what stands after `apt-get`."""
+    """Simulate `apt-get` with the given arguments."""
     package, goes = words[-1], "remove" in words
 
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if _is_installed(now, node, package) is not goes:
-            return ProcessOutput(HEAD), now
-        said = f"Removing {package} ({VERSION}) ...\n" if goes else f"Setting up {package} ({VERSION}) ...\n"
-        return ProcessOutput(HEAD + said), _set_installed(now, node, package, there=not goes)
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if _is_installed(state, node, package) is not goes:
+            return ProcessOutput(HEAD), state
+        output = f"Removing {package} ({VERSION}) ...\n" if goes else f"Setting up {package} ({VERSION}) ...\n"
+        return ProcessOutput(HEAD + output), _set_installed(state, node, package, there=not goes)
 
     return Program((Stage(effect, INSTALL_S),))
 
 
 def switch_qnetd(*, on: bool) -> Callable[[ClusterState, str, float], tuple[ProcessOutput, ClusterState]]:
-    """`systemctl enable|disable --now corosync-qnetd`."""
+    """Return the effect of enabling or disabling corosync-qnetd with `--now`."""
 
-    def effect(now: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if not now.outside.has_qnetd:
+    def effect(state: ClusterState, _node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if not state.outside.has_qnetd:
             raise ProgramExitError(
                 ProcessOutput("", f"Failed to enable unit: Unit file {QNETD}.service does not exist.\n", 1)
             )
-        return ProcessOutput(), replace(now, outside=replace(now.outside, is_stopped=not on))
+        return ProcessOutput(), replace(state, outside=replace(state.outside, is_stopped=not on))
 
     return effect
 
 
 def _list_clusters(host: HostContext) -> ProcessOutput:
-    """Connected are those whose nodes have the device and live."""
-    now = host.now
-    if not now.outside.has_qnetd:
+    """List the clusters that have a running QDevice daemon."""
+    state = host.now
+    if not state.outside.has_qnetd:
         return ProcessOutput("", "sh: 1: corosync-qnetd-tool: not found\n", 127)
-    if not now.outside.runs:
+    if not state.outside.runs:
         return ProcessOutput(
             "", "corosync-qnetd-tool: Can't connect to qnetd socket (is QNetd running?): Connection refused\n", 3
         )
-    return ProcessOutput(f'Cluster "{now.layout.cluster}":\n' if any(map(now.has_daemon, now.layout.nodes)) else "")
+    return ProcessOutput(
+        f'Cluster "{state.layout.cluster}":\n' if any(map(state.has_daemon, state.layout.nodes)) else ""
+    )
 
 
-def _dry_run_output(now: ClusterState, node: str, words: list[str]) -> str:
+def _dry_run_output(state: ClusterState, node: str, words: list[str]) -> str:
     package = words[-1]
     if words[0] == "remove":
-        return f"{HEAD}Remv {package} [{VERSION}]\n" if _is_installed(now, node, package) else HEAD
-    return HEAD if _is_installed(now, node, package) else f"{HEAD}Inst {package} ({VERSION} Debian:12 [amd64])\n"
+        return f"{HEAD}Remv {package} [{VERSION}]\n" if _is_installed(state, node, package) else HEAD
+    return HEAD if _is_installed(state, node, package) else f"{HEAD}Inst {package} ({VERSION} Debian:12 [amd64])\n"
 
 
-def _is_installed(now: ClusterState, node: str, package: str) -> bool:
-    return now.outside.has_qnetd if package == QNETD else node not in now.lacking
+def _is_installed(state: ClusterState, node: str, package: str) -> bool:
+    return state.outside.has_qnetd if package == QNETD else node not in state.lacking
 
 
-def _set_installed(now: ClusterState, node: str, package: str, *, there: bool) -> ClusterState:
+def _set_installed(state: ClusterState, node: str, package: str, *, there: bool) -> ClusterState:
     if package == QNETD:
-        return replace(now, outside=replace(now.outside, has_qnetd=there, is_stopped=False))
-    return replace(now, lacking=now.lacking - {node} if there else now.lacking | {node})
+        return replace(state, outside=replace(state.outside, has_qnetd=there, is_stopped=False))
+    return replace(state, lacking=state.lacking - {node} if there else state.lacking | {node})
 
 
 def _addresses(address: str) -> str:
@@ -120,7 +122,7 @@ def _host_keys(host: HostContext) -> ProcessOutput:
 
 
 def _find_other_certs_argv(host: HostContext) -> Argv:
-    """As the guard asks whether certificates of others are there; none ever is."""
+    """Return the guard's search for other clusters' certificates, which never exist here."""
     own = f"cluster-{host.now.layout.cluster}.crt"
     return ("find", STORE, "-maxdepth", "1", "-name", "cluster-*.crt", "!", "-name", own)
 

@@ -1,4 +1,4 @@
-"""`pvecm delnode` on a simulated node, as recorded, and the scripts of `remove`."""
+"""Simulate `pvecm delnode`, following recordings, and the scripts of `remove`."""
 
 from __future__ import annotations
 
@@ -14,59 +14,59 @@ DELNODE_S = 9 * PACE
 
 
 def pvecm_delnode(asked: Invocation) -> Program:
-    """*asked*: the words after `pvecm delnode`. Nothing but the list changes: keys and nodes/NAME stay behind."""
+    """Simulate `pvecm delnode`. Only the nodelist changes; keys and nodes/NAME remain."""
     return Program((Stage(_validate(asked)), Stage(_remove(asked), DELNODE_S)))
 
 
-def _delnode_and_expect(asked: Invocation) -> Program:
-    """*asked*: the node, and the number of expected votes that is set right after."""
-    name, n = asked.words
-    lower: Effect = lambda now, node, _clock: (ProcessOutput(), votes.force(now, node, int(n)))  # noqa: E731 - one use
+def _delnode_and_expect(invocation: Invocation) -> Program:
+    """Remove the node given as the first argument, then set expected votes to the second."""
+    name, n = invocation.words
+    lower: Effect = lambda state, node, _clock: (ProcessOutput(), votes.force(state, node, int(n)))  # noqa: E731 - one use
     return Program((*pvecm_delnode(Invocation((name,), "")).stages, Stage(lower, PACE)))
 
 
-def _delnode_suspend_and_expect(asked: Invocation) -> Program:
-    *delnode, lower = _delnode_and_expect(asked).stages
-    suspend = Stage(lambda now, node, _clock: (ProcessOutput(), votes.suspend_qdevice(now, node)))
+def _delnode_suspend_and_expect(invocation: Invocation) -> Program:
+    *delnode, lower = _delnode_and_expect(invocation).stages
+    suspend = Stage(lambda state, node, _clock: (ProcessOutput(), votes.suspend_qdevice(state, node)))
     return Program((*delnode, suspend, lower))
 
 
-def _validate(asked: Invocation) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        name = pvecm_args.parse(asked.words, DELNODE_USAGE).name
+def _validate(invocation: Invocation) -> Effect:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        name = pvecm_args.parse(invocation.words, DELNODE_USAGE).name
         pvecm_args.check_name(name, "node", DELNODE_USAGE)
-        conf = now.conf_of(node)
+        conf = state.conf_of(node)
         if conf is None:
-            raise ProgramExitError(ProcessOutput("", UNKNOWN.format(name=name), 2))  # errno that was left over (seen)
+            raise ProgramExitError(ProcessOutput("", UNKNOWN.format(name=name), 2))  # a stale errno (observed)
         if name == node:
             raise ProgramExitError(ProcessOutput("", "Cannot delete myself from cluster!\n", USAGE_EXIT_CODE))
-        if not now.can_write(node, clock):
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", NOT_READY, USAGE_EXIT_CODE))
         if name not in conf.names:
             raise ProgramExitError(ProcessOutput("", UNKNOWN.format(name=name), USAGE_EXIT_CODE))
-        return ProcessOutput(), now
+        return ProcessOutput(), state
 
     return effect
 
 
-def _remove(asked: Invocation) -> Effect:
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        name = pvecm_args.parse(asked.words, DELNODE_USAGE).name
-        if not now.can_write(node, clock):
+def _remove(invocation: Invocation) -> Effect:
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        name = pvecm_args.parse(invocation.words, DELNODE_USAGE).name
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", NOT_READY, USAGE_EXIT_CODE))
-        conf = now.member_conf(node)
-        is_there = name in now.members(node)
-        said = ProcessOutput(f"Killing node {conf.member(name).id}\n", "" if is_there else NOT_KILLED)
-        return said, _kill_corosync(pmxcfs.write(now, node, conf=conf.without(name)), name, is_there=is_there)
+        conf = state.member_conf(node)
+        is_there = name in state.members(node)
+        output = ProcessOutput(f"Killing node {conf.member(name).id}\n", "" if is_there else NOT_KILLED)
+        return output, _kill_corosync(pmxcfs.write(state, node, conf=conf.without(name)), name, is_there=is_there)
 
     return effect
 
 
-def _kill_corosync(now: ClusterState, name: str, *, is_there: bool) -> ClusterState:
-    """One that was still in the ring has its corosync ended, and systemd calls that failed."""
+def _kill_corosync(state: ClusterState, name: str, *, is_there: bool) -> ClusterState:
+    """Stop corosync on a removed node that is still online. systemd reports the unit as failed."""
     if not is_there:
-        return now
-    return replace(now, stopped=now.stopped | {(name, Service.COROSYNC)}, killed=now.killed | {name})
+        return state
+    return replace(state, stopped=state.stopped | {(name, Service.COROSYNC)}, killed=state.killed | {name})
 
 
 DELNODE_USAGE = "pvecm delnode <node>"

@@ -1,4 +1,4 @@
-"""The script of `reset` on a simulated node, as it ends when nothing goes wrong."""
+"""Simulate a successful run of the `reset` script."""
 
 from __future__ import annotations
 
@@ -11,10 +11,10 @@ from bot.demo.cluster.program import ProcessOutput, Scripts, single_stage
 SEPARATE_S = 2.0
 
 
-def _separate(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+def _separate(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
     made = datetime.fromtimestamp(clock, UTC).strftime("%Y%m%dT%H%M%SZ")
-    keys = len(now.pve_of(node).keys)
-    return ProcessOutput(SEPARATED.format(node=node, made=made, keys=keys)), pmxcfs.make_standalone(now, node)
+    keys = len(state.pve_of(node).keys)
+    return ProcessOutput(SEPARATED.format(node=node, made=made, keys=keys)), pmxcfs.make_standalone(state, node)
 
 
 SEPARATED = (

@@ -1,4 +1,4 @@
-"""The UDP sockets of a simulated node: those of corosync, one for each link."""
+"""List corosync's UDP sockets, one per link."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What `join` does on simulated hosts before and after `pvecm add`, and what it asks to know whether that can work."""
+"""Simulate the temporary SSH trust that `join` sets up around `pvecm add`, and the related reads."""
 
 from __future__ import annotations
 
@@ -29,65 +29,65 @@ from bot.demo.cluster.program import (
 NO_SUCH_FILE = "No such file or directory"
 
 
-def _add_known_hosts(asked: Invocation) -> Program:
-    """*words*: lines of known_hosts."""
+def _add_known_hosts(invocation: Invocation) -> Program:
+    """Add the known_hosts lines given as arguments."""
     return single_stage(
-        lambda now, node, _clock: (
+        lambda state, node, _clock: (
             ProcessOutput(),
-            _update_known_hosts(now, node, lambda old: {*old, *_addresses(asked)}),
+            _update_known_hosts(state, node, lambda old: {*old, *_addresses(invocation)}),
         )
     )
 
 
-def _remove_known_hosts(asked: Invocation) -> Program:
+def _remove_known_hosts(invocation: Invocation) -> Program:
     return single_stage(
-        lambda now, node, _clock: (
+        lambda state, node, _clock: (
             ProcessOutput(),
-            _update_known_hosts(now, node, lambda old: old - {*_addresses(asked)}),
+            _update_known_hosts(state, node, lambda old: old - {*_addresses(invocation)}),
         )
     )
 
 
-def _addresses(asked: Invocation) -> Iterator[str]:
-    return (line.partition(" ")[0] for line in asked.words)
+def _addresses(invocation: Invocation) -> Iterator[str]:
+    return (line.partition(" ")[0] for line in invocation.words)
 
 
-def _update_known_hosts(now: ClusterState, node: str, changed: Callable[[set[str]], set[str]]) -> ClusterState:
-    known = dict(now.known)
-    return replace(now, known=tuple(sorted({**known, node: tuple(sorted(changed({*known.get(node, ())})))}.items())))
+def _update_known_hosts(state: ClusterState, node: str, changed: Callable[[set[str]], set[str]]) -> ClusterState:
+    known = dict(state.known)
+    return replace(state, known=tuple(sorted({**known, node: tuple(sorted(changed({*known.get(node, ())})))}.items())))
 
 
-def _grant_login(asked: Invocation) -> Program:
-    """*words*: the addresses it may come from, the key, and the comment."""
+def _grant_login(invocation: Invocation) -> Program:
+    """Authorize a key temporarily. The arguments are the source addresses, the key and its comment."""
 
-    def effect(now: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
-        comment = asked.words[2]
-        if not now.can_write(node, clock):
+    def effect(state: ClusterState, node: str, clock: float) -> tuple[ProcessOutput, ClusterState]:
+        comment = invocation.words[2]
+        if not state.can_write(node, clock):
             raise ProgramExitError(ProcessOutput("", "mv: cannot move: Permission denied\n", 1))
-        keys = (*now.pve_of(node).keys, comment)
-        return ProcessOutput(f"{comment}: let in until {login_expiry(clock)}\n"), pmxcfs.write(now, node, keys=keys)
+        keys = (*state.pve_of(node).keys, comment)
+        return ProcessOutput(f"{comment}: let in until {login_expiry(clock)}\n"), pmxcfs.write(state, node, keys=keys)
 
     return single_stage(effect)
 
 
-def _revoke_login(asked: Invocation) -> Program:
-    """*words*: the key, our comment, and that of its lasting line, which is put there if it is missing."""
+def _revoke_login(invocation: Invocation) -> Program:
+    """Replace the temporary entry by a permanent one. The arguments are the key and the two comments."""
 
-    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        _, comment, lasting = asked.words
-        keys = dict.fromkeys((*(key for key in now.pve_of(node).keys if key != comment), lasting))
-        return ProcessOutput(f"{comment}: let in no more\n"), pmxcfs.write(now, node, keys=tuple(keys))
+    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        _, comment, lasting = invocation.words
+        keys = dict.fromkeys((*(key for key in state.pve_of(node).keys if key != comment), lasting))
+        return ProcessOutput(f"{comment}: let in no more\n"), pmxcfs.write(state, node, keys=tuple(keys))
 
     return Program((Stage(effect, ready=is_writable),))
 
 
 def login_expiry(clock: float) -> str:
-    """The end of such a trust that begins now, as sshd reads it."""
+    """Return the expiry time of a login granted now, in sshd's format."""
     return (datetime.fromtimestamp(clock, UTC) + timedelta(hours=VALID_HOURS)).strftime("%Y%m%d%H%M")
 
 
 def is_authorized(now: ClusterState, node: str, member: str) -> bool:
-    """Whether root of *node* may log in to *member*, for ever or for a while."""
+    """Return whether root on `node` can log in to `member`, permanently or temporarily."""
     return bool({root_key_comment(node), key_comment(NodeName(node))} & {*now.pve_of(member).keys})
 
 
@@ -103,7 +103,7 @@ def _answer(host: HostContext, argv: Argv) -> ProcessOutput | None:
 
 
 def _getent_hosts(host: HostContext, names: list[str]) -> ProcessOutput:
-    """The simulated hosts know each other's names."""
+    """Resolve hostnames. All simulated hosts know each other."""
     layout = host.now.layout
     found = [name for name in names if name in layout.nodes]
     lines = (f"{layout.management(name):<15} {name}.{layout.domain} {name}\n" for name in found)

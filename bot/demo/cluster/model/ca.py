@@ -1,4 +1,4 @@
-"""Certificates as Proxmox VE makes them, and one of a public authority that runs out soon."""
+"""Generate Proxmox VE style certificates, and an externally signed one that expires soon."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ SOON_DAYS = 11
 
 
 class CaRegistry:
-    """That of each cluster, and of each host that stands alone, by the host that made it; made when first asked for."""
+    """The CAs of all clusters and standalone hosts, created on demand and keyed by the creating host."""
 
     def __init__(self, layout: Layout, clock: float) -> None:
         self._of: Callable[[str], SimulatedCa] = cache(lambda _root: SimulatedCa(layout, clock))
@@ -31,7 +31,7 @@ class CaRegistry:
 
 
 class SimulatedCa:
-    """One cluster's CA; *clock* is Unix time in seconds."""
+    """One cluster's CA. `clock` is the Unix time in seconds."""
 
     def __init__(self, layout: Layout, clock: float) -> None:
         self._layout = layout
@@ -46,9 +46,7 @@ class SimulatedCa:
         return self._own
 
     def _custom(self, node: str, number: int = 0) -> str:
-        """What an administrator put beside it as pveproxy-ssl.pem, signed by somebody else; *number*: ordered for the how
-        manieth time.
-        """
+        """Return an externally signed pveproxy-ssl.pem. `number` counts ACME orders."""
         subject, issuer = _name("", self._fqdn(node)), _name("Example Trust", "Example Issuing CA 3")
         return self._sign(
             subject,
@@ -59,7 +57,7 @@ class SimulatedCa:
         )
 
     def _of_node(self, node: str, number: int = 0) -> str:
-        """*number*: how often it was made anew."""
+        """Return the node's certificate. `number` counts renewals."""
         names = [
             *(x509.IPAddress(ip_address(ip)) for ip in ("127.0.0.1", "::1", self._layout.management(node))),
             *(x509.DNSName(name) for name in ("localhost", node, self._fqdn(node))),
@@ -78,14 +76,14 @@ class SimulatedCa:
     def _sign(
         self, subject: x509.Name, issuer: x509.Name, names: list[x509.GeneralName], *, days: int, age_days: int
     ) -> str:
-        begun = self._now - timedelta(days=age_days)
+        started = self._now - timedelta(days=age_days)
         builder = (
             x509.CertificateBuilder()
             .subject_name(subject)
             .issuer_name(issuer)
             .public_key(self._key.public_key())
             .serial_number(x509.random_serial_number())
-            .not_valid_before(begun)
+            .not_valid_before(started)
             .not_valid_after(self._now + timedelta(days=days, hours=5))
         )
         if names:

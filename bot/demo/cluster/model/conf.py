@@ -1,4 +1,4 @@
-"""A corosync.conf as pvecm writes it, as a value. Pure."""
+"""An immutable model of corosync.conf as pvecm writes it."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 
 @dataclass(frozen=True)
 class ConfMember:
-    """One node of the list. *addresses*: by link."""
+    """A nodelist entry. `addresses` holds (link, address) pairs."""
 
     name: str
     id: int
@@ -23,16 +23,22 @@ class ConfMember:
 
     @property
     def first(self) -> str:
-        """What corosync shows of it: the address on its first link."""
+        """The address on the first link, which is the one corosync displays."""
         return self.addresses[0][1]
 
 
 @dataclass(frozen=True)
 class SimulatedConf:
-    """*members* by id. *key*: which /etc/corosync/authkey goes with it, for only those with the same one talk.
+    """One version of corosync.conf.
 
-    *priorities*: of the links that have one. *qnetd*: address of the QDevice's host. *is_lms*: its algorithm is not ffsplit.
-    *token_ms* None: none in the file, corosync's own holds. *text*: the file as somebody wrote it; "" as pvecm does.
+    Attributes:
+        members: The nodes, sorted by ID.
+        key: Identifies the matching /etc/corosync/authkey; only nodes with the same key communicate.
+        priorities: (link, priority) pairs for links that have one.
+        qnetd: The address of the QDevice host.
+        is_lms: Whether the QDevice uses lms instead of ffsplit.
+        token_ms: None if the file leaves corosync's default.
+        text: The manually edited file, or empty if pvecm generated it.
     """
 
     name: str
@@ -60,35 +66,35 @@ class SimulatedConf:
 
     @property
     def qdevice_votes(self) -> int:
-        """What it is worth: 0 without one."""
+        """The QDevice's votes, or 0 without one."""
         return 0 if not self.has_qdevice else len(self.members) - 1 if self.is_lms else 1
 
     @property
     def free_id(self) -> int:
-        """The lowest that nobody has."""
+        """The lowest unused node ID."""
         taken = {member.id for member in self.members}
         return next(id_ for id_ in range(1, len(taken) + 2) if id_ not in taken)
 
     def member(self, name: str) -> ConfMember:
-        """Raise `KeyError` if there is none of that name."""
+        """Return the named member, or raise `KeyError`."""
         return {member.name: member for member in self.members}[name]
 
     def with_member(self, member: ConfMember) -> SimulatedConf:
-        """Its next version; one of the same name is replaced."""
+        """Return the next version with this member, replacing one of the same name."""
         others = [one for one in self.members if one.name != member.name]
         return self._next(sorted([*others, member], key=lambda one: one.id))
 
     def without(self, name: str) -> SimulatedConf:
-        """Its next version."""
+        """Return the next version without the named member."""
         return self._next([one for one in self.members if one.name != name])
 
     def with_qdevice(self, qnetd: str) -> SimulatedConf:
-        """Its next version, as `pvecm qdevice setup` makes it."""
+        """Return the next version as `pvecm qdevice setup` writes it."""
         is_lms = bool(len(self.members) % 2)
         return replace(self._next([*self.members]), has_qdevice=True, qnetd=qnetd, is_lms=is_lms)
 
     def without_qdevice(self) -> SimulatedConf:
-        """Its next version."""
+        """Return the next version without the QDevice."""
         return replace(self._next([*self.members]), has_qdevice=False, qnetd="", is_lms=False)
 
     def _next(self, members: list[ConfMember]) -> SimulatedConf:

@@ -1,4 +1,4 @@
-"""What on the demo's nodes is not as it should be, so that there is something to find."""
+"""Deliberate defects on the demo's nodes, so that checks have something to find."""
 
 from __future__ import annotations
 
@@ -10,7 +10,12 @@ DAY_S = 86_400
 
 @dataclass(frozen=True)
 class Defects:
-    """By node. *pve*: another version than the rest. *custom*: nodes with a certificate from elsewhere."""
+    """Per-node deviations from a healthy cluster.
+
+    Attributes:
+        pve: Proxmox VE versions that differ from the rest.
+        custom: Nodes with a certificate from an external CA.
+    """
 
     pve: Mapping[str, str] = field(default_factory=dict)
     uptime_s: Mapping[str, int] = field(default_factory=dict)

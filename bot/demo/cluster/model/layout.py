@@ -1,4 +1,4 @@
-"""The hosts and cables that are there, whatever cluster they form, and the cluster they begin as. Pure."""
+"""The fixed hosts and cabling of a simulation, and its initial cluster."""
 
 from __future__ import annotations
 
@@ -9,16 +9,21 @@ from bot.demo.cluster.model.conf import ConfMember, SimulatedConf
 from bot.demo.cluster.model.pve import BOT, STORAGE, PveFilesystem, root_key_comment
 
 MANAGEMENT = -1
-"""The network of the host names, which corosync does not use at the beginning and nobody cuts."""
+"""The network that hostnames resolve to. It is never cut, and corosync does not use it initially."""
 
 
 @dataclass(frozen=True)
 class Layout:
-    """*standalone*: they begin as hosts that belong to no cluster; then *cluster*, *version* and the QDevice say nothing.
+    """The hardware and initial configuration.
 
-    *links*: cables of each host besides that of the management network. *qnetd*: its address.
-    *empty*: nodes without guests. *token_ms* None: none in the file, corosync's own holds.
-    *latencies_ms*: there and back, by cable; where none is given it is that of one switch. *files*: in /etc/pve.
+    Attributes:
+        links: Cables per host, not counting the management network.
+        qnetd: The address of the QDevice host.
+        token_ms: None to leave corosync's default.
+        empty: Nodes without guests.
+        standalone: Start without a cluster, ignoring `cluster`, `version` and the QDevice.
+        latencies_ms: Round-trip times by cable; the default is that of a single switch.
+        files: Initial files in /etc/pve.
     """
 
     cluster: str = "pve-prod"
@@ -44,11 +49,11 @@ class Layout:
         return f"{self.prefix}.{link + 1}.{10 + self.number(node)}"
 
     def management(self, node: str) -> str:
-        """The address of its host name."""
+        """Return the address that the node's hostname resolves to."""
         return self.address(node, MANAGEMENT)
 
     def end_of(self, address: str) -> tuple[str, int] | None:
-        """The host that has *address*, and at the end of which cable; None: nobody has it."""
+        """Return the host and cable that have `address`, or None."""
         return self._ends.get(address)
 
     @cached_property

@@ -1,4 +1,4 @@
-"""The networks between the simulated hosts: who has which address, and what comes back from it. Pure."""
+"""Addresses, latency and reachability between the simulated hosts."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ PREFIX_LENGTH = 24
 
 @dataclass(frozen=True)
 class Interface:
-    """*address* with *length* bits of network."""
+    """A network interface. `length` is the prefix length of its address."""
 
     name: str
     address: str
@@ -23,7 +23,7 @@ class Interface:
 
 
 def interfaces(now: ClusterState, node: str) -> tuple[Interface, ...]:
-    """Without the loopback: the bridge of the management network, then a card for each cable."""
+    """Return the management bridge and one interface per cable, without loopback."""
     layout = now.layout
     cards = [(f"ens{19 + link}", layout.address(node, link)) for link in range(layout.links)]
     bridge = ("vmbr0", layout.management(node))
@@ -31,7 +31,7 @@ def interfaces(now: ClusterState, node: str) -> tuple[Interface, ...]:
 
 
 def host_of(now: ClusterState, address: str) -> str | None:
-    """Whose it is, by address or by host name, short or full."""
+    """Return the host with this address, short name or FQDN, or None."""
     if end := now.layout.end_of(address):
         return end[0]
     name = address.removesuffix(f".{now.layout.domain}")
@@ -39,7 +39,7 @@ def host_of(now: ClusterState, address: str) -> str | None:
 
 
 def latency_ms(now: ClusterState, node: str, address: str) -> float | None:
-    """There and back from *node*; None: nothing comes back, for it is off, its cable is out, or nobody has the address."""
+    """Return the round-trip time from `node`, or None if the target is off, unplugged or unknown."""
     host = host_of(now, address)
     if host is None or now.power_of(host) is Power.OFF or now.power_of(node) is not Power.ON:
         return None
@@ -51,7 +51,7 @@ def latency_ms(now: ClusterState, node: str, address: str) -> float | None:
 
 
 def tcp(now: ClusterState, node: str, address: str, port: int) -> str:
-    """What a connection from *node* meets: `open`, `refused`, or `silent`."""
+    """Return the result of connecting from `node`: `open`, `refused` or `silent`."""
     if address == now.layout.qnetd:
         return _qnetd_port_state(now, port)
     if latency_ms(now, node, address) is None:
@@ -59,11 +59,11 @@ def tcp(now: ClusterState, node: str, address: str, port: int) -> str:
     return "open" if port in PORTS else "refused"
 
 
-def _qnetd_port_state(now: ClusterState, port: int) -> str:
-    """The QDevice's host stands on no cable that anybody cuts."""
-    if now.power_of(QNETD) is Power.OFF:
+def _qnetd_port_state(state: ClusterState, port: int) -> str:
+    """Return the state of a port on the QDevice host, whose cable is never cut."""
+    if state.power_of(QNETD) is Power.OFF:
         return "silent"
-    return "open" if port == PORTS[0] or (port == QNETD_PORT and now.outside.runs) else "refused"
+    return "open" if port == PORTS[0] or (port == QNETD_PORT and state.outside.runs) else "refused"
 
 
 def _default_latency_ms(cable: int) -> float:

@@ -1,4 +1,4 @@
-"""/etc/pve as pmxcfs keeps it the same on all nodes of a ring. Pure."""
+"""Replicate /etc/pve within a partition, as pmxcfs does."""
 
 from __future__ import annotations
 
@@ -13,10 +13,10 @@ from bot.demo.cluster.model.state import ClusterState, Service
 
 
 def write(now: ClusterState, node: str, **changed: Any) -> ClusterState:
-    """Change what `Pve` says of *node* and of all in one ring with it: who calls this has seen that it can be written.
+    """Change `PveFilesystem` fields throughout the node's partition. The caller checks that it is writable.
 
-    A member that a new list no longer has keeps what it had. With a new list, corosync expects the votes of its nodes, or
-    what is the `least`.
+    A node dropped from the nodelist keeps its old copy. A new nodelist resets the expected votes to the sum of
+    its nodes' votes, subject to `votes.minimum_expected`.
     """
     old = now.pve_of(node)
     new = replace(old, revision=old.revision + 1, **changed)
@@ -30,21 +30,21 @@ def write(now: ClusterState, node: str, **changed: Any) -> ClusterState:
 
 
 def make_standalone(now: ClusterState, node: str) -> ClusterState:
-    """Without the cluster's files: it keeps its keys, its own directory, and the cluster's root certificate."""
+    """Drop the node's cluster files, keeping its keys, its own directory and the cluster CA."""
     old = now.pve_of(node)
     alone = replace(old, conf=None, nodes=(node,), revision=old.revision + 1)
     return _put(_clear_forced_votes(now, [node]), {node: alone})
 
 
 def adopt_conf(now: ClusterState, node: str, conf: SimulatedConf) -> ClusterState:
-    """*node* starts as the member that *conf* says, with nothing else yet: that comes from the others."""
+    """Start the node as a member of `conf`. The other files arrive later by replication."""
     pve = replace(now.pve_of(node), conf=conf, revision=0)
     runs = replace(now, stopped=now.stopped - {(node, Service.COROSYNC)}) if node not in now.masked else now
     return _put(runs, {node: pve})
 
 
 def synchronize(now: ClusterState) -> ClusterState:
-    """Who comes back to a ring that has quorum takes over what was written meanwhile."""
+    """Update nodes that rejoined a quorate partition with the writes they missed."""
     late: dict[str, PveFilesystem] = {}
     for ring in {now.members(node) for node in now.layout.nodes if now.is_quorate(node)}:
         newest = max((now.pve_of(node) for node in ring), key=lambda pve: pve.revision)
@@ -52,11 +52,11 @@ def synchronize(now: ClusterState) -> ClusterState:
     return _put(now, late, changes=0) if late else now
 
 
-def _put(now: ClusterState, pve: dict[str, PveFilesystem], changes: int = 1) -> ClusterState:
+def _put(state: ClusterState, pve: dict[str, PveFilesystem], changes: int = 1) -> ClusterState:
     return replace(
-        now, pve=tuple(sorted({**dict(now.pve), **pve}.items(), key=itemgetter(0))), changes=now.changes + changes
+        state, pve=tuple(sorted({**dict(state.pve), **pve}.items(), key=itemgetter(0))), changes=state.changes + changes
     )
 
 
-def _clear_forced_votes(now: ClusterState, nodes: Collection[str]) -> ClusterState:
-    return replace(now, forced=tuple((node, n) for node, n in now.forced if node not in nodes))
+def _clear_forced_votes(state: ClusterState, nodes: Collection[str]) -> ClusterState:
+    return replace(state, forced=tuple((node, n) for node, n in state.forced if node not in nodes))

@@ -1,11 +1,4 @@
-"""MERGED
-
-Which certificates the nodes of a cluster have, and which ones their web servers show. Pure.
-
-What HA's manager of simulated nodes keeps in /etc/pve, beside what people configured. Pure.
-
-What lies in /etc/pve of one host, and thereby of all that are in one ring with it. Pure.
-"""
+"""The contents of /etc/pve, shared by all nodes of a partition."""
 
 from __future__ import annotations
 
@@ -16,7 +9,7 @@ from bot.demo.cluster.model.conf import SimulatedConf
 
 @dataclass(frozen=True)
 class IssuedCert:
-    """A node's certificate. *root*: who made the authority that signed it; *number*: how often it was made anew."""
+    """A node certificate. `root` identifies the signing CA and `number` counts renewals."""
 
     root: str
     number: int = 0
@@ -24,8 +17,13 @@ class IssuedCert:
 
 @dataclass(frozen=True)
 class CertState:
-    """By node, where it is not as at the beginning. *shown*: what pveproxy has read. *written*: Unix time in seconds of
-    the last `updatecerts`. *ordered*: how often one of a public authority was ordered there.
+    """Per-node certificate state, where it differs from the initial state.
+
+    Attributes:
+        own: The certificate on disk.
+        shown: The certificate pveproxy has loaded.
+        written: Unix time in seconds of the last `updatecerts`.
+        ordered: The number of ACME orders.
     """
 
     own: tuple[tuple[str, IssuedCert], ...] = ()
@@ -55,10 +53,13 @@ class CertState:
 
 @dataclass(frozen=True)
 class HaManagerState:
-    """*asked*: the nodes that are in maintenance. *homes*: where a service goes back to, by its name.
+    """The HA manager's runtime state in /etc/pve.
 
-    *turns*: when it took a node for something else: Unix time in seconds, the node, what it was and is. *disarm*: what becomes
-    of services meanwhile, "" where it is armed.
+    Attributes:
+        asked: Nodes in maintenance mode.
+        homes: The node each service returns to after maintenance.
+        turns: Node state changes, as (Unix time in seconds, node, old state, new state).
+        disarm: The resource mode while disarmed, or empty while armed.
     """
 
     asked: tuple[str, ...] = ()
@@ -72,11 +73,17 @@ BOT = "bot"
 
 @dataclass(frozen=True)
 class PveFilesystem:
-    """*conf* None: it stands alone. *nodes*: the directories in nodes/, which outlive a `delnode`.
+    """One copy of /etc/pve.
 
-    *keys*: whose keys priv/authorized_keys holds, by their comments (`root@pve01`, or BOT). *root*: the host that made
-    pve-root-ca.pem, "" where there is none. *hosts*: whose host keys priv/known_hosts holds. *files*: other files by their path in /etc/pve. *homes*: where guests are that have
-    moved, by their numbers. *ha*: what HA's manager keeps. *revision*: of several copies the highest is the newest.
+    Attributes:
+        conf: None on a standalone host.
+        nodes: The directories in nodes/, which survive `delnode`.
+        keys: The comments of the keys in priv/authorized_keys, such as `root@pve01` or `BOT`.
+        root: The host that created pve-root-ca.pem, or empty without a CA.
+        hosts: The hosts in priv/known_hosts.
+        files: Other files, by path relative to /etc/pve.
+        homes: The current node of each migrated guest, by VMID.
+        revision: Orders the copies; the highest is the newest.
     """
 
     conf: SimulatedConf | None

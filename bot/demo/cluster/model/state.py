@@ -1,11 +1,4 @@
-"""MERGED
-
-The last test of a link on one simulated node.
-
-What there is of qnetd on the simulated host of the QDevice.
-
-Who is on, which links are up, who belongs to which cluster, and the quorum that follows by corosync's rules. Pure.
-"""
+"""The simulated state (power, links, services, membership) and the quorum that follows by corosync's rules."""
 
 from __future__ import annotations
 
@@ -17,14 +10,18 @@ from bot.demo.cluster.model.conf import SimulatedConf
 from bot.demo.cluster.model.layout import Layout
 from bot.demo.cluster.model.pve import PveFilesystem
 
-DOWN_MS = 640  # from the cut until corosync takes the link for down
+DOWN_MS = 640  # until corosync marks a cut link as down
 
 
 @dataclass(frozen=True)
 class LinkTestState:
-    """*cuts*: its table is there now. *cut_us*, *up_us*: when it began and when the link was back; 0: it is not yet.
+    """The most recent link test on a node.
 
-    *record*: what it wrote down.
+    Attributes:
+        cuts: Whether its nftables table is still in place.
+        record: The contents of its result file.
+        cut_us: When the link was cut.
+        up_us: When the link came back, or 0 if it has not yet.
     """
 
     node: str
@@ -39,7 +36,7 @@ class LinkTestState:
 
 @dataclass(frozen=True)
 class QnetdHostState:
-    """*signed*: the clusters that were ever set up with it."""
+    """The state of qnetd on the QDevice host. `signed` lists every cluster ever set up with it."""
 
     has_qnetd: bool = True
     is_stopped: bool = False
@@ -58,11 +55,11 @@ QNETD = "qnetd"
 class Power(StrEnum):
     ON = "on"
     OFF = "off"
-    HANG = "hang"  # takes connections and answers nothing; its corosync is as good as dead
+    HANG = "hang"  # accepts connections but never replies; corosync counts as down
 
 
 class Service(StrEnum):
-    """What can be stopped on a node that is on. The QDevice's daemon needs corosync and stops with it."""
+    """A service that can be stopped. The QDevice daemon depends on corosync and stops with it."""
 
     COROSYNC = "corosync"
     QDEVICE = "corosync-qdevice"
@@ -70,17 +67,24 @@ class Service(StrEnum):
 
 @dataclass(frozen=True)
 class ClusterState:
-    """*cut*: (node, cable) pairs. *changes* counts, as a ring's sequence number does.
+    """The state of all hosts. Field names are keys in the demo's saved state.
 
-    *forced*: where corosync expects another number of votes than the file says. *masked*: where systemd will not start
-    corosync. *killed*: where another node made it end. *pve*: the /etc/pve of those where it is not as at the beginning.
-    *busy_until*: Unix time in seconds at which a node's /etc/pve becomes writable, if it has quorum then.
-    *starts*: how often corosync was started there by hand.
-    *known*: whose host keys, by address, root's own ssh on a node knows besides those of its cluster.
-    *traces*: nodes with certificates of a QDevice whose setup broke off. *lacking*: those without the package of its daemon.
-    *outside*: its host.
-    *trials*: the last test of a link on each node that had one.
-    *suspended*: nodes where the QDevice is worth 0 votes, each with its ring. *failed_daemons*: where corosync-qdevice exited over that.
+    Attributes:
+        cut: Unplugged (node, cable) pairs.
+        forced: Expected votes, where they differ from corosync.conf.
+        masked: Nodes where the corosync unit is masked.
+        killed: Nodes whose corosync was killed by another node.
+        pve: Copies of /etc/pve that differ from the initial one.
+        busy_until: Unix time in seconds before which a node's /etc/pve is read-only even with quorum.
+        known: Addresses in root's known_hosts on each node, besides those of its cluster.
+        traces: Nodes with certificates left by an interrupted QDevice setup.
+        lacking: Nodes without the corosync-qdevice package.
+        outside: The QDevice host.
+        starts: The number of manual corosync starts per node.
+        trials: The latest link test on each node.
+        changes: A counter that serves as the ring sequence number.
+        suspended: Nodes where the QDevice has 0 votes, each with its partition.
+        failed_daemons: Nodes where that suspension made corosync-qdevice exit.
     """
 
     layout: Layout = field(default_factory=Layout)
@@ -106,11 +110,11 @@ class ClusterState:
         return self._pve.get(node) or self.layout.initial_pve(node)
 
     def conf_of(self, node: str) -> SimulatedConf | None:
-        """corosync.conf as *node* has it; None: it stands alone."""
+        """Return the node's corosync.conf, or None if it is standalone."""
         return self.pve_of(node).conf
 
     def member_conf(self, node: str) -> SimulatedConf:
-        """Raise `ValueError` if it stands alone."""
+        """Return the node's corosync.conf, or raise `ValueError` if it is standalone."""
         conf = self.conf_of(node)
         if conf is None:
             raise ValueError(f"{node} is in no cluster")
@@ -124,12 +128,15 @@ class ClusterState:
         return dict(self.power).get(host, Power.ON)
 
     def with_power(self, host: str, power: Power) -> ClusterState:
-        """Raise `ValueError` if there is no such host. Masks in /run do not outlive a boot, nor does a failed unit."""
+        """Set a host's power state. Raise `ValueError` for an unknown host.
+
+        Runtime masks and failed units do not survive a reboot.
+        """
         if host not in (*self.layout.nodes, QNETD):
             raise ValueError(f"no host {host!r}")
         changed = {**dict(self.power), host: power}
-        now = replace(self, power=tuple(sorted(changed.items())), changes=self.changes + 1)
-        return now._clear_runtime_state(host) if power is Power.OFF else now
+        state = replace(self, power=tuple(sorted(changed.items())), changes=self.changes + 1)
+        return state._clear_runtime_state(host) if power is Power.OFF else state
 
     def _clear_runtime_state(self, host: str) -> ClusterState:
         stopped = self.stopped - {(host, Service.COROSYNC)} if host in self.killed else self.stopped
@@ -137,14 +144,14 @@ class ClusterState:
         return replace(self, masked=self.masked - {host}, killed=self.killed - {host}, stopped=stopped, trials=trials)
 
     def with_link(self, node: str, link: int, *, up: bool) -> ClusterState:
-        """Raise `ValueError` if there is no such link."""
+        """Plug or unplug a link. Raise `ValueError` if it does not exist."""
         if node not in self.layout.nodes or not 0 <= link < self.layout.links:
             raise ValueError(f"no link {link} of {node!r}")
         cut = self.cut - {(node, link)} if up else self.cut | {(node, link)}
         return replace(self, cut=cut, changes=self.changes + 1)
 
     def with_service(self, node: str, service: Service, *, runs: bool) -> ClusterState:
-        """Raise `ValueError` if there is no such node, or if its corosync is masked."""
+        """Start or stop a service. Raise `ValueError` for an unknown node or when starting a masked corosync."""
         if node not in self.layout.nodes:
             raise ValueError(f"no node {node!r}")
         if runs and service is Service.COROSYNC and node in self.masked:
@@ -161,12 +168,12 @@ class ClusterState:
         return is_up and (node, Service.COROSYNC) not in self.stopped
 
     def has_daemon(self, node: str) -> bool:
-        """Whether the QDevice's daemon runs there."""
+        """Return whether corosync-qdevice runs on the node."""
         conf, is_stopped = self.conf_of(node), (node, Service.QDEVICE) in self.stopped or node in self.failed_daemons
         return conf is not None and conf.has_qdevice and self.has_corosync(node) and not is_stopped
 
     def connected(self, one: str, other: str, link: int) -> bool:
-        """Whether corosync on *one* reaches that on *other*: each must know the other, and the cables be in."""
+        """Return whether two nodes run corosync, list each other and are cabled together on `link`."""
         lives = self.has_corosync(one) and self.has_corosync(other)
         return lives and self._know_each_other(one, other) and self._is_wired(one, other, link)
 
@@ -183,7 +190,7 @@ class ClusterState:
         return (mine[0], theirs[0], mine[1]) == (one, other, theirs[1]) and not {mine, theirs} & apart
 
     def members(self, node: str) -> tuple[str, ...]:
-        """Those in one ring with *node*, itself included, by id."""
+        """Return the node's partition, including itself, sorted by ID."""
         if self.conf_of(node) is None:
             return (node,)
         listed = self.member_conf(node).names
@@ -196,12 +203,12 @@ class ClusterState:
         return tuple(n for n in listed if n in found) or (node,)
 
     def last_seen(self, node: str) -> tuple[str, ...]:
-        """Whom the cluster file system of *node* lists as online: without corosync, those of before (seen)."""
+        """Return the nodes that pmxcfs lists as online. It keeps the old list when corosync stops (observed)."""
         here = self if self.has_corosync(node) else replace(self, stopped=frozenset())
         return here.members(node)
 
     def qdevice_votes_for(self, node: str) -> bool:
-        """ffsplit: the larger partition has the vote; of two equal ones that with the lowest node id."""
+        """Return whether the node's partition wins under ffsplit: the largest, then the one with the lowest ID."""
         conf = self.member_conf(node)
         if not conf.has_qdevice or not self.has_qnetd:
             return False
@@ -215,11 +222,11 @@ class ClusterState:
         return self.power_of(QNETD) is Power.ON and self.outside.runs
 
     def has_qdevice_vote(self, node: str) -> bool:
-        """Whether *node* counts the QDevice's vote: without its daemon it has none, whatever its partition gets."""
+        """Return whether the node counts the QDevice's vote, which also requires its local daemon."""
         return self.has_daemon(node) and self.qdevice_votes_for(node)
 
     def qdevice_worth(self, node: str) -> int:
-        """Return the QDevice's votes in the running corosync of *node*."""
+        """Return the QDevice's votes in the running corosync of `node`."""
         return 0 if node in dict(self.suspended) else self.member_conf(node).qdevice_votes
 
     def votes(self, node: str) -> int:
@@ -229,7 +236,7 @@ class ClusterState:
         )
 
     def expected(self, node: str) -> int:
-        """What corosync on *node* expects now."""
+        """Return the node's current expected votes."""
         return dict(self.forced).get(node, self.member_conf(node).expected)
 
     def quorum(self, node: str) -> int:
@@ -239,11 +246,11 @@ class ClusterState:
         return self.has_corosync(node) and self.votes(node) >= self.quorum(node)
 
     def is_busy(self, node: str, clock: float) -> bool:
-        """Whether its cluster file system is still on its way up. *clock*: Unix time in seconds."""
+        """Return whether pmxcfs is still starting at `clock` (Unix time in seconds)."""
         return clock < dict(self.busy_until).get(node, 0)
 
     def can_write(self, node: str, clock: float) -> bool:
-        """Whether /etc/pve takes writes there; a host that stands alone needs no quorum."""
+        """Return whether /etc/pve is writable. A standalone host needs no quorum."""
         has_quorum = self.conf_of(node) is None or self.is_quorate(node)
         return self.power_of(node) is Power.ON and has_quorum and not self.is_busy(node, clock)
 

@@ -1,0 +1,1 @@
+"""Renderers that turn the simulated state into the exact text of real tools and files."""

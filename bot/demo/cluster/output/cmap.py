@@ -1,4 +1,4 @@
-"""corosync's map of keys on one node, as corosync-cmapctl prints it."""
+"""Render a node's configuration map as corosync-cmapctl prints it."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ def format_keys(entries: Iterator[Entry], prefix: str) -> str:
 
 
 def configuration(conf: SimulatedConf) -> Iterator[Entry]:
-    """What `corosync-cmapctl` without `-m` knows, as far as anybody asks."""
+    """Yield the keys of the default map that the bot reads."""
     token = (conf.token_ms or TOKEN_MS) + max(len(conf.members) - 2, 0) * COEFFICIENT_MS
     written = compute_timeouts(parse(conf.text)) if conf.text else None
     token, consensus = (written.effective_token_ms, written.consensus_ms) if written else (token, token * 6 // 5)
@@ -34,18 +34,18 @@ def configuration(conf: SimulatedConf) -> Iterator[Entry]:
 
 
 def _settings(conf: SimulatedConf) -> dict[str, str]:
-    """Of the section totem itself: what the file says."""
+    """Return the settings directly under `totem` in the file."""
     sections = parse(conf.text).sections("totem") if conf.text else ()
     written = {one.key: one.value for section in sections for one in section.settings} or PVECM_DEFAULTS
     return {**written, "cluster_name": conf.name, "config_version": str(conf.version)}
 
 
 def statistics(now: ClusterState, node: str) -> Iterator[Entry]:
-    """`-m stats`: per peer and link."""
+    """Yield the `-m stats` entries for each peer and link."""
     conf = now.member_conf(node)
     own = conf.member(node)
     for peer in conf.members:
-        for link in own.links[:1] if peer == own else own.links:  # of itself it knows one, the loopback
+        for link in own.links[:1] if peer == own else own.links:  # a node has only the loopback link to itself
             yield from _link(
                 peer.id, link, now.layout.mtu, is_own=peer == own, connected=now.connected(node, peer.name, link)
             )
@@ -54,7 +54,7 @@ def statistics(now: ClusterState, node: str) -> Iterator[Entry]:
 def _link(id_: int, link: int, mtu: int, *, is_own: bool, connected: bool) -> Iterator[Entry]:
     key = f"stats.knet.node{id_}.link{link}"
     up = is_own or connected
-    downs = 0 if is_own else 1 if up else 2  # each counts one before it first comes up (seen)
+    downs = 0 if is_own else 1 if up else 2  # every link counts one before it first comes up (observed)
     latency = 0 if is_own else 180 + 17 * id_ + 40 * link
     known = {"connected": int(up), "down_count": downs, "mtu": 65535 if is_own else mtu - 103}  # less the headers
     known |= {"latency_ave": latency, "latency_max": latency * 3, "latency_min": latency * 2 // 3}

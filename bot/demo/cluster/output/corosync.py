@@ -1,4 +1,4 @@
-"""What corosync's own tools print on one node, to the letter."""
+"""Render the exact output of corosync's command-line tools."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.demo.cluster.model.state import ClusterState
 
 
 def quorumtool(now: ClusterState, node: str, clock: float, *, ips: bool, hexadecimal: bool) -> str:
-    """`corosync-quorumtool -s`, with -i and -H."""
+    """Render `corosync-quorumtool -s`, optionally with -i and -H."""
     members, id_ = now.members(node), now.member_conf(node).member(node).id
     quorate = now.is_quorate(node)
     own = f"0x{id_:08x}" if hexadecimal else str(id_)
@@ -33,7 +33,7 @@ def quorumtool(now: ClusterState, node: str, clock: float, *, ips: bool, hexadec
 
 
 def membership(now: ClusterState, node: str, *, ips: bool, hexadecimal: bool) -> str:
-    """The table at the end of `-s`; with `-l` all there is, but for an empty line before it."""
+    """Render the table that ends `-s`. `-l` prints only this table, after a blank line."""
     conf = now.member_conf(node)
     voted, worth = now.has_qdevice_vote(node), now.qdevice_worth(node)
     head = f"    Nodeid      Votes {'   Qdevice ' if conf.has_qdevice else ''}Name\n"
@@ -62,7 +62,7 @@ def ring_id(now: ClusterState, node: str) -> str:
 
 
 def cfgtool_status(now: ClusterState, node: str) -> str:
-    """`corosync-cfgtool -s`. Who is the only one of its list has brought up one link (seen)."""
+    """Render `corosync-cfgtool -s`. A single-node cluster brings up only one link (observed)."""
     conf = now.member_conf(node)
     own = conf.member(node)
     text = f"Local node ID {own.id}, transport knet\n"
@@ -75,7 +75,7 @@ def cfgtool_status(now: ClusterState, node: str) -> str:
 
 
 def cfgtool_nodes(now: ClusterState, node: str) -> str:
-    """`corosync-cfgtool -n`: only peers that are reached."""
+    """Render `corosync-cfgtool -n`, which lists only reachable peers."""
     conf = now.member_conf(node)
     own = conf.member(node)
     text = f"Local node ID {own.id}, transport knet\n"
@@ -92,7 +92,7 @@ def cfgtool_nodes(now: ClusterState, node: str) -> str:
 
 
 def qdevice_tool(now: ClusterState, node: str) -> str:
-    """`corosync-qdevice-tool -s`."""
+    """Render `corosync-qdevice-tool -s`."""
     conf = now.member_conf(node)
     listed = "".join(f"    {n}\tNode ID = {member.id}\n" for n, member in enumerate(conf.members))
     members = ", ".join(str(conf.member(name).id) for name in now.members(node))

@@ -1,4 +1,4 @@
-"""The files of one node that anybody asks for."""
+"""Render the node files and journal entries that the bot reads."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.demo.cluster.output.cmap import COEFFICIENT_MS
 
 
 def corosync_conf(conf: SimulatedConf) -> str:
-    """As `pvecm create`, `add` and `qdevice setup` leave it, if nobody wrote another."""
+    """Render the file as pvecm writes it, unless it was edited manually."""
     if conf.text:
         return conf.text
     nodes = ""
@@ -42,7 +42,10 @@ def _interfaces(conf: SimulatedConf) -> str:
 
 
 def members(now: ClusterState, node: str, clock: float) -> str:
-    """/etc/pve/.members: of who stands alone, or is not yet up, only the name. Of who never came, no address (seen)."""
+    """Render /etc/pve/.members.
+
+    A standalone or starting node reports only its name, and a node that never joined has no address (observed).
+    """
     conf = now.conf_of(node)
     if conf is None or now.is_busy(node, clock):
         return f'{{\n"nodename": "{node}",\n"version": {0 if conf else 10 + now.changes}\n}}\n'
@@ -58,13 +61,13 @@ def members(now: ClusterState, node: str, clock: float) -> str:
     )
 
 
-def _ip(now: ClusterState, conf: SimulatedConf, name: str) -> str:
-    own = now.conf_of(name)
-    return f', "ip": "{now.layout.management(name)}"' if own is not None and own.key == conf.key else ""
+def _ip(state: ClusterState, conf: SimulatedConf, name: str) -> str:
+    own = state.conf_of(name)
+    return f', "ip": "{state.layout.management(name)}"' if own is not None and own.key == conf.key else ""
 
 
 def package(name: str, version: str) -> str:
-    """What dpkg notes of an installed one."""
+    """Render the dpkg status of an installed package."""
     return (
         f"Package: {name}\nStatus: install ok installed\nPriority: optional\nSection: admin\n"
         f"Architecture: all\nVersion: {version}\n"
@@ -72,7 +75,7 @@ def package(name: str, version: str) -> str:
 
 
 def vmlist(now: ClusterState, node: str) -> str:
-    """/etc/pve/.vmlist: two virtual machines and a container a node, but for those that are empty."""
+    """Render /etc/pve/.vmlist."""
     rows = ",\n".join(
         f'"{id_}": {{ "node": "{owner}", "type": "{kind}", "version": 3 }}' for id_, owner, kind, _ in guests(now, node)
     )
@@ -80,7 +83,7 @@ def vmlist(now: ClusterState, node: str) -> str:
 
 
 def rrd(now: ClusterState, node: str, clock: float) -> str:
-    """/etc/pve/.rrd, as far as it is about guests: those of nodes that are gone are no longer in it."""
+    """Render the guest lines of /etc/pve/.rrd, omitting guests of offline nodes."""
     ring = now.last_seen(node)
     return "".join(
         f"pve-vm-9.0/{id_}:{8640 * runs}:{kind}{id_}:{'running' if runs else 'stopped'}:0:{int(clock)}:2"
@@ -91,7 +94,7 @@ def rrd(now: ClusterState, node: str, clock: float) -> str:
 
 
 def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[str, float]) -> str:
-    """The node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
+    """Render the node and storage lines of /etc/pve/.rrd, each stamped by its node's clock."""
     return "".join(
         f"pve-node-9.0/{name}:86400::{int(clock + offsets_s.get(name, 0))}:0.2:8:0.02{':0' * 16}\n"
         f"pve-storage-9.0/{name}/local:{int(clock + offsets_s.get(name, 0))}:{96 << 30}:{12 << 30}\n"
@@ -100,21 +103,24 @@ def node_metrics(now: ClusterState, node: str, clock: float, offsets_s: Mapping[
 
 
 def guests(now: ClusterState, seen_from: str) -> Iterator[tuple[int, str, str, bool]]:
-    """Number, node, kind, and whether it runs: of all that have a directory in /etc/pve/nodes there."""
+    """Yield (VMID, node, type, running) for the guests visible in a node's /etc/pve/nodes.
+
+    By default, each non-empty node has two VMs and a container.
+    """
     pve = now.pve_of(seen_from)
     homes = dict(pve.homes)
-    for number, begun in enumerate(now.layout.nodes, start=1):
-        if begun in now.layout.empty:
+    for number, started in enumerate(now.layout.nodes, start=1):
+        if started in now.layout.empty:
             continue
         for offset in range(now.layout.guests_per_node):
             kind, runs = (("qemu", True), ("qemu", False), ("lxc", True))[offset % 3]
             id_ = 100 * number + offset
-            if (node := homes.get(id_, begun)) in pve.nodes:
+            if (node := homes.get(id_, started)) in pve.nodes:
                 yield id_, node, kind, runs
 
 
 def journal(now: ClusterState, node: str, clock: float) -> str:
-    """`journalctl --unit=corosync --output=json`: how what is missing was lost, three hours ago, and what tests of a link left."""
+    """Render corosync's JSON journal: current outages, dated three hours ago, and past link tests."""
     lines = [*_loss_messages(now, node), *_membership(now, node)] if now.has_corosync(node) else STOPPED
     return journal_entries(clock, lines) + "".join(
         journal_entry(at_us, line) for at_us, line in _link_test_entries(now, node)
@@ -122,21 +128,21 @@ def journal(now: ClusterState, node: str, clock: float) -> str:
 
 
 def journal_entries(clock: float, lines: Sequence[str]) -> str:
-    """As journalctl prints *lines* of three hours ago in JSON."""
+    """Render `lines` as JSON journal entries from three hours ago."""
     began_us = int((clock - 3 * 3600) * 1_000_000)
     return "".join(journal_entry(began_us + 137_000 * number, line) for number, line in enumerate(lines))
 
 
 def journal_entry(at_us: int, line: str) -> str:
-    """One line of `journalctl --output=json`."""
+    """Render one line of `journalctl --output=json`."""
     return json.dumps({"__REALTIME_TIMESTAMP": str(at_us), "MESSAGE": f"  {line}"}) + "\n"
 
 
-def _loss_messages(now: ClusterState, node: str) -> Iterator[str]:
-    conf, ring = now.member_conf(node), now.members(node)
+def _loss_messages(state: ClusterState, node: str) -> Iterator[str]:
+    conf, ring = state.member_conf(node), state.members(node)
     for peer in (other for other in conf.members if other.name != node):
         for link in conf.member(node).links:
-            if not now.connected(node, peer.name, link):
+            if not state.connected(node, peer.name, link):
                 yield f"[KNET  ] link: host: {peer.id} link: {link} is down"
         if peer.name not in ring:
             yield f"[KNET  ] host: host: {peer.id} has no active links"
@@ -145,10 +151,10 @@ def _loss_messages(now: ClusterState, node: str) -> Iterator[str]:
         yield "[TOTEM ] A processor failed, forming new configuration."
 
 
-def _link_test_entries(now: ClusterState, node: str) -> Iterator[tuple[int, str]]:
-    """What tests of a link left in the log of each node whose link it was."""
-    for trial in now.trials if now.has_corosync(node) else ():
-        conf = now.member_conf(node)
+def _link_test_entries(state: ClusterState, node: str) -> Iterator[tuple[int, str]]:
+    """Yield the timestamps and messages that link tests left in this node's log."""
+    for trial in state.trials if state.has_corosync(node) else ():
+        conf = state.member_conf(node)
         peers = [one.id for one in conf.members if (one.name == trial.node) != (node == trial.node)]
         if node == trial.node:
             yield trial.cut_us, MARKER.format(link=trial.link, seconds=trial.seconds, peers=" ".join(map(str, peers)))
@@ -158,9 +164,9 @@ def _link_test_entries(now: ClusterState, node: str) -> Iterator[tuple[int, str]
                 yield trial.up_us, f"[KNET  ] rx: host: {peer} link: {trial.link} is up"
 
 
-def _membership(now: ClusterState, node: str) -> Iterator[str]:
-    yield f"[TOTEM ] A new membership ({now.member_conf(node).member(node).id}.2a) was formed."
-    yield f"[QUORUM] {PRIMARY if now.is_quorate(node) else NOT_PRIMARY}"
+def _membership(state: ClusterState, node: str) -> Iterator[str]:
+    yield f"[TOTEM ] A new membership ({state.member_conf(node).member(node).id}.2a) was formed."
+    yield f"[QUORUM] {PRIMARY if state.is_quorate(node) else NOT_PRIMARY}"
     yield "[MAIN  ] Completed service synchronization, ready to provide service."
 
 

@@ -1,7 +1,8 @@
-"""Stand-ins for the Proxmox VE commands of one lab node, acting on its real Corosync and systemd.
+"""Stand-ins for the Proxmox VE commands of a lab node, acting on its real corosync and systemd.
 
-Each command has the module of its name, with `run`. What a node knows lies where the real one keeps it: /etc/pve,
-/etc/corosync, /var/lib/pve-cluster. The commands start thousands of times in a run of the tests, and `re` alone takes as
-long to import as Python to start: what is slow to import is imported where it is needed, and what a JSON file or a
-corosync.conf holds has no annotation, for `typing` is slow too.
+Each command has a module of the same name with a `run` function. State is stored in the real locations: /etc/pve,
+/etc/corosync and /var/lib/pve-cluster.
+
+The commands start thousands of times per test run, and importing `re` alone takes as long as starting Python. Slow
+imports are therefore deferred, and parsed JSON and corosync.conf values are unannotated to avoid `typing`.
 """

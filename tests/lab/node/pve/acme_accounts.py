@@ -1,4 +1,4 @@
-"""`pvenode acme account`: who orders certificates."""
+"""`pvenode acme account`: manage ACME accounts."""
 
 import os
 import sys
@@ -8,7 +8,7 @@ from .files import PVE, read, save
 from .members import require_quorum
 
 FOLDER = f"{PVE}/priv/acme"
-PLUGINS = "plugins.cfg"  # lies there too
+PLUGINS = "plugins.cfg"  # shares the accounts directory
 STAGING = "https://acme-staging-v02.api.letsencrypt.org/directory"
 DIRECTORY = "https://acme-v02.api.letsencrypt.org/directory"
 

@@ -1,4 +1,4 @@
-"""`pvenode acme cert`: a certificate for this node that the world trusts."""
+"""`pvenode acme cert`: order, renew and revoke this node's certificate."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""`pvenode acme plugin`: how an account proves that a domain is its own."""
+"""`pvenode acme plugin`: manage DNS challenge plugins."""
 
 import base64
 import os

@@ -1,4 +1,4 @@
-"""The addresses of nodes, by their names."""
+"""Resolve node names."""
 
 import _socket  # what `socket` wraps: a third of its import time
 
@@ -25,5 +25,5 @@ def ip_of(name: str) -> str | None:
 
 
 def _addresses(name: str) -> list[str]:
-    """The name goes there in bytes: what a str is encoded with takes long to import."""
+    """Resolve a name, passed as bytes because the IDNA codec is slow to import."""
     return [str(found[4][0]) for found in _socket.getaddrinfo(name.encode(), None, _socket.AF_INET)]

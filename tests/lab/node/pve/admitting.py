@@ -1,4 +1,4 @@
-"""`pvecm addnode`: what a member does for a node that joins."""
+"""`pvecm addnode`: the member's side of a join."""
 
 import re
 
@@ -58,7 +58,7 @@ def _check_numbers(numbers: list[int], links: dict[int, str]) -> None:
 
 
 def _check_again(old, options) -> None:
-    """A node that is listed already keeps its number and its votes."""
+    """Allow re-adding a listed node only by force, with the same ID and votes."""
     is_same = all(
         options.get(key, old[entry]) == old[entry] for key, entry in (("nodeid",) * 2, ("votes", "quorum_votes"))
     )

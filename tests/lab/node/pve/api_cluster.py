@@ -1,4 +1,4 @@
-"""The API's answers about the cluster and its nodes as such."""
+"""API endpoints for the version, node list, cluster status and replication."""
 
 import os
 

@@ -1,4 +1,4 @@
-"""The API's answers below /cluster/config: what corosync.conf says, and what a node must know to join."""
+"""API endpoints under /cluster/config: corosync settings and join information."""
 
 import hashlib
 import os

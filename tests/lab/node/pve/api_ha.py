@@ -1,4 +1,4 @@
-"""The API's answers below /cluster/ha."""
+"""API endpoints under /cluster/ha."""
 
 import hashlib
 

@@ -1,4 +1,4 @@
-"""The API's answers about this node and its guests."""
+"""API endpoints for this node and its guests."""
 
 from . import disks
 from .command import CommandError
@@ -33,7 +33,7 @@ def answer(path: str):
 
 
 def _migration(kind: str, vmid: str):
-    """Whether a guest could go, and where."""
+    """Return a guest's migration preconditions."""
     require_quorum()
     guest = own_guest(vmid, kind)
     if "lock" in guest["conf"]:

@@ -84,7 +84,7 @@ def _storage(name: str, type_: str, node: str, is_online: int):
 
 
 def storages() -> dict[str, tuple[str, list[str]]]:
-    """{name: (type, the only nodes that have it)}; where there is no file, Proxmox VE still has `local`."""
+    """Return {name: (type, node restriction)}. As on Proxmox VE, `local` exists even without storage.cfg."""
     found: dict[str, tuple[str, list[str]]] = {"local": ("dir", [])}
     for section in re.split(r"\n\s*\n", read(f"{PVE}/storage.cfg").strip()):
         if head := re.match(r"(\w+): (\S+)", section):

@@ -1,4 +1,4 @@
-"""The arguments of pvecm, as the real one takes and refuses them."""
+"""Parse and validate arguments as the real pvecm does."""
 
 from .command import CommandError, warn
 from .options import split
@@ -26,7 +26,7 @@ SYNTAX = {  # command: (its arguments, its options), each with its kind; a numbe
 }
 NODE_NAME = r"[a-zA-Z0-9](?:[a-zA-Z0-9-]*[a-zA-Z0-9])?"
 NO_NODE = "invalid format - value does not look like a valid node name\n"
-FORMATS = {  # kind: (what it looks like, what is said of another)
+FORMATS = {  # kind: (pattern, error message)
     "node": (NODE_NAME, NO_NODE),
     "cluster": (NODE_NAME, NO_NODE),
     "address": (
@@ -44,7 +44,7 @@ def usage(name: str) -> str:
 
 
 def parse(name: str, args: list[str]):
-    """The arguments in a list and the options in a dict: `--key value`, `--key=value`, `-key`, unique beginnings."""
+    """Return positional arguments and options. Accept `--key value`, `--key=value`, `-key` and unique prefixes."""
 
     def option(beginning: str, value: str | None, rest: list[str]):
         key = _full_name(name, beginning)
@@ -79,7 +79,7 @@ def _full_name(name: str, beginning: str) -> str:
 
 
 def _value(name: str, key: str, given: str | None, rest: list[str]) -> str | bool:
-    """Behind a `=`, or the next word; a yes or no may be left out."""
+    """Return the value after `=` or in the next argument. Boolean values are optional."""
     if SYNTAX[name][1][key] == "bool":
         if given is None:
             given = rest.pop(0) if rest and rest[0].lower() in YES + NO else "1"

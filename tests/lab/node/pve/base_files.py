@@ -10,7 +10,7 @@ FOLDERS = (
     *(f"nodes/{NODE}/{each}" for each in ("qemu-server", "lxc", "openvz")),
 )
 STORAGE = "dir: local\n\tpath /var/lib/vz\n\tcontent iso,vztmpl,backup\n\n"  # as the installer leaves it
-OWN = f"{RUN}/own"  # where the links to this node's folder lead: /etc/pve may be shared
+OWN = f"{RUN}/own"  # per-node symlink target, since /etc/pve may be shared
 LINKS = {
     "local": OWN,
     **{name: f"{OWN}/{name}" for name in ("qemu-server", "lxc", "openvz")},

@@ -1,4 +1,4 @@
-"""The certificates of a node, as the API tells them."""
+"""A node's certificates in API format."""
 
 import calendar
 import os
@@ -17,14 +17,14 @@ def own_certificates():
 
 def _describe(path: str):
     pem, text = read(path), openssl("x509", "-in", path, *SHOWN)
-    said = dict(line.partition("=")[::2] for line in text.splitlines())
+    output = dict(line.partition("=")[::2] for line in text.splitlines())
     return {
         "filename": os.path.basename(path),
         "fingerprint": fingerprint(pem),
-        "subject": said["subject"].strip(),
-        "issuer": said["issuer"].strip(),
-        "notbefore": _seconds(said["notBefore"]),
-        "notafter": _seconds(said["notAfter"]),
+        "subject": output["subject"].strip(),
+        "issuer": output["issuer"].strip(),
+        "notbefore": _seconds(output["notBefore"]),
+        "notafter": _seconds(output["notAfter"]),
         "san": re.findall(r"(?:DNS|IP Address):([^,\n]+)", text),
         "pem": pem,
         "public-key-type": "id-ecPublicKey",
@@ -33,5 +33,5 @@ def _describe(path: str):
 
 
 def _seconds(date: str) -> int:
-    """Since 1970."""
+    """Convert an OpenSSL date to Unix time."""
     return calendar.timegm(time.strptime(date, "%b %d %H:%M:%S %Y GMT"))

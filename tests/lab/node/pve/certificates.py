@@ -1,4 +1,4 @@
-"""The certificates of a cluster: its CA, and what it signs for each node."""
+"""Create the cluster CA and node certificates."""
 
 import os
 import time
@@ -16,7 +16,7 @@ _TWO_WEEKS_S = 14 * 86400
 
 
 def make_root_ca() -> bool:
-    """Whether there was none; one that is half there counts as none."""
+    """Create the CA if its certificate or key is missing, and return whether it was created."""
     if all(map(os.path.exists, CA)):
         return False
     make_ca(CA, f"/CN=Proxmox Virtual Environment/OU={os.urandom(16).hex()}/O=PVE Cluster Manager CA", days=3650)
@@ -38,7 +38,7 @@ def make_own() -> None:
 
 
 def make(pem: str, ca: tuple[str, str], subject: str, names: str, *, days: int) -> None:
-    """The certificate *pem*, and a key beside it if there is none yet."""
+    """Issue the certificate `pem`, creating its key if needed."""
     key, new = pem.replace(".pem", ".key"), f"{RUN}/cert.{os.getpid()}"
     write(f"{new}.ext", f"subjectAltName={names}\n")
     if not os.path.exists(key):

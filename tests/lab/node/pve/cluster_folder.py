@@ -1,4 +1,4 @@
-"""The folder that the nodes of a cluster share as /etc/pve: those with the same authkey are a cluster."""
+"""The directory shared as /etc/pve by all nodes with the same authkey."""
 
 import hashlib
 import os
@@ -15,7 +15,7 @@ def cluster_folder() -> str:
 
 
 def begin(folder: str) -> None:
-    """With what the first of its nodes has."""
+    """Initialize the shared directory from the first node's copy."""
     lock = lab_lock("shared")
     if not os.path.exists(f"{folder}/corosync.conf"):
         shutil.copytree(DB, folder, symlinks=True, dirs_exist_ok=True)
@@ -23,6 +23,6 @@ def begin(folder: str) -> None:
 
 
 def is_listed_in(folder: str) -> bool | None:
-    """None: somebody writes corosync.conf just now."""
+    """Return whether corosync.conf lists this node, or None while the file is being written."""
     text = read(f"{folder}/corosync.conf")
     return lists_this_node(text) if text else None

@@ -1,11 +1,11 @@
-"""What all commands share: how they speak, fail and end."""
+"""Output, error handling and the entry point shared by all commands."""
 
 import os
 import sys
 
 
 class CommandError(Exception):
-    """What the real commands die with: a message and an exit code."""
+    """A fatal error, with its message and exit code."""
 
     def __init__(self, message: str, exit_code: int = 255) -> None:
         super().__init__(message)
@@ -13,7 +13,7 @@ class CommandError(Exception):
 
 
 def main(name: str, run) -> None:
-    """End the process with what *run* makes of the arguments."""
+    """Call `run` with the arguments and exit with its result."""
     os.environ.update(PATH="/sbin:/bin:/usr/sbin:/usr/bin", HOME="/root")
     os.umask(0o022)
     if os.geteuid():
@@ -42,7 +42,7 @@ def echo(text: str = "", end: str = "\n") -> None:
 
 
 def echo_json(value, form: str | None) -> None:
-    """*form*: what `--output-format` names; all but `json` is indented."""
+    """Print JSON, indented unless `form` (the `--output-format`) is `json`."""
     import json
 
     compact = form == "json"

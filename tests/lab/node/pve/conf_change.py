@@ -1,4 +1,4 @@
-"""A change of the cluster-wide corosync.conf, under the cluster's lock: a directory, which the daemon lets expire."""
+"""Edit the cluster's corosync.conf under its lock, a directory that the daemon expires."""
 
 import os
 import re
@@ -14,9 +14,9 @@ LOCK = f"{PVE}/priv/lock/file-corosync_conf"
 
 
 class ConfChange:
-    """`with ConfChange() as change:` change.conf is written at the end, with the next version, unless something failed.
+    """A context manager that writes `conf` with the next version on success.
 
-    Who adds a node that is listed already leaves the lock behind.
+    Set `leaves_lock` to keep the lock, as re-adding a listed node does.
     """
 
     leaves_lock = False
@@ -57,7 +57,7 @@ def drop_expired_lock() -> None:
 
 
 def wait_until_loaded(limit_s: float = 8) -> None:
-    """Until the local Corosync has taken the cluster-wide configuration."""
+    """Wait until the local corosync has loaded the cluster's configuration."""
     wanted, end = version_of(read(CONF)), time.monotonic() + limit_s
     while time.monotonic() < end:
         found = re.search(r"= (\d+)", run("corosync-cmapctl", "-g", "totem.config_version").stdout)

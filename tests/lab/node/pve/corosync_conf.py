@@ -1,4 +1,4 @@
-"""corosync.conf: nested sections, of which `node` and `interface` may stand there several times."""
+"""Parse and write corosync.conf, where `node` and `interface` sections can repeat."""
 
 import os
 
@@ -9,7 +9,7 @@ REPEATED = ("node", "interface")
 
 
 def parse(text: str):
-    """A dict for each section, in a list where it is a repeated one. Raise ValueError if it is no corosync.conf."""
+    """Return nested dicts, with lists for repeated sections. Raise `ValueError` on bad syntax."""
     sections: list[dict[str, object]] = [{}]
     for number, raw in enumerate(text.splitlines(), 1):
         line = raw.partition("#")[0].strip()
@@ -61,7 +61,7 @@ def lists_this_node(text: str) -> bool:
 
 
 def version_of(text: str) -> int:
-    """0 if it has none."""
+    """Return the config_version, or 0 if there is none."""
     try:
         return int(parse(text)["totem"]["config_version"])
     except (KeyError, ValueError):
@@ -69,7 +69,7 @@ def version_of(text: str) -> int:
 
 
 def cluster_conf():
-    """The cluster's. Raise Failure outside a cluster."""
+    """Return the parsed cluster configuration, or raise `CommandError` on a standalone node."""
     if not os.path.isfile(CONF):
         raise CommandError(f"Error: Corosync config '{CONF}' does not exist - is this node part of a cluster?", 2)
     return parse(read(CONF))

@@ -13,7 +13,7 @@ from .programs import run_visible
 from .root_keys import link_known_hosts
 from .settings import setting
 
-LOCK = "/var/lock/pvecm.lock"  # of the node alone
+LOCK = "/var/lock/pvecm.lock"  # local to the node
 
 
 def create(cluster: str, options) -> None:

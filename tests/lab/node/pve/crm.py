@@ -1,4 +1,4 @@
-"""HA's manager, on one node of the cluster: it takes commands and places services."""
+"""The HA cluster resource manager, which runs on one node, applies commands and places services."""
 
 import os
 import time
@@ -24,7 +24,7 @@ class Crm:
         before = repr(status)
         status["master_node"] = NODE
         follow(status["node_status"], known)
-        if status.get("disarm", {}).get("state") == "disarming":  # a turn later, when every node let go of its watchdog
+        if status.get("disarm", {}).get("state") == "disarming":  # one round later, watchdogs are released
             status["disarm"]["state"] = "disarmed"
         for command in _commands():
             _apply_command(command, status, wanted)
@@ -34,7 +34,7 @@ class Crm:
 
 
 def _has_work() -> bool:
-    """Something to look after or to take; also when there was, for a manager that has once begun goes on."""
+    """Return whether there are resources or commands, or a manager was ever started: it then keeps running."""
     return os.path.exists(RESOURCES) or os.path.exists(COMMANDS) or bool(manager_status()["master_node"])
 
 

@@ -1,7 +1,7 @@
-"""The daemon behind /etc/pve: it keeps the folder mounted, corosync.conf in step and HA going.
+"""The pmxcfs stand-in, which mounts /etc/pve, synchronizes corosync.conf and runs HA.
 
-In a quorate partition /etc/pve is the cluster's folder, which its nodes share; without quorum this node's last copy of
-it, read-only; outside a cluster that copy, writable.
+With quorum, /etc/pve is the cluster's shared directory. Without quorum, it is the node's last copy, read-only. On a
+standalone node, it is that copy, writable.
 """
 
 import ctypes
@@ -36,7 +36,7 @@ class Daemon:
         self.crm, self.lrm = Crm(), Lrm()
 
     def serve(self, done: int) -> None:
-        """Until it is told to end. A byte in *done* says that /etc/pve is there."""
+        """Run until SIGTERM. Write a byte to descriptor `done` once /etc/pve is mounted."""
         ctypes.CDLL(None).prctl(PR_SET_NAME, b"pmxcfs", 0, 0, 0)  # what `killall pmxcfs` looks for
         signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
         os.makedirs(RUN, exist_ok=True)
@@ -74,7 +74,7 @@ class Daemon:
             self.lrm.turn()
 
     def _choose(self) -> None:
-        """The cluster's folder when quorate and listed in it; else the own copy."""
+        """Mount the shared directory if this node is quorate and listed, else the local copy."""
         if not self.quorum.is_quorate or not os.path.exists(AUTHKEY):
             if self.shown.source != DB and is_listed_in(self.shown.source):
                 self.copy.take(self.shown.source)  # the last state this node saw: not its own removal
@@ -88,5 +88,5 @@ class Daemon:
             if self.shown.source != folder:
                 make_base_files(folder)
             self.shown.show(folder, is_writable=True)
-        elif is_listed is not None:  # removed from the cluster, alone and forced: a world of its own
+        elif is_listed is not None:  # removed from the cluster but forced quorate: use the local copy
             self.shown.show(DB, is_writable=True)

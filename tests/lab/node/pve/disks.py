@@ -1,4 +1,4 @@
-"""What ties a guest to its node: disks on storages that are not shared, and the node's own devices."""
+"""The local disks and devices that tie a guest to its node."""
 
 import re
 
@@ -9,7 +9,7 @@ SHIFT = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
 
 
 def local_disks(guest) -> dict[str, dict[str, str]]:
-    """Of each drive, its volume and its options."""
+    """Return the volume and options of each local drive."""
     found = {}
     for key, value in guest["conf"].items():
         if re.fullmatch(r"(scsi|virtio|ide|sata|rootfs|mp)\d*", key) and re.match(r"(local|tank)[\w-]*:", value):
@@ -42,6 +42,6 @@ def snapshot_drives(guest):
 
 
 def bytes_of(size: str) -> int:
-    """Of `32G` and the like; 0 if it is none."""
+    """Convert a size such as `32G` to bytes, or return 0 if it is invalid."""
     found = re.fullmatch(r"(\d+)([KMGT]?)", size)
     return int(found[1]) << SHIFT[found[2]] if found else 0

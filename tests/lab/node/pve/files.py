@@ -1,4 +1,4 @@
-"""The files of a node: where they lie, read and written as a whole."""
+"""Node file paths, and whole-file reads and writes."""
 
 import os
 
@@ -22,7 +22,7 @@ def read(path: str, default: str = "") -> str:
 
 
 def write(path: str, text: str | bytes, mode: int = 0o640) -> None:
-    """Atomically; on the cluster filesystem that is also what tells the daemons."""
+    """Write a file atomically. In /etc/pve, the rename is also how daemons notice the change."""
     os.makedirs(os.path.dirname(path), exist_ok=True)
     new = f"{path}.tmp.{os.getpid()}"
     with open(new, "wb") as file:

@@ -1,4 +1,4 @@
-"""What qm and pct do alike."""
+"""Subcommands shared by qm and pct."""
 
 from .command import CommandError, echo
 from .files import NODE, write
@@ -7,7 +7,7 @@ from .members import require_quorum
 
 
 def run(tool: str, kind: str, args: list[str], show_all) -> int | None:
-    """*show_all* prints the guests of this node, of which there are some."""
+    """Run a subcommand. `show_all` prints a non-empty list of this node's guests."""
     verb = args[0] if args else ""
     if verb == "list":
         if guests := own_guests(kind):

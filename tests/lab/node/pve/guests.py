@@ -34,7 +34,7 @@ def file_of(vmid: int, node: str, kind: str) -> str:
 
 
 def status_file(vmid: int, node: str) -> str:
-    """Where the lab notes whether it runs."""
+    """Return the path that records whether the guest is running."""
     return f"{LAB}/guests/{node}-{vmid}"
 
 
@@ -69,7 +69,7 @@ def move(vmid: int, kind: str, source: str, target: str) -> None:
 
 
 def set_guests(wanted: list[str]) -> None:
-    """This node has these and no others: `vm:100`, with `:stopped` and a name behind if wanted."""
+    """Replace this node's guests, each given as `TYPE:VMID[:STATUS[:NAME]]`."""
     require_quorum()
     for vmid, (node, kind) in all_guests().items():
         if node == NODE:

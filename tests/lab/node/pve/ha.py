@@ -1,4 +1,4 @@
-"""HA's files in the cluster filesystem: what it looks after, what it was told, what it says."""
+"""HA files in /etc/pve: resources, rules, queued commands and status."""
 
 import re
 
@@ -10,7 +10,7 @@ COMMANDS, MANAGER = f"{PVE}/ha/crm_commands", f"{PVE}/ha/manager_status"
 
 
 def resources() -> dict[str, dict[str, str]]:
-    """{sid: {state, …}}."""
+    """Return the properties of each resource, by service ID."""
     found: dict[str, dict[str, str]] = {}
     for line in read(RESOURCES).splitlines():
         if head := re.match(r"(vm|ct):\s*(\d+)$", line):
@@ -26,7 +26,7 @@ def save_resources(wanted: dict[str, dict[str, str]]) -> None:
 
 
 def rules() -> list[dict[str, str]]:
-    """{type, resources, …}."""
+    """Return the type and properties of each rule."""
     blocks = (block.splitlines() for block in read(RULES).strip().split("\n\n") if block)
     return [{"type": head.partition(":")[0], **_keys(lines)} for head, *lines in blocks]
 
@@ -36,7 +36,7 @@ def _keys(lines: list[str]) -> dict[str, str]:
 
 
 def together(sid: str) -> set[str]:
-    """It, and what a rule keeps with it."""
+    """Return the service and those with positive affinity to it."""
     found = [words(rule["resources"]) for rule in rules() if rule.get("affinity") == "positive"]
     return {sid}.union(*(sids for sids in found if sid in sids))
 
@@ -54,12 +54,12 @@ def manager_status():
 
 
 def lrm_file(node: str) -> str:
-    """What a node's own part of HA wrote last."""
+    """Return the path of a node's LRM status."""
     return f"{PVE}/nodes/{node}/lrm_status"
 
 
 def queue(*command: str) -> None:
-    """For the manager's next turn."""
+    """Queue a command for the manager's next round."""
     require_quorum()
     with open(COMMANDS, "a") as file:
         file.write(" ".join(command) + "\n")

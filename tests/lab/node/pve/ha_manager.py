@@ -1,4 +1,4 @@
-"""ha-manager: HA's own command."""
+"""The `ha-manager` command."""
 
 from .command import CommandError, echo
 from .files import PVE
@@ -9,7 +9,7 @@ from .options import split
 from .sections import change
 
 ARMING = (["disarm-ha", "freeze"], ["disarm-ha", "ignore"], ["arm-ha"])
-UNKNOWN = {  # what is said of a service that HA does not look after
+UNKNOWN = {  # errors for a service that HA does not manage
     "remove": "cannot delete service '{}', not HA managed!",
     "set": "no such resource '{}'",
     **dict.fromkeys(("migrate", "relocate", "stop"), "resource '{}' is not HA managed"),
@@ -60,7 +60,7 @@ def _maintain(order: list[str]) -> None:
 
 
 def _change(words: list[str], options: dict[str, str]) -> None:
-    """Of one service."""
+    """Run a subcommand that affects one service."""
     verb = words[0] if words else ""
     if verb not in {*UNKNOWN, "add"}:
         raise CommandError(f"ERROR: unknown command 'ha-manager {verb}'")
@@ -86,7 +86,7 @@ def _change(words: list[str], options: dict[str, str]) -> None:
 
 
 def _sid(word: str) -> str:
-    """A guest's number is enough."""
+    """Expand a bare VMID to a service ID."""
     if not word.isdigit():
         return word
     _, kind = all_guests().get(int(word), ("", "qemu"))

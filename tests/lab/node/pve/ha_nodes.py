@@ -1,4 +1,4 @@
-"""What HA's manager makes of the nodes: online, unknown, in maintenance."""
+"""The HA manager's node states: online, unknown and maintenance."""
 
 from .files import load
 from .ha import lrm_file
@@ -6,7 +6,7 @@ from .programs import run
 
 
 def follow(states: dict[str, str], known) -> None:
-    """As NodeStatus.pm: from the ring, and from what a node's own part of HA wrote last."""
+    """Update the states from membership and LRM status, following NodeStatus.pm."""
     for node, entry in known.items():
         old = states.get(node, "unknown")
         new = _next(old, is_online=entry["online"], is_in=load(lrm_file(node), {}).get("mode") == "maintenance")
@@ -16,7 +16,7 @@ def follow(states: dict[str, str], known) -> None:
 
 
 def _next(old: str, *, is_online: int, is_in: bool) -> str:
-    """*is_in*: it says itself that it is in maintenance."""
+    """Return the next state. `is_in` is whether the node's LRM reports maintenance mode."""
     if not is_online:
         return "maintenance" if old == "maintenance" and is_in else "unknown"
     if old in ("fence", "unknown"):

@@ -1,4 +1,4 @@
-"""What HA says of itself: the rows of /cluster/ha/status/current."""
+"""The rows of /cluster/ha/status/current."""
 
 import time
 
@@ -34,7 +34,7 @@ def _master(status, quorate: int):
 
 
 def _armed(status) -> dict[str, str]:
-    """As API2/HA/Status.pm tells it."""
+    """Return the fencing status, following API2/HA/Status.pm."""
     disarm = status.get("disarm")
     if not disarm:
         return {"armed-state": "armed", "status": "armed (CRM watchdog active)"}
@@ -45,11 +45,11 @@ def _armed(status) -> dict[str, str]:
 
 
 def _lrm(node: str, is_online: int):
-    said = load(lrm_file(node), {})
-    row = {"id": f"lrm:{node}", "type": "lrm", "node": node, "timestamp": said.get("timestamp", int(time.time()))}
-    if not said:
+    output = load(lrm_file(node), {})
+    row = {"id": f"lrm:{node}", "type": "lrm", "node": node, "timestamp": output.get("timestamp", int(time.time()))}
+    if not output:
         return row | {"status": f"{node} (unable to read lrm status)"}
-    mode, state = said["mode"], said["state"]
+    mode, state = output["mode"], output["state"]
     if mode == "maintenance":
         text = "maintenance mode"
     elif not is_online:
@@ -81,7 +81,7 @@ def _service(sid: str, service, keys: dict[str, str]):
 
 
 def _queued(sid: str):
-    """One that the manager has not seen yet."""
+    """Return the row of a service that the manager has not seen yet."""
     node = all_guests().get(int(sid.partition(":")[2]), ("---",))[0]
     row = {"id": f"service:{sid}", "type": "service", "sid": sid, "node": node, "state": "queued"}
     return row | {"request_state": "started", "status": f"{sid} ({node}, queued)"}

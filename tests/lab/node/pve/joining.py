@@ -38,7 +38,7 @@ def join(host: str, options) -> None:
 
 
 def _password(host: str) -> str:
-    """From the terminal without echo, or a plain line, without a prompt, when there is none."""
+    """Prompt without echo on a terminal; otherwise read a line without prompting."""
     if sys.stdin.isatty():
         import getpass
 
@@ -81,7 +81,7 @@ def _wrong_addresses(links: dict[int, tuple[str, str]]) -> Iterator[str]:
 
 
 def _enter() -> None:
-    """What this node had gives way to what the cluster has."""
+    """Replace the node's own /etc/pve with the cluster's."""
     echo("stopping pve-cluster service")
     run("systemctl", "stop", "pve-cluster")
     backup = f"{STATE}/backup/config-{int(time.time())}.sql.gz"

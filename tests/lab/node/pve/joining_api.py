@@ -1,4 +1,4 @@
-"""To be let into a cluster over a member's port 8006, which must show the certificate with the given fingerprint."""
+"""Join through a member's API on port 8006, verifying its certificate fingerprint."""
 
 import http.client
 import json
@@ -17,7 +17,7 @@ class Peer:
         self.host, self.password, self.fingerprint = host, password, fingerprint
 
     def admitted(self, links: dict[int, tuple[str, str]], wanted: list[str]) -> tuple[bytes, bytes]:
-        """The cluster's authkey and corosync.conf."""
+        """Request admission, and return the cluster's authkey and corosync.conf."""
         echo(f"Establishing API connection with host '{self.host}'")
         answer, _ = self._post("access/ticket", {"username": "root@pam"})
         if answer.status != 200:
@@ -52,7 +52,7 @@ class Peer:
         return connection
 
     def _check(self, shown: str) -> None:
-        """Who gave no fingerprint is asked, once."""
+        """Verify the fingerprint, prompting once if none was given."""
         if not self.fingerprint:
             echo(f"The authenticity of host '{self.host}' can't be established.")
             echo(f"X509 SHA256 key fingerprint is {shown}.")

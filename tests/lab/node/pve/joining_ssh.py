@@ -1,4 +1,4 @@
-"""To be let into a cluster with root's own key: it must be known to the peer, and the peer's host key here."""
+"""Join over SSH. The peer must authorize root's key, and its host key must be known here."""
 
 import subprocess
 
@@ -9,7 +9,7 @@ from .programs import run
 
 
 def admitted(host: str, links: dict[int, tuple[str, str]], wanted: list[str]) -> tuple[bytes, bytes]:
-    """The cluster's authkey and corosync.conf."""
+    """Request admission, and return the cluster's authkey and corosync.conf."""
     copied = run("ssh-copy-id", "-i", "/root/.ssh/id_rsa", f"root@{host}")
     if copied.returncode:
         last = (copied.stdout.splitlines() or [""])[-1].strip()

@@ -1,4 +1,4 @@
-"""What was made of files, kept until one of them is another: the daemon asks for the same four times a second."""
+"""Cache values derived from files until those change, since the daemon polls four times a second."""
 
 import os
 import time
@@ -11,7 +11,7 @@ class FileCache:
         self.results: dict[object, tuple[object, object]] = {}
 
     def __call__(self, paths, make, *values):
-        """What make(*values) says, which rests on these files and folders alone."""
+        """Return the cached `make(*values)`, which must depend only on `paths`."""
         now_ns = time.time_ns()
         stamps = [_stamp(path) for path in paths]
         before, result = self.results.get((make, values), (None, None))

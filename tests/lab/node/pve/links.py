@@ -1,4 +1,4 @@
-"""Corosync's links, as pvecm is told them and tells another."""
+"""Parse and format pvecm's link options."""
 
 from .addresses import own_ip
 from .arguments import LINKS
@@ -16,7 +16,7 @@ def links_of(options) -> dict[int, tuple[str, str]]:
 
 
 def addnode_args(links: dict[int, tuple[str, str]]) -> list[str]:
-    """What `pvecm addnode` is told of them."""
+    """Return the link arguments for `pvecm addnode`."""
     if links:
         return [word for number, (address, _) in links.items() for word in (f"--link{number}", address)]
     echo(f"No cluster network links passed explicitly, fallback to local node IP '{own_ip()}'")

@@ -1,4 +1,4 @@
-"""The node's own corosync.conf, which follows the cluster's; one of the nodes then tells Corosync."""
+"""Copy the cluster's corosync.conf to the local one and trigger a reload."""
 
 import time
 
@@ -9,7 +9,7 @@ from .kept import FileCache
 from .programs import run
 from .settings import setting
 
-SEEN = f"{LAB}/seen"  # by each node: the version that it has
+SEEN = f"{LAB}/seen"  # each node's current config version
 
 
 class LocalConf:
@@ -35,7 +35,7 @@ class LocalConf:
 
 
 def _reload(nodes: list[str], version: int) -> None:
-    """By the first of the nodes that are online, when all have the new one."""
+    """Reload from the first online node, once all nodes have the new file."""
     if nodes[:1] != [NODE]:
         return
     for _ in range(30):

@@ -1,4 +1,4 @@
-"""Locks that end with the process that holds them, if not before."""
+"""File locks, released at the latest when the process exits."""
 
 import fcntl
 import os
@@ -8,14 +8,14 @@ from .files import LAB
 
 
 def lab_lock(name: str) -> int:
-    """Shared by all nodes of the lab, for as long as the returned file is open."""
+    """Take a lab-wide lock, held until the returned descriptor is closed."""
     file = _opened(f"{LAB}/{name}.lock")
     fcntl.flock(file, fcntl.LOCK_EX)
     return file
 
 
 def take(path: str, limit_s: float = 10) -> bool:
-    """Whether it was to be had in time."""
+    """Try to lock `path` within the time limit, and return whether that succeeded."""
     file, end = _opened(path), time.monotonic() + limit_s
     while time.monotonic() < end:
         try:

@@ -1,4 +1,4 @@
-"""The node's own part of HA: it writes what it does, as long as there is a manager."""
+"""The HA local resource manager, which writes its status while a manager exists."""
 
 import time
 
@@ -34,7 +34,7 @@ def _mode(status) -> str:
 
 
 def _state(services, mode: str, old) -> str:
-    """Once it has begun it goes on with whatever service is placed there (LRM.pm), but not for ten minutes more."""
+    """Stay active while any service is placed here (LRM.pm), but without the real ten-minute idle delay."""
     if mode != "active":
         return "maintenance" if mode == "maintenance" else "wait_for_agent_lock"
     works = any(NODE in (each["node"], each.get("target")) and each["state"] not in IDLE for each in services)

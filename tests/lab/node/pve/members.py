@@ -1,4 +1,4 @@
-"""What this node's daemon knows of the cluster."""
+"""Cluster membership as this node's pmxcfs reports it."""
 
 import os
 
@@ -10,7 +10,7 @@ _MEMBERS = f"{PVE}/.members"
 
 
 def members():
-    """Empty outside a cluster or when the daemon does not run."""
+    """Return the parsed .members file, or an empty dict if it is unavailable."""
     try:
         return load(_MEMBERS, {})
     except ValueError:
@@ -23,13 +23,13 @@ def listed():
 
 
 def nodes():
-    """The same, and outside a cluster this node alone."""
+    """Return the listed nodes, or only this node if it is standalone."""
     return listed() or {NODE: {"online": 1}}
 
 
 def is_quorate() -> bool:
-    """As the cluster filesystem sees it: a node of no cluster is always quorate."""
-    is_lost = '"quorate": 0' in read(_MEMBERS)  # as the daemon writes it: nothing to import for this
+    """Return whether pmxcfs is quorate. A standalone node always is."""
+    is_lost = '"quorate": 0' in read(_MEMBERS)  # avoids importing json
     return not is_lost and os.access(f"{PVE}/priv", os.W_OK) and not is_read_only()
 
 

@@ -1,4 +1,4 @@
-"""`qm migrate` and `pct migrate`: a guest goes to another node."""
+"""`qm migrate` and `pct migrate`."""
 
 import time
 
@@ -41,7 +41,7 @@ def migrate(tool: str, kind: str, args: list[str]) -> int:
 
 
 def _check(guest, target: str, options) -> None:
-    """What the API refuses before it begins."""
+    """Raise the errors that the API reports before a migration starts."""
     is_running, kind = guest["status"] == "running", guest["type"]
     if target == NODE:
         raise CommandError("400 Parameter verification failed.\ntarget: target is local node.")
@@ -56,7 +56,7 @@ def _check(guest, target: str, options) -> None:
 
 
 def _problem(guest, target: str, options) -> str | None:
-    """What it finds in its way once it has begun."""
+    """Return the error that aborts a started migration, or None."""
     is_running, kind = guest["status"] == "running", guest["type"]
     local = disks.local_disks(guest)
     snapshots = disks.in_snapshots(guest)

@@ -1,4 +1,4 @@
-"""What /etc/pve is: one folder or another, writable or not."""
+"""Bind-mount a directory on /etc/pve, writable or read-only."""
 
 import ctypes
 import os
@@ -17,12 +17,12 @@ class PveMount:
         self.libc = ctypes.CDLL(None, use_errno=True)
 
     def show(self, source: str, *, is_writable: bool) -> None:
-        """On top of what was shown before: as in the real one there is never a moment without /etc/pve."""
+        """Mount over the previous directory, so that /etc/pve never disappears, as on a real node."""
         if (source, is_writable) == (self.source, self.is_writable):
             return
         if source != self.source:
             self._mount(source, MS_BIND)
-            self._mount(source, MS_PRIVATE)  # none is mounted on itself
+            self._mount(source, MS_PRIVATE)  # keeps later mounts from propagating to the source
         self._mount(source, MS_BIND | MS_REMOUNT | (0 if is_writable else MS_RDONLY))
         self.source, self.is_writable = source, is_writable
 
@@ -31,6 +31,6 @@ class PveMount:
             raise OSError(ctypes.get_errno(), os.strerror(ctypes.get_errno()), source)
 
     def hide(self) -> None:
-        """Everything shown, also by one that was killed."""
+        """Unmount every layer, including those left by a killed daemon."""
         while not self.libc.umount2(PVE.encode(), MNT_DETACH):
             pass

@@ -1,4 +1,4 @@
-"""`pvecm updatecerts`: what each node has of its own in the cluster filesystem."""
+"""`pvecm updatecerts`: generate a node's files in /etc/pve."""
 
 import os
 import time
@@ -12,7 +12,7 @@ from .settings import setting
 
 
 def update_when_quorate(*, is_forced: bool, is_silent: bool) -> None:
-    """Who is silent gives up without a word."""
+    """Wait for quorum and update. With `is_silent`, a timeout is not an error."""
     if is_quorate() or _becomes_quorate():
         update(is_forced=is_forced, is_silent=is_silent)
     elif not is_silent:
@@ -24,7 +24,7 @@ def update_when_quorate(*, is_forced: bool, is_silent: bool) -> None:
 
 
 def _becomes_quorate() -> bool:
-    """In time."""
+    """Return whether quorum arrives before the timeout."""
     end = time.monotonic() + setting("updatecerts_timeout", 80)
     while time.monotonic() < end:
         time.sleep(0.1)
@@ -34,7 +34,7 @@ def _becomes_quorate() -> bool:
 
 
 def update(*, is_forced: bool = False, is_silent: bool = False) -> None:
-    """The CA, the node's certificate and the SSH keys; a certificate that is there is made anew only by force."""
+    """Create the CA and node certificate and merge SSH keys. `is_forced` replaces an existing certificate."""
     lock = lab_lock("certs")
     shows = is_forced and not is_silent
     if shows:

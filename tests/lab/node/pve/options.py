@@ -1,17 +1,17 @@
-"""The arguments of the smaller commands, whose mistakes nobody looks at."""
+"""Argument parsing without validation, for the simpler commands."""
 
 FLAGS = {"online", "with-local-disks", "force", "restart", "purge", "keep", "verbose", "overwrite", "default"}
 
 
 def _option(key: str, value: str | None, rest: list[str]) -> tuple[str, str]:
-    """One without a value is "1"."""
+    """Return an option's name and value, which defaults to "1"."""
     if value is None:
         value = rest.pop(0) if rest and (key not in FLAGS or rest[0] in ("0", "1")) else "1"
     return key, value
 
 
 def split(args: list[str], option=_option):
-    """The words, and the options by their names. *option*: name and value of one, which may take from the words behind it."""
+    """Return positional arguments and options. `option` parses one option and may consume further arguments."""
     words, options, rest = [], {}, list(args)
     while rest:
         word = rest.pop(0)

@@ -8,18 +8,18 @@ FILE = f"{LAB}/osds.json"
 
 
 def osds() -> dict[str, list[int]]:
-    """{node: its numbers}."""
+    """Return the OSD IDs by node."""
     return dict(sorted(load(FILE, {}).items()))
 
 
 def set_osds(numbers: list[str]) -> None:
-    """This node has these and no others."""
+    """Replace this node's OSDs."""
     wanted = osds() | {NODE: [int(number) for number in numbers]}
     save(FILE, {node: own for node, own in wanted.items() if own}, 0o644)
 
 
 def tree():
-    """As the API has it."""
+    """Return the OSD tree in API format."""
     hosts = [_host(-2 - place, node, numbers) for place, (node, numbers) in enumerate(osds().items())]
     if not hosts:
         raise CommandError("binary not installed: /usr/bin/ceph-mon")

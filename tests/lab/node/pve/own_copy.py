@@ -1,4 +1,4 @@
-"""This node's own copy of the cluster's folder, which it shows without quorum."""
+"""The node's local copy of the shared directory, mounted while there is no quorum."""
 
 import os
 import shutil
@@ -27,7 +27,7 @@ class LocalCopy:
 
 
 def _state(folder: str) -> list[tuple[str, int]] | None:
-    """Each path with the time of its last change; None: something went away meanwhile."""
+    """Return each path with its modification time, or None if a file vanished during the scan."""
     try:
         return sorted(_times(folder))
     except OSError:
@@ -43,7 +43,7 @@ def _times(folder: str) -> Iterator[tuple[str, int]]:
 
 
 def _copy(source: str) -> bool:
-    """Whether it held still."""
+    """Copy the directory. Return False if a concurrent change made that fail."""
     new, old = f"{DB}.new", f"{DB}.old"
     _clear(new, old)
     try:
@@ -51,7 +51,7 @@ def _copy(source: str) -> bool:
     except (OSError, shutil.Error):
         return False
     os.makedirs(old)
-    for name in {*os.listdir(DB), *os.listdir(new)}:  # not DB itself: it may lie under what is shown
+    for name in {*os.listdir(DB), *os.listdir(new)}:  # keep DB itself, which may be mounted
         if not os.path.isfile(f"{new}/{name}") and os.path.lexists(f"{DB}/{name}"):
             os.rename(f"{DB}/{name}", f"{old}/{name}")
         if os.path.lexists(f"{new}/{name}"):

@@ -1,4 +1,4 @@
-"""Where HA's services are to run."""
+"""HA service placement."""
 
 import os
 import time
@@ -15,7 +15,7 @@ OFFLINE_SINCE: dict[str, float] = {}
 
 
 def place(status, resources: dict[str, dict[str, str]], known) -> None:
-    """At most one service moves in a turn, and none while HA is disarmed."""
+    """Place services, moving at most one per round and none while HA is disarmed."""
     _recover(status, known)
     services, guests, may_move = status["service_status"], all_guests(), not status.get("disarm")
     for sid in [sid for sid in services if sid not in resources]:
@@ -63,7 +63,7 @@ def _recover(status, known) -> None:
 
 
 def _target(service, keys: dict[str, str], states: dict[str, str], possible: set[str]):
-    """Where it was told to go; else away from a node in maintenance, and home again afterwards."""
+    """Return the requested target; otherwise leave a node in maintenance, and return to it afterwards."""
     if target := service.pop("target", None):
         return target
     if STATES.get(keys["state"], keys["state"]) != "started":
@@ -88,13 +88,13 @@ def _eligible_nodes(sid: str, states: dict[str, str], known) -> set[str]:
 
 
 def _set_state(service, state: str) -> None:
-    """It is in that state from now on; whether it runs is to be seen again (Manager.pm, change_service_state)."""
+    """Set the state and clear `running` until it is confirmed again (Manager.pm, change_service_state)."""
     service["state"], service["uid"] = state, os.urandom(11).hex()
     service.pop("running", None)
 
 
 def _keep(service, wanted: str, vmid: int) -> None:
-    """A turn after it shall be `started` its node has said that it runs."""
+    """Apply the requested state in place. A service is marked running one round after it is started."""
     if service["state"] != wanted:
         _set_state(service, wanted)
     elif wanted == "started":

@@ -1,4 +1,4 @@
-"""pmxcfs: the daemon behind /etc/pve, and by `lab-guests` and `lab-osds` what the lab shows there."""
+"""The `pmxcfs` command, with the extra subcommands `lab-guests` and `lab-osds` to set test data."""
 
 import os
 
@@ -25,7 +25,7 @@ def run(args: list[str]) -> int:
 
 
 def _start(*, is_forced: bool) -> int:
-    """Return when /etc/pve is there; *is_forced*: as outside a cluster, whatever there is."""
+    """Start the daemon and return once /etc/pve is mounted. `is_forced` selects local mode."""
     os.makedirs(STATE, exist_ok=True)
     warn(f"[main] notice: resolved node name '{NODE}' to '{own_ip()}' for default node IP address")
     if not take(f"{STATE}/.pmxcfs.lockfile"):
@@ -48,7 +48,7 @@ def _start(*, is_forced: bool) -> int:
 
 
 def _restore_conf() -> None:
-    """The own copy brings back a local file that is lost or older."""
+    """Restore a missing or outdated local corosync.conf from the node's copy of /etc/pve."""
     kept = read(f"{DB}/corosync.conf")
     if version_of(kept) > version_of(read(LOCAL_CONF)):
         write(LOCAL_CONF, kept, 0o644)

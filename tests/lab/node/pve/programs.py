@@ -1,4 +1,4 @@
-"""Other programs, in this node and in others."""
+"""Run programs on this node or on another."""
 
 import os
 import sys
@@ -9,7 +9,7 @@ from .files import NODE, PVE
 
 
 def run(*argv: str):
-    """The finished process: nothing of it shows, both of its outputs are in `stdout`."""
+    """Run a program, capturing both output streams in `stdout`."""
     import subprocess
 
     return subprocess.run(
@@ -18,7 +18,7 @@ def run(*argv: str):
 
 
 def run_visible(*argv: str) -> int:
-    """Its output shows; return its exit code."""
+    """Run a program without capturing output, and return its exit code."""
     import subprocess
 
     sys.stdout.flush()
@@ -26,13 +26,13 @@ def run_visible(*argv: str) -> int:
 
 
 def run_checked(*argv: str, node: str = NODE) -> None:
-    """Its output shows. Raise Failure unless it succeeds."""
+    """Run a program without capturing output, and raise `CommandError` if it fails."""
     if code := run_visible(*remote_argv(node, *argv)):
         raise CommandError(f"command '{' '.join(argv)}' failed: exit code {code}", code)
 
 
 def remote_argv(node: str, *argv: str) -> tuple[str, ...]:
-    """The command that runs *argv* there: by root's SSH, with the host key that each member keeps in /etc/pve."""
+    """Return the command that runs `argv` on `node` over SSH, using its host key from /etc/pve."""
     if node == NODE:
         return argv
     import shlex

@@ -1,4 +1,4 @@
-"""What the daemon tells in /etc/pve: .members, .vmlist and .rrd."""
+"""Generate .members, .vmlist and .rrd in /etc/pve."""
 
 import os
 import time
@@ -15,11 +15,11 @@ NODES, HOSTS = f"{PVE}/nodes", "/etc/hosts"
 
 
 class StatusFiles:
-    """Each file is written when there is something new to tell."""
+    """The status files, each rewritten only when its content changes."""
 
     def __init__(self, kept: FileCache, quorum: Quorum, *, is_local: bool) -> None:
         self.kept, self.quorum, self.is_local = kept, quorum, is_local
-        self.is_first = False  # of the nodes that are online
+        self.is_first = False  # has the lowest ID among the online nodes
         self.told: dict[str, object] = {}
         self.members_version, self.guests_version = -1, 0
 
@@ -66,7 +66,7 @@ class StatusFiles:
             _write("vmlist", f'{{\n"version": {version}{ids}\n\n}}\n')
 
     def _write_rrd(self, guests: dict[int, tuple[str, str]], nodes: set[str]) -> None:
-        """Of a node that is gone the real one keeps them for 5 minutes."""
+        """Write the metrics of online nodes. The real pmxcfs keeps those of an offline node for 5 minutes."""
         now = int(time.time())
         text = "".join(self._guest_metrics(vmid, *where, now) for vmid, where in sorted(guests.items()))
         text += "".join(f"pve-node-9.0/{node}:100::{now - now % 10}:0.2:2:0.02{':0' * 16}\n" for node in sorted(nodes))
@@ -85,13 +85,13 @@ class StatusFiles:
 
 
 def _cluster():
-    """What corosync.conf says of it, and {name: id} of its nodes."""
+    """Return the totem section and the node IDs by name."""
     conf = parse(read(CONF) or read(LOCAL_CONF))
     return conf.get("totem"), {node["name"]: int(node["nodeid"]) for node in nodes_of(conf)}
 
 
 def _guests_and_addresses(*names: str):
-    """A node has an address as soon as it has a folder for guests."""
+    """Return all guests, and the address of each node that has a guest directory."""
     return all_guests(), {name: ip_of(name) for name in names if os.path.isdir(f"{NODES}/{name}/qemu-server")}
 
 

@@ -1,4 +1,4 @@
-"""pvecm: the cluster's own command. What takes long to import is imported by the command that needs it."""
+"""The `pvecm` command. Subcommands import slow modules on demand."""
 
 import os
 
@@ -24,7 +24,7 @@ USAGE = "\n".join(
         "       pvecm help [<extra-args>] [OPTIONS]",
     ]
 )
-TOTEM = (  # what it is called, its key, what is said without one
+TOTEM = (  # label, key, default
     ("Name", "cluster_name", "UNKOWN?"),
     ("Config Version", "config_version", "-1"),
     ("Transport", "transport", "knet"),
@@ -48,7 +48,7 @@ def run(args: list[str]):
 
 
 def _resolve_command(args: list[str]) -> tuple[str, list[str]]:
-    """The command, of which a unique beginning is enough, and what stands behind it."""
+    """Return the subcommand, which may be a unique prefix, and its arguments."""
     first, *rest = args
     names = {name.split()[0] for name in SYNTAX}
     found = [first] if first in names else [name for name in names if name.startswith(first)]
@@ -80,7 +80,7 @@ def _expected(values, options):
 
 
 def _exec_quorumtool(*options: str) -> None:
-    """Its own tool answers in place of this process."""
+    """Replace this process with corosync-quorumtool."""
     os.execv("/usr/sbin/corosync-quorumtool", ("corosync-quorumtool", *options))
 
 
@@ -139,9 +139,9 @@ def _qdevice_setup(values, options):
 
 
 def _qdevice_remove(values, options):
-    from .qdevice import remove as qdevice_remove
+    from .qdevice import remove
 
-    qdevice_remove()
+    remove()
 
 
 COMMANDS = {

@@ -1,4 +1,4 @@
-"""Port 8006: log in and join, one request for each process."""
+"""Serve login and join on port 8006, one request per process."""
 
 import _socket
 import os
@@ -10,7 +10,7 @@ from .files import AUTHKEY, CONF, read
 def run(args: list[str]) -> None:
     if args == ["--load"]:
         served.load()
-    elif _socket.socket(fileno=os.dup(0)).recv(1, _socket.MSG_PEEK):  # else it was only tried whether the port is open
+    elif _socket.socket(fileno=os.dup(0)).recv(1, _socket.MSG_PEEK):  # otherwise just a port probe
         _serve()
 
 
@@ -32,7 +32,7 @@ def _serve() -> None:
 
 
 def _request(stream) -> tuple[str, dict[str, str], dict[str, str]]:
-    """What it asks for, its headers and its parameters."""
+    """Return the request line, headers and form parameters."""
     import urllib.parse
 
     line, headers = stream.readline().decode(), {}

@@ -1,4 +1,4 @@
-"""pvesh: the API on the command line. Of its parts only the one that is asked is imported."""
+"""The `pvesh` command. Only the requested part of the API is imported."""
 
 import os
 import re
@@ -34,7 +34,7 @@ def run(args: list[str]) -> None:
 
 
 def _proxy_to(node: str, args: list[str]) -> None:
-    """Its own pvesh answers in place of this process."""
+    """Replace this process with pvesh on another node."""
     if node not in listed():
         raise CommandError(f"no such cluster node '{node}'")
     from .programs import remote_argv

@@ -1,4 +1,4 @@
-"""pveversion: the version of Proxmox VE, and with `-v` of what it consists of."""
+"""The `pveversion` command; `-v` lists package versions."""
 
 from .command import echo
 from .settings import setting
@@ -28,6 +28,6 @@ def run(args: list[str]) -> None:
 
 
 def _corosync():
-    from .programs import run as programs_run
+    from .programs import run as run_program
 
-    return programs_run("corosync", "-v").stdout.partition("version '")[2].partition("'")[0]
+    return run_program("corosync", "-v").stdout.partition("version '")[2].partition("'")[0]

@@ -1,4 +1,4 @@
-"""`pvecm qdevice`: a vote from outside, by a host that runs corosync-qnetd."""
+"""`pvecm qdevice`: set up or remove the external vote from corosync-qnetd."""
 
 from .command import CommandError, echo
 from .conf_change import ConfChange, wait_until_loaded
@@ -47,7 +47,7 @@ def remove() -> None:
 
 
 def _online_nodes(conf) -> list[str]:
-    """All of them: nothing is done while one is off."""
+    """Return all node names, or fail if any node is offline."""
     names = [node["name"] for node in nodes_of(conf)]
     for name in names:
         if not listed().get(name, {}).get("online"):

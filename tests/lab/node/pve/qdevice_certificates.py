@@ -1,4 +1,4 @@
-"""The certificates by which the nodes and the host of a QDevice know each other."""
+"""Exchange certificates between the nodes and the QDevice host."""
 
 import os
 import shutil
@@ -35,7 +35,7 @@ def _clear(*, is_forced: bool) -> None:
 
 
 def _begin(address: str, nodes: list[str]) -> None:
-    """Both tools fail where this was done before: that is no harm."""
+    """Initialize the certificate stores. Both tools fail harmlessly if that was already done."""
     echo("\nINFO: initializing qnetd server")
     run_visible(*_at(address, HOST_TOOL, "-i"))
     echo("\nINFO: copying CA cert and initializing on all nodes")
@@ -67,7 +67,7 @@ def _copy(source: str, target: str) -> None:
 
 
 def _labelled(node: str, *argv: str) -> int:
-    """The node's name stands before each line, as the real one has it."""
+    """Run a command on a node, prefixing each output line with its name as pvecm does."""
     done = subprocess.run(
         remote_argv(node, *argv), stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, check=False
     )

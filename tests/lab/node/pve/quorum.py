@@ -1,4 +1,4 @@
-"""Who is in corosync's ring, and whether that is a majority: by libquorum's events instead of questions."""
+"""Track membership and quorum through libquorum events instead of polling."""
 
 import ctypes as c
 import time
@@ -12,7 +12,7 @@ NOTIFY = c.CFUNCTYPE(None, c.c_uint64, c.c_uint32, c.c_uint64, c.c_uint32, c.POI
 
 
 class Quorum:
-    """*file* is readable when there is news; None: corosync does not answer."""
+    """A libquorum connection. `file` becomes readable on an event, and is None while disconnected."""
 
     def __init__(self) -> None:
         self.is_quorate, self.was_seen = False, False
@@ -26,10 +26,10 @@ class Quorum:
             return
         if self.lib.quorum_dispatch(self.handle, DISPATCH_ALL) not in (OK, TRY_AGAIN):
             self.lib.quorum_finalize(self.handle)
-            self.file, self.is_quorate = None, False  # who was online stays as last known, as in the real one
+            self.file, self.is_quorate = None, False  # keep the last member list, like pmxcfs
 
     def _connects(self) -> bool:
-        if time.monotonic() - self.tried_at < setting("quorum_retry", 2.0):  # about 5 s there
+        if time.monotonic() - self.tried_at < setting("quorum_retry", 2.0):  # pmxcfs: about 5 s
             return False
         self.tried_at, self.lib = time.monotonic(), c.CDLL("libquorum.so.5")
         callbacks, kind, file = (NOTIFY * 1)(self.callback), c.c_uint32(), c.c_int()

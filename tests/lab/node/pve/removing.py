@@ -11,7 +11,7 @@ from .programs import run, run_visible
 
 
 def remove(name: str) -> None:
-    """*name*: or one of its addresses."""
+    """Remove a node given by name or address."""
     is_clustered, unknown = os.path.isfile(CONF), f"Node/IP: {name} is not a known host of the cluster."
     if name == NODE and is_clustered:
         raise CommandError("Cannot delete myself from cluster!")

@@ -1,4 +1,4 @@
-"""Replication: copies of guests' disks, made now and then."""
+"""Parse storage replication jobs."""
 
 import re
 

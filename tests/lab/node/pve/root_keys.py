@@ -1,4 +1,4 @@
-"""root's SSH keys: who may log in to a node, and by which key the nodes know each other."""
+"""Maintain the cluster's authorized_keys and known_hosts."""
 
 import os
 
@@ -10,7 +10,7 @@ KNOWN, SHARED_KNOWN = "/etc/ssh/ssh_known_hosts", f"{PVE}/priv/known_hosts"
 
 
 def merge_keys() -> None:
-    """The keys lie in the cluster filesystem: a list of the node's own is added there, and gives way to a link."""
+    """Merge the node's authorized_keys into /etc/pve and replace the file with a symlink."""
     own = "" if os.path.islink(AUTHORIZED) else read(AUTHORIZED)
     lines = [line for text in (read(SHARED), own, read("/root/.ssh/id_rsa.pub")) for line in text.splitlines()]
     write(SHARED, "".join(f"{line}\n" for line in _deduplicate(lines)), 0o600)
@@ -22,7 +22,7 @@ def merge_keys() -> None:
 
 
 def _deduplicate(lines: list[str]) -> list[str]:
-    """RSA and DSA keys with one word of comment are seen to be there already. Nothing else leaves."""
+    """Drop duplicate RSA and DSA keys that have a one-word comment, keeping every other line."""
     seen, kept = set(), []
     for line in lines:
         key = _key(line)
@@ -34,7 +34,7 @@ def _deduplicate(lines: list[str]) -> list[str]:
 
 
 def _key(line: str) -> str | None:
-    """Of `ssh-rsa KEY COMMENT` at the end of a line. It is found by words: to import `re` takes long."""
+    """Return KEY from a line ending in `ssh-rsa KEY COMMENT`, without the slow import of `re`."""
     words = line.split()
     if len(words) < 3 or words[-3] not in ("ssh-rsa", "ssh-dsa") or line.startswith("#") or line[-1].isspace():
         return None
@@ -42,7 +42,7 @@ def _key(line: str) -> str | None:
 
 
 def link_known_hosts() -> None:
-    """What `create` and `add` do to the system-wide known hosts."""
+    """Link the system-wide known hosts into /etc/pve, as `create` and `add` do."""
     if not os.path.exists(SHARED_KNOWN):
         write(SHARED_KNOWN, f"{NODE} {_host_key()}\n{own_ip()} {_host_key()}\n", 0o600)
     if not os.path.lexists(KNOWN):

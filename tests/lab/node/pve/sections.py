@@ -8,7 +8,7 @@ from .members import require_quorum
 
 
 def change(path: str, name: str, keys: dict[str, str] | None, missing: str) -> None:
-    """Set keys of one section; None removes it. Raise Failure, which says *missing*, if there is none."""
+    """Set a section's keys, or delete it if `keys` is None. Fail with the message `missing` if it does not exist."""
     require_quorum()
     sections = [section for section in re.split(r"\n\s*\n", read(path).strip()) if section]
     place = next((place for place, section in enumerate(sections) if _is_named(section, name)), None)

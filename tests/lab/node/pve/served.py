@@ -1,4 +1,4 @@
-"""The certificate that port 8006 shows."""
+"""The certificate served on port 8006."""
 
 import os
 
@@ -8,13 +8,13 @@ LOADED = "/run/pveproxy-shows.pem"
 
 
 def certificate_of(node: str) -> str:
-    """Its file: one of its own if it has any, else what the cluster's CA signed."""
+    """Return the path of the node's custom certificate if it has one, else of the cluster-signed one."""
     own = f"{PVE}/nodes/{node}/pveproxy-ssl.pem"
     return own if os.path.exists(own) else f"{PVE}/nodes/{node}/pve-ssl.pem"
 
 
 def load() -> None:
-    """pveproxy shows what it read when it was last started or reloaded, key and all."""
+    """Snapshot the certificate and key, as pveproxy does on start or reload."""
     pem = certificate_of(NODE)
     if os.path.exists(pem):
         write(LOADED, read(pem) + read(pem.replace(".pem", ".key")), 0o600)

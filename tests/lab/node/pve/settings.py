@@ -1,4 +1,4 @@
-"""How the stand-ins of this lab behave, as `Lab.up` was told."""
+"""The stand-in settings passed to `Lab.up`."""
 
 from .files import LAB, load
 

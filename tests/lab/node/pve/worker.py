@@ -1,4 +1,4 @@
-"""A worker, as the API runs one for a task that takes a while."""
+"""Run a long task like a Proxmox API worker."""
 
 import os
 import sys
@@ -9,7 +9,7 @@ from .files import NODE
 
 
 def run_task(kind: str, subject: str, task, *values) -> None:
-    """All it says arrives on standard output, only its last error on standard error; it exits with 0 all the same."""
+    """Run a task. All output goes to stdout except the final error, and the exit code is 0 even on failure."""
     start = f"{os.getpid():08X}:{int(time.monotonic() * 100):08X}:{int(time.time()):08X}"
     result = _result(task, *values)
     with open("/var/log/pve/tasks/index", "a") as index:
@@ -26,7 +26,7 @@ def _result(task, *values) -> str:
     except CommandError as failure:
         error = str(failure)
         result = error.strip().splitlines()[-1]
-    except BrokenPipeError:  # whoever ran it went away: it ends half done
+    except BrokenPipeError:  # the caller disconnected, leaving the task half done
         result = "broken pipe "
     os.dup2(stderr, 2)
     if error:
