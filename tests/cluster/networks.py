@@ -1,4 +1,4 @@
-"""Nodes' networks as values: interfaces with their addresses, and what comes back from others."""
+"""Builders for the interfaces and probe results of two nodes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def per_node(by_node: Mapping[NodeName, T], silent: Mapping[NodeName, Text] | No
 
 
 def addresses(host: int, mtu: Mapping[str, int] | None = None, state: str = "UP") -> Addresses:
-    """10.0.0.*host* on vmbr0, 10.0.1.*host* on ens19, 10.0.2.*host* on ens20."""
+    """Build a node with 10.0.0.HOST on vmbr0, 10.0.1.HOST on ens19 and 10.0.2.HOST on ens20."""
     cards = {"vmbr0": 0, "ens19": 1, "ens20": 2}
     own = [
         Interface(name, (mtu or {}).get(name, 1500), state, (ip_interface(f"10.0.{net}.{host}/24"),))
@@ -36,7 +36,7 @@ def addresses(host: int, mtu: Mapping[str, int] | None = None, state: str = "UP"
 
 @dataclass(frozen=True)
 class NetworkScenario:
-    """*echoes*, *doors*: what is otherwise than near and open, by who asks."""
+    """Two nodes with fast links and open ports. `echoes` and `doors` override results by probing node."""
 
     links: Mapping[int, str] = field(default_factory=lambda: {0: "10.0.1.11", 1: "10.0.2.11"})
     theirs: Mapping[int, str] = field(default_factory=lambda: {0: "10.0.1.12", 1: "10.0.2.12"})

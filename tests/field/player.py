@@ -15,7 +15,7 @@ CASES = sorted(path.stem for path in DATA.glob("*.json") if path.stem != "base")
 
 
 def load(case):
-    """A fresh copy of each node's state in *case*; None for a node that is powered off."""
+    """A fresh copy of each node's state in `case`; None for a node that is powered off."""
     base = _read("base")
     return {name: _merge(base.get(name), state) for name, state in _read(case)["nodes"].items()}
 
@@ -32,7 +32,7 @@ def _merge(base, changes):
 
 
 class FieldNodes:
-    """The nodes of *case* with *changes* merged over them. An unsupported read exits 127 and is listed in `unknown`."""
+    """The nodes of `case` with `changes` merged over them. An unsupported read exits 127 and is listed in `unknown`."""
 
     def __init__(self, case, changes=None):
         self.states = load(case)
@@ -62,5 +62,5 @@ class FieldNodes:
 
 
 def play(case, line="diagnose", changes=None):
-    """Run the bot command *line* against *case*."""
+    """Run the bot command `line` against `case`."""
     return run(FieldNodes(case, changes), line)

@@ -75,7 +75,7 @@ DEMO = {name: case.simulated for name, case in scenarios.CASES.items()} | {
 
 
 def refused_suggestions(answer, lines):
-    """Follow the suggestions of *lines*, including those of refusals, and describe each one that is refused."""
+    """Follow the suggestions of `lines`, including those of refusals, and describe each one that is refused."""
     answer, refused = cache(answer), set()
     for line in lines:
         assert answer(line).answer.action, answer(line).text

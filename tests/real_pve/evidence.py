@@ -23,7 +23,7 @@ NODE = NodeName("pve01")
 
 @dataclass(frozen=True)
 class PveRecording:
-    """A state in tests/data/real-pve-9.2. *argv* defaults to the fact's ARGV."""
+    """A state in tests/data/real-pve-9.2. `argv` defaults to the fact's ARGV."""
 
     state: str
     argv: tuple[str, ...] = ()
@@ -45,7 +45,7 @@ class DebianRecording:
 
 @dataclass(frozen=True)
 class Source:
-    """*version* is a release or a commit."""
+    """`version` is a release or a commit."""
 
     project: str
     version: str
@@ -168,4 +168,4 @@ def all_facts():
 
 
 def _parses_output(cls):
-    return hasattr(cls, "parse") and "Output" in str(inspect.signature(cls.parse))
+    return hasattr(cls, "parse") and "CommandResult" in str(inspect.signature(cls.parse))

@@ -17,7 +17,7 @@ _FAILURES = {"connection": messages.REFUSED, "login": messages.LOGIN_REFUSED, "b
 
 @dataclass(frozen=True)
 class Record:
-    """One answer. *group* is the bot command that asked for it, or a label (see the data's README)."""
+    """One answer. `group` is the bot command that asked for it, or a label (see the data's README)."""
 
     group: str
     node: str
@@ -36,7 +36,7 @@ def records(state):
 
 
 def commands(state):
-    """The bot commands that were recorded in *state*."""
+    """The bot commands that were recorded in `state`."""
     return sorted({record.group for record in records(state)} - {"cause", "extra", "console"})
 
 
@@ -57,10 +57,10 @@ def _lines(name):
 
 
 class ReplayedNodes:
-    """The cluster in *state*. A read gets the answer recorded for *command*, or else the one closest in time.
+    """The cluster in `state`. A read gets the answer recorded for `command`, or else the one closest in time.
 
     A read that was never recorded is listed in `unrecorded` and refused, as the released sudoers list would refuse it.
-    *override* may answer a call first; it returns None to pass. *console* replaces pve02's failed logins with the
+    `override` may answer a call first; it returns None to pass. `console` replaces pve02's failed logins with the
     answers recorded at its console.
     """
 
@@ -108,5 +108,5 @@ def _select_properties(args, of_node):
 
 
 def replay(state, line, **options):
-    """Run the bot command *line* against *state*. *options* are those of `ReplayedNodes`."""
+    """Run the bot command `line` against `state`. `options` are those of `ReplayedNodes`."""
     return run(ReplayedNodes(state, line, **options), line)

@@ -71,7 +71,7 @@ READS = {
 
 
 def _objects(value, path):
-    """Yield the path and the typed keys of every object in *value*."""
+    """Yield the path and the typed keys of every object in `value`."""
     if isinstance(value, list):
         for item in value:
             yield from _objects(item, path)
@@ -110,6 +110,6 @@ def differences(read, stdout):
 
 
 def compare(nodes):
-    """All differences of three *nodes*, whose pve01 must have VMs and whose HA must manage one."""
+    """All differences of three `nodes`, whose pve01 must have VMs and whose HA must manage one."""
     outputs = nodes.ask([RemoteCommand(NODE, argv) for argv, _ in READS.values()])
     return [line for read, output in zip(READS, outputs, strict=True) for line in differences(read, output.stdout)]

@@ -1,0 +1,1 @@
+"""TLS certificates of nodes, the cluster CA and ACME settings: facts and checks."""

@@ -1,9 +1,4 @@
-"""MERGED
-
-Whether a cluster's certificate authority is whole: its certificate, and the key that signs with it.
-
-Which authority a node has, byte for byte, also where its certificate cannot be read: a guard compares it.
-"""
+"""The files of the cluster's certificate authority."""
 
 from __future__ import annotations
 
@@ -18,11 +13,17 @@ CERTIFICATE = "/etc/pve/pve-root-ca.pem"
 KEY = "/etc/pve/priv/pve-root-ca.key"
 FILES = (CERTIFICATE, KEY)
 
+DIGEST_COMMAND = f"cat {CERTIFICATE} 2>/dev/null | sha256sum | cut -c -64"
+"""The shell command with which a guard recomputes `AuthorityDigest.sha256`."""
+EMPTY_DIGEST = sha256(b"").hexdigest()
+_LINE = re.compile(r"([0-9a-f]{64})  \S+\n")
+
 
 @dataclass(frozen=True)
 class AuthorityFiles:
-    """Those of `FILES` that are there. Where one is missing, any `pvecm updatecerts` makes a new authority
-    (gen_pveca_cert, Setup.pm).
+    """The CA files that exist.
+
+    If either is missing, any `pvecm updatecerts` creates a new CA (Setup.pm, gen_pveca_cert).
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *FILES)
@@ -33,25 +34,22 @@ class AuthorityFiles:
     def parse(cls, output: CommandResult) -> Self:
         found = tuple(output.stdout.split())
         missing = [line for line in output.stderr.splitlines() if line.endswith(": No such file or directory")]
-        # 2: one of them is missing (ls(1)).
+        # Exit 2: a file is missing (ls(1)).
         if output.exit not in {0, 2} or not set(found) <= set(FILES) or len(found) + len(missing) != len(FILES):
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(tuple(file for file in FILES if file in found))  # ls sorts them otherwise
+        return cls(tuple(file for file in FILES if file in found))  # undo the sorting by ls
 
     @property
     def is_complete(self) -> bool:
         return set(self.files) == set(FILES)
 
 
-DIGEST_COMMAND = f"cat {CERTIFICATE} 2>/dev/null | sha256sum | cut -c -64"
-"""What prints the same on the node, as text for a guard."""
-EMPTY_DIGEST = sha256(b"").hexdigest()
-_LINE = re.compile(r"([0-9a-f]{64})  \S+\n")
-
-
 @dataclass(frozen=True)
 class AuthorityDigest:
-    """*sha256* of pve-root-ca.pem in hexadecimal; that of nothing where there is none."""
+    """The hexadecimal SHA-256 of pve-root-ca.pem, or `EMPTY_DIGEST` if it is missing.
+
+    Guards compare this because it also works for a file that is not a valid certificate.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = ("sha256sum", CERTIFICATE)
 
@@ -61,7 +59,7 @@ class AuthorityDigest:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and output.stderr.endswith(": No such file or directory\n"):
             return cls(EMPTY_DIGEST)
-        found = _LINE.fullmatch(output.stdout)
-        if output.exit != 0 or found is None:
+        match = _LINE.fullmatch(output.stdout)
+        if output.exit != 0 or match is None:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(found[1])
+        return cls(match[1])

@@ -1,4 +1,4 @@
-"""What keeps a cluster's CA from signing: `updatecerts` then makes no certificate, and a node that joins gets none."""
+"""Blockers for a CA that cannot sign: neither `pvecm updatecerts` nor a join would issue a certificate."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ MIN_CA_DAYS = CA_SIGNS_DAYS
 
 
 def check_ca_valid(seen: Iterable[Certificates]) -> Iterator[Finding]:
-    why = next((each.broken_ca for each in seen if each.broken_ca), "")
-    if why:
-        yield blocker(CA_BROKEN.format(why=why), RENEW_CA)
+    reason = next((each.broken_ca for each in seen if each.broken_ca), "")
+    if reason:
+        yield blocker(CA_BROKEN.format(why=reason), RENEW_CA)
 
 
 def check_ca_expiry(seen: Iterable[Certificates]) -> Iterator[Finding]:

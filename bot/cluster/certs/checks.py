@@ -1,4 +1,4 @@
-"""What is wrong with the certificates of a cluster: those that end, a node without one, more than one authority. Pure."""
+"""Checks for expiring, missing and wrongly signed certificates, and for mismatched CAs."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 
 from bot.cluster.certs.acme import NodeAcme
-from bot.cluster.certs.facts import CA, CUSTOM, Certificate, Certificates
-from bot.cluster.certs.facts import NODE as OWN
+from bot.cluster.certs.facts import CA, CUSTOM, NODE, Certificate, Certificates
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, PerNode, Severity
 from bot.core.i18n import Text, pluralize
 from bot.core.names import NodeName
 
-# Proxmox VE renews its own 14 days before the end, ACME's 30 days, but only when its daily timer runs (pveupdate): up to 29 h later.
+# Proxmox VE renews node certificates 14 days before expiry and ACME ones 30 days before, but its daily timer
+# (pveupdate) can run up to 29 h later.
 SOON_DAYS, URGENT_DAYS = 30, 12
 CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, Setup.pm)
 
@@ -21,8 +21,9 @@ CA_SIGNS_DAYS = 14  # a CA with less time left signs nothing (gen_pve_ssl_cert, 
 def check_certificates(
     by_node: Mapping[NodeName, Certificates], acme: PerNode[NodeAcme], members: PerNode[Members] = NOT_QUERIED
 ) -> Iterator[Finding]:
-    """*acme*: of the nodes of `maybe_ordered`. Without *members*, the nodes are taken to be one quorate cluster.
+    """Yield the certificate problems of all nodes.
 
+    `acme` holds the answers to `acme_queries`. Without `members`, the nodes are assumed to form one quorate cluster.
     Nodes where /etc/pve is not mounted are skipped: the caller reports that cause.
     """
     clusters: dict[str, dict[NodeName, Certificates]] = {}
@@ -34,14 +35,16 @@ def check_certificates(
                 yield from _check_standalone_ca(node, found)
             else:
                 clusters.setdefault(state.cluster if state else "", {})[node] = found
-    told: list[Finding] = []
+    reported: list[Finding] = []
     for name, nodes in clusters.items():
         states = [members.by_node[node] for node in nodes if node in members.by_node]
-        is_whole = all(state.quorate and all(peer.online for peer in state.nodes.values()) for state in states)
+        all_online = all(state.quorate and all(peer.online for peer in state.nodes.values()) for state in states)
         for each in _check_cas(nodes, is_one_cluster=bool(name) or members is NOT_QUERIED):
-            if all(each.text != earlier.text for earlier in told):
-                told.append(each if is_whole or each.code == DIFFERENT_CA.code else replace(each, fix=ALL_NODES_FIRST))
-    yield from told
+            if all(each.text != earlier.text for earlier in reported):
+                reported.append(
+                    each if all_online or each.code == DIFFERENT_CA.code else replace(each, fix=ALL_NODES_FIRST)
+                )
+    yield from reported
 
 
 def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) -> Iterator[Finding]:
@@ -58,7 +61,10 @@ def _check_node(node: NodeName, found: Certificates, acme: PerNode[NodeAcme]) ->
 
 
 def _with_usable_fix(finding: Finding, node: NodeName, found: Certificates, state: Members | None) -> Finding:
-    """The bot renews certificates only on a quorate cluster member, and pve-ssl.pem only while the CA can sign."""
+    """Replace a suggested renewal that the bot would refuse.
+
+    The bot renews certificates only on a quorate member, and pve-ssl.pem only while the CA can sign.
+    """
     is_custom = finding.text.values.get("file") == CUSTOM
     if state is not None and state.cluster and not state.quorate:
         fix = QUORUM_FIRST
@@ -78,29 +84,31 @@ def _check_standalone_ca(node: NodeName, found: Certificates) -> Iterator[Findin
 
 
 def acme_queries(by_node: Mapping[NodeName, Certificates]) -> dict[NodeName, tuple[str, ...]]:
-    """What is asked of nodes with a certificate from elsewhere: whether it is one that ACME orders."""
+    """Return the commands that read the ACME settings of nodes with a custom certificate."""
     return {node: NodeAcme.ARGV for node, found in by_node.items() if CUSTOM in found.by_file}
 
 
 def check_expiry(
     node: NodeName, certificate: Certificate, found: Certificates, *, is_ordered: bool = False
 ) -> Iterator[Finding]:
-    """The CA is the cluster's, not the node's on which it was read, and is renewed in another way.
+    """Report a certificate that has expired or expires soon.
 
-    *is_ordered*: the node has domains for which ACME orders a certificate.
+    The CA is reported for the whole cluster, with its own fix. `is_ordered` means that the node has ACME domains.
     """
-    left = found.days_left(certificate)
-    if left < SOON_DAYS:
+    days_left = found.days_left(certificate)
+    if days_left < SOON_DAYS:
         expired, ending = (CA_EXPIRED, CA_EXPIRING) if certificate.file == CA else (EXPIRED, EXPIRING)
-        level = Severity.BAD if left < URGENT_DAYS else Severity.WARNING
-        said = (expired if left < 0 else ending).format(node=node, file=certificate.file, days=format_days(abs(left)))
-        ask = f"certs renew --node {node}" if certificate.file == OWN else ""
+        level = Severity.BAD if days_left < URGENT_DAYS else Severity.WARNING
+        text = (expired if days_left < 0 else ending).format(
+            node=node, file=certificate.file, days=format_days(abs(days_left))
+        )
+        ask = f"certs renew --node {node}" if certificate.file == NODE else ""
         fix = ACME_FIX if certificate.file == CUSTOM and is_ordered else FIXES[certificate.file]
-        yield Finding(level, said, fix.format(node=node), ask=ask)
+        yield Finding(level, text, fix.format(node=node), ask=ask)
 
 
 def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool) -> Iterator[Finding]:
-    """The cluster's CA is one file in /etc/pve: that nodes see different ones means that they are not in one cluster."""
+    """Check the CA of each node. It is one shared file, so different CAs mean different clusters."""
     broken = next((found.broken_ca for found in by_node.values() if found.broken_ca), "")
     if broken:
         yield Finding(Severity.BAD, CA_BROKEN.format(why=broken), CA_FIX)
@@ -110,8 +118,10 @@ def _check_cas(by_node: Mapping[NodeName, Certificates], *, is_one_cluster: bool
     seen = {found.by_file[CA].fingerprint for found in by_node.values() if CA in found.by_file}
     if is_one_cluster and len(seen) > 1:
         yield Finding(Severity.BAD, DIFFERENT_CA, DIFFERENT_CA_FIX)
-    once = {found.by_file[CA].fingerprint: (node, found) for node, found in by_node.items() if CA in found.by_file}
-    for node, found in once.values():
+    by_fingerprint = {
+        found.by_file[CA].fingerprint: (node, found) for node, found in by_node.items() if CA in found.by_file
+    }
+    for node, found in by_fingerprint.values():
         yield from check_expiry(node, found.by_file[CA], found)
 
 
@@ -157,7 +167,7 @@ CA_FIX = Text(
     fr="Rien ne la renouvelle d'elle-même, et updatecerts garde celle qui existe : /pve-cluster certs renew-ca. Toutes les empreintes "
     "changent",
 )
-FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, OWN: NODE_CERT_FIX}
+FIXES = {CA: CA_FIX, CUSTOM: CUSTOM_FIX, NODE: NODE_CERT_FIX}
 NONE_SERVED = Text(
     code="cert.missing",
     en="{node} has no certificate for its web server",

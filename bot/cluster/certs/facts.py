@@ -1,13 +1,4 @@
-"""MERGED
-
-The TLS certificates of a node: the cluster's CA, the node's own, and the one that pveproxy shows.
-
-The TLS certificates of a node as text, to be kept elsewhere: no key is among them.
-
-The certificate of one node as another one has it: all members share /etc/pve.
-
-The certificate that one host serves to another: what a node that joins sees at a member's API.
-"""
+"""Facts about TLS certificates, both on disk and as served by pveproxy."""
 
 from __future__ import annotations
 
@@ -33,10 +24,19 @@ _PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re
 _US = 1_000_000
 _ABSENT = ("No such file", "Transport endpoint is not connected")  # the latter: the mount outlived pmxcfs
 
+_FILE_SECTION = re.compile(r"^==> \S*/(\S+) <==\n(.*?)(?=^==> |\Z)", re.MULTILINE | re.DOTALL)
+_STRICT_PEM = re.compile(r"-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----\n?")
+
+PORT = 8006
+CONNECT_TIMEOUT_S = 8  # below the read timeout, so that a filtered port still gives a result
+
 
 @dataclass(frozen=True)
 class Certificate:
-    """One file's first certificate. Times: Unix, microseconds. *fingerprint*: SHA-256, as Proxmox VE writes it."""
+    """The first certificate in a file.
+
+    Times are Unix microseconds. The fingerprint is SHA-256 in Proxmox VE's notation.
+    """
 
     file: str
     subject: str
@@ -49,12 +49,15 @@ class Certificate:
 
 @dataclass(frozen=True)
 class Certificates:
-    """*asked_at_us*: when the bot asked, by its own clock. *signed*: whether the node's own is really signed by the CA that is
-    there; None: one of them is not, or it cannot be told.
-    *broken_ca*: why the CA's file holds no certificate, which only a new one mends; "" where it does, or is missing.
+    """The cluster CA, node certificate and custom certificate on one node.
+
+    Attributes:
+        asked_at_us: The time of the read, by the bot's clock.
+        signed: Whether the CA signed the node certificate; None if either is missing or it cannot be verified.
+        broken_ca: Why the CA file is invalid, which only a new CA fixes; "" if it is valid or missing.
     """
 
-    # head and not cat: it names each file before its content, and a missing one does not hide the others.
+    # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "65536", *_FILES)
 
     by_file: dict[str, Certificate]
@@ -64,33 +67,33 @@ class Certificates:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        """Raise `Unreadable` for a file but the CA's that holds no certificate; one that does not exist is left out."""
+        """Parse the files that exist. Raise `ParseError` for an invalid one, unless it is the CA's."""
         if output.exit != 0 and not any(reason in output.stderr for reason in _ABSENT):
             raise ParseError(output.stderr.strip() or f"exit code {output.exit}")
         contents = _split_files(output.stdout)
         broken_ca = _ca_error(*contents[CA]) if CA in contents else ""
-        sound = {file: at for file, at in contents.items() if file != CA or not broken_ca}
-        loaded = {file: _load_pem(path, content) for file, (path, content) in sound.items()}
+        valid = {file: at for file, at in contents.items() if file != CA or not broken_ca}
+        loaded = {file: _load_pem(path, content) for file, (path, content) in valid.items()}
         by_file = {file: _read_certificate(file, contents[file][0], each) for file, each in loaded.items()}
         return cls(by_file, output.sent_at_us, _is_signed(loaded), broken_ca)
 
     @property
     def served(self) -> Certificate | None:
-        """What pveproxy shows on port 8006, and whose fingerprint a join needs (get_node_fingerprint, Cluster.pm)."""
+        """The certificate on port 8006, whose fingerprint a join needs (Cluster.pm, get_node_fingerprint)."""
         return self.by_file.get(CUSTOM) or self.by_file.get(NODE)
 
     def days_left(self, certificate: Certificate) -> int:
-        """Whole days until it expires, negative once it has."""
+        """Return the whole days until `certificate` expires; negative if it has expired."""
         return (certificate.not_after_us - self.asked_at_us) // (86_400 * _US)
 
 
 def _is_signed(loaded: Mapping[str, x509.Certificate]) -> bool | None:
-    """A name proves nothing: all CAs of Proxmox VE have the same one but for a number."""
+    """Verify the node certificate's signature. Names prove nothing: those of CAs differ only by a number."""
     if not {CA, NODE} <= loaded.keys():
         return None
     try:
         loaded[NODE].verify_directly_issued_by(loaded[CA])
-    except UnsupportedAlgorithm:  # by this library, which says nothing of the signature
+    except UnsupportedAlgorithm:  # a limit of the library; the signature may still be valid
         return None
     except (ValueError, TypeError, InvalidSignature):
         return False
@@ -98,7 +101,7 @@ def _is_signed(loaded: Mapping[str, x509.Certificate]) -> bool | None:
 
 
 def _split_files(text: str) -> dict[str, tuple[str, str]]:
-    """By file: its path and what it holds."""
+    """Return the path and content of each file, by file name."""
     before, *parts = _HEADER.split(text)
     if before.strip():
         raise ParseError(f"line 1: {before[:80]!r}")
@@ -123,22 +126,22 @@ def _load_pem(path: str, content: str) -> x509.Certificate:
         raise ParseError(f"{path}: {error}") from error
 
 
-def _read_certificate(file: str, path: str, read: x509.Certificate) -> Certificate:
+def _read_certificate(file: str, path: str, cert: x509.Certificate) -> Certificate:
     try:
-        return _extract_fields(file, read)
-    except ValueError as error:  # some parts are only parsed when they are asked for
+        return _extract_fields(file, cert)
+    except ValueError as error:  # some fields are parsed lazily
         raise ParseError(f"{path}: {error}") from error
 
 
-def _extract_fields(file: str, read: x509.Certificate) -> Certificate:
+def _extract_fields(file: str, cert: x509.Certificate) -> Certificate:
     return Certificate(
         file=file,
-        subject=_common_name(read.subject),
-        issuer=_common_name(read.issuer),
-        not_before_us=int(read.not_valid_before_utc.timestamp()) * _US,
-        not_after_us=int(read.not_valid_after_utc.timestamp()) * _US,
-        fingerprint=read.fingerprint(hashes.SHA256()).hex(":").upper(),
-        names=_alternative_names(read),
+        subject=_common_name(cert.subject),
+        issuer=_common_name(cert.issuer),
+        not_before_us=int(cert.not_valid_before_utc.timestamp()) * _US,
+        not_after_us=int(cert.not_valid_after_utc.timestamp()) * _US,
+        fingerprint=cert.fingerprint(hashes.SHA256()).hex(":").upper(),
+        names=_alternative_names(cert),
     )
 
 
@@ -147,21 +150,17 @@ def _common_name(name: x509.Name) -> str:
     return str(found[0].value) if found else name.rfc4514_string()
 
 
-def _alternative_names(read: x509.Certificate) -> tuple[str, ...]:
+def _alternative_names(cert: x509.Certificate) -> tuple[str, ...]:
     try:
-        names = read.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+        names = cert.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
     except x509.ExtensionNotFound:
         return ()
     return tuple(str(name.value) for name in names)
 
 
-_FILE_SECTION = re.compile(r"^==> \S*/(\S+) <==\n(.*?)(?=^==> |\Z)", re.MULTILINE | re.DOTALL)
-_STRICT_PEM = re.compile(r"-----BEGIN CERTIFICATE-----\n[A-Za-z0-9+/=\n]+-----END CERTIFICATE-----\n?")
-
-
 @dataclass(frozen=True)
 class CertificateTexts:
-    """*by_file*: all certificates of a file, its chain too, and nothing else that may stand there."""
+    """A node's certificates and chains as PEM text by file name, without keys or other content."""
 
     ARGV: ClassVar[tuple[str, ...]] = Certificates.ARGV
 
@@ -169,7 +168,7 @@ class CertificateTexts:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        """Raise `Unreadable` where `Certificates` does: a file that holds none."""
+        """Extract the PEM blocks. Raise `ParseError` whenever `Certificates.parse` would."""
         Certificates.parse(output)
         found = {file: "".join(_STRICT_PEM.findall(text)) for file, text in _FILE_SECTION.findall(output.stdout)}
         return cls({file: text for file, text in found.items() if text})
@@ -177,7 +176,7 @@ class CertificateTexts:
 
 @dataclass(frozen=True)
 class PeerCertificate:
-    """*fingerprint* of what its pveproxy shows; "" where this copy of /etc/pve has none."""
+    """The fingerprint of another member's pveproxy certificate in the shared /etc/pve; "" if absent."""
 
     fingerprint: str
 
@@ -191,14 +190,14 @@ class PeerCertificate:
         return cls(served.fingerprint if served else "")
 
 
-PORT = 8006
-CONNECT_TIMEOUT_S = 8  # within what a question may take, so that a silent port is an answer
-_SERVED_PEM = re.compile(r"-----BEGIN CERTIFICATE-----.+?-----END CERTIFICATE-----", re.DOTALL)
-
-
 @dataclass(frozen=True)
 class ServedCertificate:
-    """*fingerprint*: SHA-256 as Proxmox VE writes it; "" where nothing was served, and *why* says what came instead."""
+    """The certificate that a host's API presents, as a joining node would see it.
+
+    Attributes:
+        fingerprint: SHA-256 in Proxmox VE's notation; "" if no certificate was served.
+        why: The error in that case.
+    """
 
     fingerprint: str
     why: str = ""
@@ -210,15 +209,15 @@ class ServedCertificate:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        """The exit code says nothing of the certificate: it is 0 also where nobody trusts it."""
-        pem = _SERVED_PEM.search(output.stdout)
+        """Extract the fingerprint. The exit code is ignored: it is 0 even for an untrusted certificate."""
+        pem = _PEM.search(output.stdout)
         if pem is None:
             return cls("", _first_line(output))
         try:
-            read = x509.load_pem_x509_certificate(pem[0].encode())
+            cert = x509.load_pem_x509_certificate(pem[0].encode())
         except ValueError as error:
             raise ParseError(f"no certificate: {error}") from error
-        return cls(read.fingerprint(hashes.SHA256()).hex(":").upper())
+        return cls(cert.fingerprint(hashes.SHA256()).hex(":").upper())
 
 
 def _first_line(output: CommandResult) -> str:

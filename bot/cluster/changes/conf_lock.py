@@ -1,4 +1,4 @@
-"""Whether somebody is changing corosync.conf at this moment: its lock, and the file in which it is prepared."""
+"""Detection of a corosync.conf update in progress."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.core.action import CommandResult, ParseError
 
 STAGING_PATH = "/etc/pve/corosync.conf.new"
 LOCK = "/etc/pve/priv/lock/file-corosync_conf"
-EXPIRES_S = 120  # pmxcfs gives an older lock to whoever wants it (Cluster.pm, cfs_lock)
+EXPIRES_S = 120  # after this, pmxcfs lets anyone take over the lock (Cluster.pm, cfs_lock)
 HELD_MIN = 3
 HELD_S = HELD_MIN * 60  # how long an abandoned lock blocks the bot
 _ABSENT = "No such file or directory"
@@ -17,7 +17,12 @@ _ABSENT = "No such file or directory"
 
 @dataclass(frozen=True)
 class ConfChange:
-    """*prepared*: a corosync.conf.new lies there. *locked*: some `pvecm` holds the lock, or died with it a moment ago."""
+    """Signs that another process is updating corosync.conf.
+
+    Attributes:
+        prepared: corosync.conf.new exists.
+        locked: A `pvecm` process holds the lock, or recently died holding it.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = (
         "find",
@@ -40,10 +45,10 @@ class ConfChange:
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         unknown = [line for line in output.stderr.splitlines() if _ABSENT not in line]
-        # 1: one of the two is not there (find(1)).
+        # Exit 1: a path does not exist (find(1)).
         if output.exit not in {0, 1} or unknown:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         found = output.stdout.splitlines()
-        if odd := set(found) - {STAGING_PATH, LOCK}:
-            raise ParseError(f"line 1: {min(odd)[:200]!r}")
+        if unexpected := set(found) - {STAGING_PATH, LOCK}:
+            raise ParseError(f"line 1: {min(unexpected)[:200]!r}")
         return cls(STAGING_PATH in found, LOCK in found)

@@ -1,4 +1,4 @@
-"""What became of a change of corosync.conf, from what every node says afterwards: in force, not everywhere, or gone back on."""
+"""The result of a corosync.conf update: loaded everywhere, partly loaded or rolled back."""
 
 from __future__ import annotations
 
@@ -14,11 +14,15 @@ from bot.core.action import Cell, CodeBlock, Finding, Json, Severity
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
-SETTLE_S = 30  # HA arms again in ten seconds and some
+SETTLE_S = 30  # rearming HA takes a little over ten seconds
 
 
 class UpdateGoal(Protocol):
-    """What was wanted. *what*: in a few words. *candidate*: the file that it makes of one; of one that says it, the next version."""
+    """The intended change.
+
+    `what` is a short description. `candidate` applies the change to a file; if the file already has it, only the
+    version increases.
+    """
 
     @property
     def what(self) -> str: ...
@@ -27,7 +31,10 @@ class UpdateGoal(Protocol):
 
 @dataclass(frozen=True)
 class UpdateOutcome:
-    """*before* is *after* where whoever saw the cluster before the change has died."""
+    """A comparison of the cluster before and after an update.
+
+    `before` is the same object as `after` if the process that gathered the earlier facts has died.
+    """
 
     aim: UpdateGoal
     before: ConfUpdateFacts
@@ -35,7 +42,7 @@ class UpdateOutcome:
 
     @property
     def headline(self) -> tuple[Severity, Text]:
-        """After all steps succeeded."""
+        """The severity and headline after all steps succeeded."""
         if self.after.views.best is None:
             return Severity.UNKNOWN, STATE_UNKNOWN
         level, text = self._level_and_text()
@@ -44,7 +51,7 @@ class UpdateOutcome:
 
     @property
     def failure_headline(self) -> tuple[Severity, Text]:
-        """After a step that did not succeed: the script goes back by itself, but may have been ended before that."""
+        """The severity and headline after a failed step, which may have been killed before its rollback."""
         if not self.after.text or self.after.views.best is None:
             return Severity.UNKNOWN, STATE_UNKNOWN
         level, text = self._failure_status()
@@ -56,7 +63,7 @@ class UpdateOutcome:
 
     @property
     def lagging(self) -> list[NodeName]:
-        """The members whose corosync runs another version than the file that most nodes have, or does not run."""
+        """The members where corosync is stopped or has not loaded the version that most nodes have on disk."""
         version = config_version(self.after.text)
         return sorted(node for node in self.after.views.ids if self.loaded_version(node) != version)
 
@@ -69,7 +76,7 @@ class UpdateOutcome:
         return "–" if loaded is None else str(loaded)
 
     def view_cells(self, node: NodeName) -> tuple[Cell, str]:
-        """Whether it has quorum, and how many members it sees."""
+        """Return table cells for whether `node` is quorate and how many members it sees."""
         view = self.after.views.by_node.get(node)
         if view is None:
             return "–", "–"
@@ -100,20 +107,20 @@ class UpdateOutcome:
             return Severity.WARNING, UNCHANGED
         if self._is_applied:
             return Severity.BAD, UNVERIFIED
-        if before is after:  # whoever began it died, and what was seen then with it
+        if before is after:  # the earlier facts were lost with the process that gathered them
             return Severity.WARNING, NOT_APPLIED
         return Severity.WARNING, ROLLED_BACK if _was_rolled_back(before.text, after.text) else OTHER_FILE
 
     @property
     def _is_applied(self) -> bool:
-        """Whether the file says already what was wanted."""
+        """Whether the file contains the intended change."""
         try:
             return ConfUpdate(self.after, self.aim.candidate(self.after.text)).is_noop
         except (UserError, ConfSyntaxError):
             return False
 
     def _check_lagging(self) -> Iterator[Finding]:
-        """A corosync that hung or was away while the others took the file does not load it by itself (seen with 3.1.9)."""
+        """Report nodes that missed the reload. Corosync does not catch up by itself (observed with 3.1.9)."""
         if late := self.lagging:
             yield Finding(Severity.BAD, LAGGING.format(nodes=", ".join(late)), RELOAD)
 
@@ -122,7 +129,7 @@ class UpdateOutcome:
 
 
 def _was_rolled_back(old: str, new: str) -> bool:
-    """Whether it is the old content under the second version after it, which is what the script puts there."""
+    """Return whether `new` is `old` with its version raised by two, as a rollback leaves it."""
     try:
         return render(with_version_bumped(with_version_bumped(parse(old)))) == new
     except ValueError:

@@ -1,4 +1,4 @@
-"""What forbids any change of a cluster's corosync.conf, whatever it changes."""
+"""Messages for the conditions that block any corosync.conf update."""
 
 from bot.core.i18n import Text
 

@@ -1,4 +1,4 @@
-"""What has every node's corosync load the file that lies there, as one script on one node: `corosync-cfgtool -R`."""
+"""The script that makes all nodes reload corosync.conf, by running `corosync-cfgtool -R` on one."""
 
 from __future__ import annotations
 
@@ -9,9 +9,9 @@ from bot.cluster.ha.disarm_script import DISARM_FUNCTIONS, FREEZE, KEEP, MAX_HA_
 
 TIMEOUT_S = MAX_HA_WAIT_S + WAIT_S + 60
 
-# Comments would be shown on the card as commands; why each line stands here:
-# arm       whatever ends the script, a time limit too
-# -R        is exit code 7 where corosync takes the file on no node (seen)
+# Notes on the script, kept here because the request card would show them as commands:
+# arm       runs on every exit, including a timeout
+# -R        exits 7 if no node accepts the file (observed)
 _SCRIPT = f"""set -eu
 version=$1 members=$2 ha=$3
 at="disarming HA; nothing was loaded"
@@ -39,7 +39,13 @@ exit 1
 
 @dataclass(frozen=True)
 class ReloadScript:
-    """*version*: of the file. *members*: how many nodes the ring has. *disarms*: whether HA is disarmed meanwhile."""
+    """The arguments of the reload script.
+
+    Attributes:
+        version: The file's config_version.
+        members: The number of nodes in the ring.
+        disarms: Whether to disarm HA during the reload.
+    """
 
     version: int
     members: int

@@ -1,14 +1,8 @@
-"""MERGED
+"""The script that atomically replaces corosync.conf, verifies the result and rolls back on failure.
 
-Shell functions with which a step on one node sees whether a version of corosync.conf is in force, and holds.
-
-They want `members`, how many nodes the ring is to have, and `say`.
-
-What puts another corosync.conf in the place of the cluster's, as one script on one node: whole or not at all.
-
-The node alone sees it through, also when nobody listens any more: under the lock that pvecm takes, it compares what is there
-with what was approved, keeps a copy, moves the new file into its place, looks whether it holds, and if not goes forward to
-the old content under a version of its own (a lower one would be ignored, dcdb.c).
+It runs to completion on one node even if the bot disconnects. Holding pvecm's lock, it compares the current file
+with the approved one, saves a backup and renames the new file into place. A rollback writes the old content under a
+higher version, because pmxcfs ignores a lower one (dcdb.c).
 """
 
 from __future__ import annotations
@@ -23,10 +17,11 @@ from bot.cluster.host.shell_retry import RETRY_FOR
 from bot.core.step_ticket import NODE_STATE_DIR
 
 IN_FORCE = "is in force"
-WAIT_S = 35  # a reload reaches all nodes in two seconds; a new link connects in some more. Three of them within 120 s
+WAIT_S = 35  # a reload takes 2 s, a new link a few more; three waits must fit into the lock's 120 s
 
-# holds     VERSION LINK…: it runs here, with quorum and all members, each of them connected on each of these links
-# waited    the same, until it does; by a clock that nobody sets, for on a busy node each look takes its time too
+# The calling script must define `say` and `members`, the expected size of the ring.
+# holds     VERSION LINK…: the version is loaded, with quorum and all members connected on each link
+# waited    retries `holds` until a deadline on the monotonic clock, because attempts are slow on a busy node
 VERIFY_FUNCTIONS = f"""holds() {{
   wanted=$1
   shift
@@ -51,18 +46,18 @@ waited() {{
 CONF = "/etc/pve/corosync.conf"
 TWICE, ONCE = "twice", "once"
 BACKUPS = f"{NODE_STATE_DIR}/corosync.conf-"
-TIMEOUT_S = 300  # more than all that is waited for below, and the end of a step that is told to end
+TIMEOUT_S = 300  # covers all waits in the script, plus cleanup after SIGTERM
 
-# Comments would be shown on the card as commands; why each line stands here:
-# mkdir     the lock of `pvecm` (Cluster.pm, cfs_lock); it is given up after 120 s by pmxcfs, so all of this takes less
-# disarm    before the lock is taken, for it may take a minute
-# arm       whatever ends the script, a time limit too
-# '' TERM   systemd tells every process to end until it finds no new one: those that clean up too
-# touch     asks pmxcfs to give up the lock of a dead one (Cluster.pm, "cfs unlock request")
-# cmp       a full disk would leave a file that ends in the middle
-# mv        a rename is what makes every node take it, at once or not at all
-# again     before 3.1.10-pve1 a reload makes the links' timers of the token of before (corosync-pve, patch 0003)
-# at        what is said of the place where it stopped
+# Notes on the script, kept here because the request card would show them as commands:
+# mkdir     takes pvecm's lock (Cluster.pm, cfs_lock), which expires after 120 s, so the rest must be faster
+# disarm    runs before locking because it can take a minute
+# arm       runs on every exit, including a timeout
+# '' TERM   systemd keeps signalling new processes, including the cleanup commands
+# touch     asks pmxcfs to release an abandoned lock (Cluster.pm, "cfs unlock request")
+# cmp       detects a file truncated by a full disk
+# mv        publishes the file to all nodes atomically
+# again     before 3.1.10-pve1, a reload derives link timers from the previous token (corosync-pve, patch 0003)
+# at        names the current stage for the error message
 _SCRIPT = f"""set -eu
 umask 077
 new=$1 back=$2 approved=$3 version=$4 members=$5 ha=$6 twice=$7
@@ -128,9 +123,14 @@ exit 1
 
 @dataclass(frozen=True)
 class SwapScript:
-    """*version*: of *new*; *back* is *old* with the version after that. *links*: that every peer must be connected on.
+    """The arguments of the swap script.
 
-    *disarms*: whether HA is disarmed meanwhile. *twice*: whether it is loaded a second time.
+    Attributes:
+        back: The rollback content: `old` with config_version `version + 1`.
+        version: The config_version of `new`.
+        links: The links on which every peer must be connected afterwards.
+        disarms: Whether to disarm HA during the swap.
+        twice: Whether to reload a second time, to refresh the link timers.
     """
 
     old: str

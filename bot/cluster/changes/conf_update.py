@@ -1,11 +1,6 @@
-"""MERGED
+"""The facts, checks, preconditions and step shared by all corosync.conf updates.
 
-One change of a cluster's corosync.conf, whatever it changes: what it rests on, what forbids it, and the step that makes it.
-
-`Facts` is what every such action looks at; a class of its own may add to it. The candidate is tried by corosync itself on every
-node while people look at the plan, so a broken one is stopped before any node has it.
-
-What a node that is off while corosync.conf changes does to the others when it comes back, in words.
+Corosync tests the candidate file on every node during planning, so an invalid file never reaches the cluster.
 """
 
 from __future__ import annotations
@@ -54,9 +49,13 @@ from bot.core.action import NOT_QUERIED, Finding, Json, ParseError, PerNode, Sev
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 
+UNREADABLE = "unreadable"
+
 
 @dataclass(frozen=True)
 class ConfUpdateFacts:
+    """The facts that every update needs. Actions may add more in a subclass."""
+
     quorum: PerNode[Quorum]
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
@@ -82,13 +81,18 @@ class ConfUpdateFacts:
 
     @property
     def text(self) -> str:
-        """The file that most nodes have; "" if nobody has one."""
+        """The corosync.conf that most nodes have; "" if none has one."""
         return next(iter(self.copies.texts.values()), "")
 
 
 @dataclass(frozen=True)
 class ConfUpdate:
-    """*new*: the whole candidate, its config_version raised. *links*: every peer must be connected on these afterwards."""
+    """A proposed replacement of corosync.conf.
+
+    Attributes:
+        new: The complete candidate file, with config_version already raised.
+        links: The links on which every peer must be connected afterwards.
+    """
 
     facts: ConfUpdateFacts
     new: str
@@ -100,7 +104,7 @@ class ConfUpdate:
 
     @cached_property
     def conf(self) -> CorosyncConf:
-        """`findings` refuses where there is none."""
+        """The current file, parsed. `findings` blocks the update if there is none."""
         return CorosyncConf.from_tree(parse(self.old))
 
     @cached_property
@@ -109,7 +113,7 @@ class ConfUpdate:
 
     @property
     def parse_error(self) -> str:
-        """Why the old file or the new one says nothing that could be reckoned with; "" where both do."""
+        """Why the old or new file cannot be parsed; "" if both can."""
         try:
             _ = self.conf, self.candidate
         except ParseError as why:
@@ -118,19 +122,19 @@ class ConfUpdate:
 
     @property
     def is_noop(self) -> bool:
-        """Whether nothing but the version would be another."""
+        """Whether only config_version would change."""
         return render(with_version_bumped(parse(self.old))) == self.new
 
     @property
     def ring(self) -> dict[NodeName, QuorumView]:
-        """The views of the ring that counts, of its nodes that answer."""
+        """The views of the responding nodes in the main partition."""
         best = self.facts.views.best
         seen = self.facts.views.by_node.items()
         return {node: view for node, view in seen if view.node_id in best.member_ids} if best else {}
 
     @property
     def executor(self) -> NodeName:
-        """The node with the lowest id that answers."""
+        """The node that runs the step: the responding member with the lowest ID."""
         return min(self.ring, key=lambda node: self.ring[node].node_id)
 
     @property
@@ -138,15 +142,15 @@ class ConfUpdate:
         return WatchdogState(self.facts.ha, self.facts.ha_package, self.facts.lrm, self.facts.clocks)
 
     def followup_facts(self) -> Mapping[str, Mapping[NodeName, tuple[str, ...]]]:
-        """Try the candidate on every node."""
+        """Return the commands that test the candidate on every node."""
         return {"candidate": dict.fromkeys(self.ring, Candidate.argv(self.new))} if self.old and self.new else {}
 
     def step(self, title: Text, *more: str) -> Step:
-        """*more*: lines of its guard, beside host, file and ring."""
+        """Build the swap step. `more` adds guard lines to those for the host, file and ring."""
         view = self.ring[self.executor]
         back = render(with_version_bumped(with_version_bumped(parse(self.old))))
         version, members = self.candidate.version, len(view.members)
-        made = SwapScript(
+        script = SwapScript(
             self.old, self.new, back, version, members, self.links, self.ha.will_disarm, bool(self.stale_timer_nodes)
         )
         lines = (
@@ -155,14 +159,14 @@ class ConfUpdate:
             *guards.require_ring(view),
             *more,
         )
-        return Step(self.executor, title, made.argv, guards.build_guard(*lines), timeout_s=TIMEOUT_S, marker=IN_FORCE)
+        return Step(self.executor, title, script.argv, guards.build_guard(*lines), timeout_s=TIMEOUT_S, marker=IN_FORCE)
 
     @property
     def stale_timer_nodes(self) -> tuple[NodeName, ...]:
-        """The nodes on which the timers of the links go on by the old token, unless it is loaded a second time."""
+        """The nodes whose link timers keep using the old token timeout until a second reload."""
         if not any(path[-1] in TIMEOUT_KEYS for path in changed_keys(parse(self.old), parse(self.new))):
             return ()
-        return tuple(sorted(node for node, own in self.facts.corosync.by_node.items() if own.keeps_old_timers))
+        return tuple(sorted(node for node, package in self.facts.corosync.by_node.items() if package.keeps_old_timers))
 
     def preconditions(self) -> dict[str, Json]:
         view = self.ring[self.executor]
@@ -178,19 +182,19 @@ class ConfUpdate:
 
     @property
     def votes(self) -> tuple[Votes, Votes]:
-        """Nothing that may be changed so changes them."""
+        """The votes before and after, which are equal because no permitted update affects them."""
         view = self.ring[self.executor]
-        now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
-        return now, now
+        current = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+        return current, current
 
     @property
     def diff_finding(self) -> Finding:
-        """What the file loses and gains, as `diff -u` marks it, with what stands around: a line says not which section it is in."""
+        """A note with the unified diff, whose context lines show the section of each change."""
         lines = diff(parse(self.old), parse(self.new)).splitlines()[2:]
         return Finding(Severity.NOTE, DIFF.format(lines="\n".join(lines)))
 
     def findings(self) -> list[Finding]:
-        """All of them: what forbids it, then what people must know."""
+        """Return the blockers, followed by warnings and notes."""
         if not self.old or not self.ring:
             return [blocker(NO_CLUSTER)]
         if self.parse_error:
@@ -200,7 +204,7 @@ class ConfUpdate:
         return [*self.check_cluster(), *self.check_loaded_versions(), *self._check_candidate(), *self.ha.findings()]
 
     def check_cluster(self) -> Iterator[Finding]:
-        """What forbids it whatever is in the file: somebody is not there, or is at it, or has another one."""
+        """Yield blockers unrelated to the content: missing nodes, differing copies, locks, mixed versions."""
         yield from self._check_members()
         yield from self._check_copies()
         yield from self._check_lock()
@@ -209,7 +213,7 @@ class ConfUpdate:
             yield blocker(MIXED_COROSYNC.format(versions=", ".join(sorted(versions))), UPGRADE)
 
     def _check_copies(self) -> Iterator[Finding]:
-        """One file everywhere: what is put in its place goes by its digest."""
+        """Require the same file everywhere, because the swap identifies it by digest."""
         for found in check_copies(self.facts.copies):
             yield blocker(COPIES_DIFFER.format(finding=found.text), found.fix)
 
@@ -227,16 +231,16 @@ class ConfUpdate:
                 yield blocker(LOCKED.format(node=node, what=LOCK if change.locked else STAGING_PATH), WAIT)
 
     def _check_members(self) -> Iterator[Finding]:
-        """Every node takes the file, so every node must be there, and be known."""
+        """Require every node to be online and configured in the bot, because all receive the file."""
         facts, view = self.facts, self.ring[self.executor]
-        unsaid = errors_by_node(facts.quorum, facts.shared, facts.local, facts.loaded, facts.change, facts.corosync)
+        errors = errors_by_node(facts.quorum, facts.shared, facts.local, facts.loaded, facts.change, facts.corosync)
         for node in self.conf.nodes:
-            yield from (blocker(NODE_UNREACHABLE.format(node=node, why=why)) for why in unsaid.get(node, ()))
-            if node not in facts.quorum.by_node and node not in unsaid:
+            yield from (blocker(NODE_UNREACHABLE.format(node=node, why=reason)) for reason in errors.get(node, ()))
+            if node not in facts.quorum.by_node and node not in errors:
                 yield blocker(NOT_CONFIGURED.format(node=node))
-        away = [node for node, listed in self.conf.nodes.items() if listed.id not in view.member_ids]
-        if away:
-            yield blocker(NODE_OFFLINE.format(nodes=", ".join(away)))
+        offline = [node for node, listed in self.conf.nodes.items() if listed.id not in view.member_ids]
+        if offline:
+            yield blocker(NODE_OFFLINE.format(nodes=", ".join(offline)))
         if not view.quorate:
             yield blocker(NO_QUORUM)
 
@@ -245,30 +249,34 @@ class ConfUpdate:
             yield blocker(NOTHING_CHANGES)
             return
         yield from self._check_lint()
-        tried = self.facts.candidate
-        yield from (blocker(REJECTED.format(node=node, why=one.why)) for node, one in tried.by_node.items() if one.why)
-        yield from (blocker(UNTESTED.format(node=node, why=why)) for node, why in tried.silent.items())
+        results = self.facts.candidate
+        yield from (
+            blocker(REJECTED.format(node=node, why=result.why))
+            for node, result in results.by_node.items()
+            if result.why
+        )
+        yield from (blocker(UNTESTED.format(node=node, why=reason)) for node, reason in results.silent.items())
 
     def _check_lint(self) -> Iterator[Finding]:
-        """Those that the file does not have already."""
-        known = {(flaw.rule, flaw.what.render("en")) for flaw in lint(self.old)}
-        for flaw in (flaw for flaw in lint(self.new) if (flaw.rule, flaw.what.render("en")) not in known):
-            if flaw.level is Severity.BAD:
-                yield blocker(INVALID.format(rule=flaw.rule, what=flaw.what), flaw.fix)
+        """Report the lint issues that the candidate introduces."""
+        known = {(issue.rule, issue.what.render("en")) for issue in lint(self.old)}
+        for issue in (issue for issue in lint(self.new) if (issue.rule, issue.what.render("en")) not in known):
+            if issue.level is Severity.BAD:
+                yield blocker(INVALID.format(rule=issue.rule, what=issue.what), issue.fix)
             else:
-                yield Finding(flaw.level, flaw.what, flaw.fix)
+                yield Finding(issue.level, issue.what, issue.fix)
 
 
 def general_blockers(facts: ConfUpdateFacts) -> list[Finding]:
-    """What forbids any change, for where there is no new file to look at: who mends the one reason reads of the others now."""
-    now = ConfUpdate(facts, facts.text)
-    if not now.old or not now.ring:
+    """Return the blockers that apply even without a candidate, so that the user sees them all at once."""
+    current = ConfUpdate(facts, facts.text)
+    if not current.old or not current.ring:
         return [blocker(NO_CLUSTER)]
-    return [] if now.parse_error else [*now.check_cluster(), *now.check_loaded_versions()]
+    return [] if current.parse_error else [*current.check_cluster(), *current.check_loaded_versions()]
 
 
 def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxError) -> list[Finding]:
-    """What forbids a change that gives no new file, and what forbids any."""
+    """Return the error that prevented building a candidate, followed by the general blockers."""
     if isinstance(why, UserError):
         return [blocker(why.text), *general_blockers(facts)]
     return [
@@ -277,7 +285,6 @@ def failed_edit_blockers(facts: ConfUpdateFacts, why: UserError | ConfSyntaxErro
     ]
 
 
-UNREADABLE = "unreadable"
 LINE = Text(en="line {line}: {why}", fr="ligne {line} : {why}")
 DIFF = Text(code="conf.diff", en="What changes in the file:\n{lines}", fr="Ce qui change dans le fichier :\n{lines}")
 WAIT = Text(
@@ -294,8 +301,8 @@ DIAGNOSE = Text(
 )
 UPGRADE = Text(en="Bring all nodes to the same version first", fr="Mettez d'abord tous les nœuds à la même version")
 
-
-# It joins the ring with the old file and exits at once, which their pmxcfs may not survive (corosync-pve, changelog of 3.1.10-pve3).
+# A node that was offline during an update joins with the old file and exits at once, which can hang pmxcfs on the
+# others (corosync-pve, changelog of 3.1.10-pve3).
 OFFLINE_NODE_OUTDATED = Text(
     code="conf.offline-node-outdated",
     en="While {other} is off it keeps version {version} of corosync.conf. Before corosync 3.1.10-pve3 its return can then stop "

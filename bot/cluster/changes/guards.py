@@ -1,10 +1,7 @@
-"""MERGED
+"""Shell guards that recheck a plan's assumptions on the node, right before a step runs.
 
-The lines of a guard: what must still hold on a node right before a step acts. A refusal says why on standard error.
-
-Only `hostname`, `cat` and corosync's own tools are asked; everything else works on text.
-
-For scripts of steps that wait on a node: functions that read there what corosync and its cluster file system say.
+Each `require_*` function returns lines for `build_guard`. A failing guard prints its reason on standard error.
+Guards query the node only through `hostname`, `cat` and corosync's tools; the rest is text processing.
 """
 
 from __future__ import annotations
@@ -25,16 +22,17 @@ _COROSYNC_IS_DOWN = """code=0; corosync-quorumtool -siH >/dev/null 2>&1 || code=
 
 
 def build_guard(*lines: str) -> str:
+    """Combine `lines` into a guard script."""
     return _PREAMBLE + "".join(f"{line}\n" for line in lines)
 
 
 def require_output(what: str, command: str, value: object) -> str:
-    """That *command* prints *value*; *what* names it in a refusal."""
+    """Require `command` to print `value`. `what` names the value in the error message."""
     return f'is {quote(what)} "$({command})" {quote(str(value))}'
 
 
 def require_hostname(node: NodeName) -> str:
-    """Proxmox VE's own name for a node is the first label of the host's (INotify.pm, nodename)."""
+    """Require the first label of the host name, which is the node name, to be `node` (INotify.pm, nodename)."""
     return require_output("host name", "hostname | cut -d. -f1", node)
 
 
@@ -50,19 +48,19 @@ def require_cluster_name(name: str, path: str = "/etc/pve/corosync.conf") -> str
 
 
 def require_nodes(names: Iterable[str]) -> str:
-    """That the cluster lists these and no other."""
+    """Require corosync.conf to list exactly these nodes."""
     return require_output(
         "nodes of the cluster", f"{_values_command('name')} | LC_ALL=C sort | paste -sd ' ' -", " ".join(sorted(names))
     )
 
 
 def require_corosync_stopped() -> str:
-    # 1: it cannot be reached; 0 and 2 are answers (quorumtool(8)).
+    # Exit 1: corosync is unreachable; 0 and 2 mean that it responded (quorumtool(8)).
     return _COROSYNC_IS_DOWN
 
 
 def require_ring(view: QuorumView) -> tuple[str, ...]:
-    """That this node sees the same ring with the same votes, and has quorum or not as before."""
+    """Require the same members, votes and quorum state as in `view`."""
     return (*require_votes(view), _require_member_ids(view))
 
 
@@ -76,7 +74,7 @@ def _require_member_ids(view: QuorumView) -> str:
 
 
 def require_votes(view: QuorumView) -> tuple[str, ...]:
-    """That this node counts as many votes, and has quorum or not as before."""
+    """Require the same votes and quorum state as in `view`."""
     return (
         _READ_QUORUM,
         require_output("quorate", _quorum_field_command("Quorate"), "Yes" if view.quorate else "No"),
@@ -86,12 +84,12 @@ def require_votes(view: QuorumView) -> tuple[str, ...]:
 
 
 def require_loaded_version(version: int) -> str:
-    """That corosync on this node runs with that version of the file."""
+    """Require corosync to have loaded this config_version."""
     return require_output("version in force", "corosync-cmapctl -g totem.config_version | sed 's/.*= //'", version)
 
 
 def require_qdevice_flags(view: QuorumView) -> str:
-    """That this node sees the QDevice of each member as it did: whether it is alive there, and votes. After `ring`."""
+    """Require each member's QDevice flags to match `view`. Must follow `require_ring`."""
     seen = sorted((member.id, member.cell or "-") for member in view.members)
     return require_output(
         "QDevice of the members", _QDEVICE_FLAGS, " ".join(f"0x{id_:08x}={cell}" for id_, cell in seen)
@@ -99,7 +97,7 @@ def require_qdevice_flags(view: QuorumView) -> str:
 
 
 def require_link_peers(link: int, count: int) -> str:
-    """That this node is connected to so many others over *link*; of those it cannot reach at all, cfgtool says nothing."""
+    """Require `count` peers to be connected on `link`. cfgtool omits peers that no link reaches."""
     return require_output(
         f"peers connected on link {link}", f"corosync-cfgtool -n | grep -c 'LINK: {link} .* connected '", count
     )
@@ -128,7 +126,8 @@ _MEMBERS = (
 )
 
 
-# `find` prints the folder where pmxcfs gives it the write bit; .members is what pmxcfs itself knows of the quorum.
+# Shell functions for steps that wait on corosync and pmxcfs. `find` prints the directory only if pmxcfs sets its write
+# bit; .members holds pmxcfs's own quorum state.
 STATUS_FUNCTIONS = f"""say() {{ echo "pve-cluster-bot: $*"; }}
 field() {{ printf '%s\\n' "$said" | sed -n "s/^$1: *//p"; }}
 writes() {{ [ -n "$({join(Writable.ARGV)})" ] && grep -q '"quorate": *1' /etc/pve/.members; }}

@@ -1,0 +1,1 @@
+"""corosync.conf as a file: parsing, editing, comparing and linting. See `corosync` for the daemon."""

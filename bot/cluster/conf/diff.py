@@ -1,4 +1,4 @@
-"""Which keys differ between two corosync.conf, and which of them corosync takes only when it starts."""
+"""Comparison of two corosync.conf files by key, and the keys that a reload cannot apply."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ from collections import Counter
 
 from bot.cluster.conf.parser import Section
 
-# cfg.c (3.1.9) puts back what cannot be changed while it runs; link_mode is taken without a word, and not applied.
+# A reload reverts these keys (3.1.9, cfg.c), except link_mode, which it accepts but does not apply.
 RESTART_KEYS = frozenset({"link_mode", "netmtu", "threads", "ip_version", "knet_mtu", "knet_compression_model"})
-# Nodes that have another value do not talk to each other, or are another cluster.
+# Nodes that differ in these keys cannot communicate, or form separate clusters.
 IMMUTABLE_KEYS = frozenset(
     {"cluster_name", "version", "transport", "secauth", "crypto_cipher", "crypto_hash", "crypto_model", "mcastport"}
 )
@@ -18,7 +18,7 @@ KeyPath = tuple[str, ...]
 
 
 def changed_keys(old: Section, new: Section) -> list[KeyPath]:
-    """The path of each key that one of them has otherwise, or has not; but for config_version."""
+    """Return the paths of added, removed and changed keys, except config_version."""
     before, after = _values(old), _values(new)
     found = {path for path, _ in (before - after) | (after - before)}
     return sorted(found - {_VERSION})
@@ -33,7 +33,7 @@ def is_immutable(path: KeyPath) -> bool:
 
 
 def _values(root: Section) -> Counter[tuple[KeyPath, tuple[str, ...]]]:
-    """Every value of every key, with the section it is in: which of several interfaces is told by its linknumber."""
+    """Count each key's values. Repeated sections are distinguished by `linknumber` or `name`."""
     return Counter(
         ((*path, setting.key), (section.get("linknumber"), section.get("name"), setting.value))
         for path, section in root.walk()

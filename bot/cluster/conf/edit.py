@@ -1,9 +1,4 @@
-"""MERGED
-
-A corosync.conf with some of its settings changed, as they are typed: `totem.token=5000`. Pure.
-
-The links of a corosync.conf, one more, one less, or ranked otherwise; what else is in the file stays as it is. Pure.
-"""
+"""Edits of corosync.conf settings and links that leave the rest of the file untouched."""
 
 from __future__ import annotations
 
@@ -25,17 +20,19 @@ from bot.cluster.conf.parser import (
 from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName, truncate
 
+PRIORITY = "knet_link_priority"
+
 
 class KeyValue(str):
-    """`totem.token=5000` or `nodelist.node.pve01.ring1_addr=…`. Raise `Refused` if *word* is nothing of the kind."""
+    """An assignment such as `totem.token=5000`. Invalid input raises `UserError`."""
 
     SHOWN: ClassVar = "KEY=VALUE"
 
     def __new__(cls, word: str) -> Self:
         key, equals, value = word.partition("=")
         path = tuple(key.split("."))
-        sound = value.strip() == value and value.isprintable() and not set(value) & set("{}#") and value
-        if not equals or len(path) < 2 or not all(_is_identifier(part) for part in path) or not sound:
+        is_valid = value.strip() == value and value.isprintable() and not set(value) & set("{}#") and value
+        if not equals or len(path) < 2 or not all(_is_identifier(part) for part in path) or not is_valid:
             raise UserError(NOT_A_SETTING.format(setting=truncate(word)))
         if path == ("totem", "config_version"):
             raise UserError(VERSION_IS_MANAGED)
@@ -51,7 +48,7 @@ class KeyValue(str):
 
 
 def with_changes(root: Section, changes: Sequence[KeyValue]) -> Section:
-    """And the next config_version. Raise `Refused` if a change has no place in the file, or it has no version."""
+    """Apply `changes` and raise config_version. Raise `UserError` if a section or the version is missing."""
     new = root
     for change in changes:
         try:
@@ -65,12 +62,15 @@ def with_changes(root: Section, changes: Sequence[KeyValue]) -> Section:
 
 
 def edit_text(text: str, changes: Sequence[KeyValue]) -> str:
-    """The same of a whole text. Raise `Unreadable` if that is no corosync.conf."""
+    """Apply `with_changes` to a file's text. Raise `ParseError` if it is not a corosync.conf."""
     return render(with_changes(parse(text), changes))
 
 
 def with_next_version(old: str, new: str) -> str:
-    """*new* as the file that follows *old*, whatever version it carries. Raise `Refused` or `BadCorosyncConf` if it cannot be."""
+    """Return `new` with the config_version that follows that of `old`.
+
+    Raise `UserError` if the version cannot be set, or `ConfSyntaxError` if either file is malformed.
+    """
     try:
         following = with_version_bumped(parse(old)).last("totem", "config_version")
     except ValueError:
@@ -84,37 +84,12 @@ def with_next_version(old: str, new: str) -> str:
 
 
 def _is_identifier(part: str) -> bool:
-    """Like a key of corosync's or a node's name: a hyphen only between others."""
+    """Return whether `part` can be a key or node name. Hyphens may only join other characters."""
     return part.isascii() and all(piece.replace("_", "").isalnum() for piece in part.split("-"))
 
 
-NOT_A_SETTING = Text(
-    code="conf.edit-not-a-setting",
-    en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
-    fr="« {setting} » n'est pas CLÉ=VALEUR, comme totem.token=5000 ou nodelist.node.pve01.ring1_addr=10.0.2.11",
-)
-NO_SECTION = Text(
-    code="conf.edit-section-missing",
-    en="“{setting}”: the file has no section “{section}”",
-    fr="« {setting} » : le fichier n'a pas de section « {section} »",
-)
-NO_VERSION = Text(
-    code="conf.edit-version-missing",
-    en="The file has no config_version that could be raised, so nodes would ignore the change",
-    fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
-)
-VERSION_IS_MANAGED = Text(
-    code="conf.edit-version-managed",
-    en="config_version is raised by one with each change: leave it out",
-    fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
-)
-
-
-PRIORITY = "knet_link_priority"
-
-
 def with_link(root: Section, link: int, ips: Mapping[NodeName, str]) -> Section:
-    """Each node of *ips* has that address on *link*, and every link has its `interface`, or Proxmox VE refuses later joins."""
+    """Set the nodes' addresses on `link` and add missing `interface` sections, without which joins fail."""
     ring, by_name = f"ring{link}_addr", dict[str, str](ips.items())
 
     def node(section: Section) -> Section:
@@ -125,7 +100,7 @@ def with_link(root: Section, link: int, ips: Mapping[NodeName, str]) -> Section:
 
 
 def without_link(root: Section, link: int) -> Section:
-    """No node has an address on *link*, and it has no `interface`."""
+    """Remove the addresses and the `interface` section of `link`."""
     ring = f"ring{link}_addr"
 
     def node(section: Section) -> Section:
@@ -138,7 +113,7 @@ def without_link(root: Section, link: int) -> Section:
 
 
 def with_priorities(root: Section, wanted: Mapping[int, int]) -> Section:
-    """Those that hold already, be it because none is set, are left as they are."""
+    """Set link priorities, skipping those that already apply explicitly or by default."""
 
     def interface(section: Section) -> Section:
         priority = by_number.get(interface_link(section))
@@ -150,12 +125,12 @@ def with_priorities(root: Section, wanted: Mapping[int, int]) -> Section:
 
     by_number = {str(link): priority for link, priority in wanted.items()}
     ranked = {link for link, priority in by_number.items() if priority != DEFAULT_PRIORITY}
-    whole = with_interfaces(root) if ranked - _interface_links(root) else root
-    return _reparse(_map_sections(whole, ("totem", "interface"), interface))
+    completed = with_interfaces(root) if ranked - _interface_links(root) else root
+    return _reparse(_map_sections(completed, ("totem", "interface"), interface))
 
 
 def with_interfaces(root: Section) -> Section:
-    """An `interface` for each link that has none, on the transport of the others."""
+    """Add an `interface` section for each link that lacks one, using the other links' transport."""
     links = {link for node in root.sections("nodelist", "node") for link in node_addresses(node)}
     for link in sorted(links):
         root = root if str(link) in _interface_links(root) else _with_interface(root, link)
@@ -163,7 +138,7 @@ def with_interfaces(root: Section) -> Section:
 
 
 def _with_interface(root: Section, link: int) -> Section:
-    """After the last one there is, indented as that; else at the end of totem."""
+    """Insert an `interface` after the last one, with the same indentation, or at the end of totem."""
     totem = list(root.sections("totem"))[-1]
     at = max((n + 1 for n, e in enumerate(totem.entries) if _is_section(e, "interface")), default=len(totem.entries))
     new = replace(totem, entries=(*totem.entries[:at], _render_interface(totem, link), *totem.entries[at:]))
@@ -192,7 +167,7 @@ def _is_interface(entry: object, link: int) -> bool:
 
 
 def _map_sections(section: Section, path: tuple[str, ...], change: Callable[[Section], Section]) -> Section:
-    """With *change* made of every section at *path*."""
+    """Apply `change` to every section at `path`."""
     if not path:
         return change(section)
     inner = (
@@ -203,5 +178,27 @@ def _map_sections(section: Section, path: tuple[str, ...], change: Callable[[Sec
 
 
 def _reparse(root: Section) -> Section:
-    """Its lines counted anew."""
+    """Parse the tree again to refresh its line numbers."""
     return parse(render(root))
+
+
+NOT_A_SETTING = Text(
+    code="conf.edit-not-a-setting",
+    en="“{setting}” is not KEY=VALUE, as in totem.token=5000 or nodelist.node.pve01.ring1_addr=10.0.2.11",
+    fr="« {setting} » n'est pas CLÉ=VALEUR, comme totem.token=5000 ou nodelist.node.pve01.ring1_addr=10.0.2.11",
+)
+NO_SECTION = Text(
+    code="conf.edit-section-missing",
+    en="“{setting}”: the file has no section “{section}”",
+    fr="« {setting} » : le fichier n'a pas de section « {section} »",
+)
+NO_VERSION = Text(
+    code="conf.edit-version-missing",
+    en="The file has no config_version that could be raised, so nodes would ignore the change",
+    fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
+)
+VERSION_IS_MANAGED = Text(
+    code="conf.edit-version-managed",
+    en="config_version is raised by one with each change: leave it out",
+    fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
+)

@@ -1,9 +1,4 @@
-"""MERGED
-
-The two copies of corosync.conf on a node: the cluster's in /etc/pve, and the one that corosync itself reads.
-
-Which nodes have which corosync.conf: all copies should be one.
-"""
+"""The two copies of corosync.conf on each node, and checks that all copies match."""
 
 from __future__ import annotations
 
@@ -33,28 +28,28 @@ class _ConfFile:
 
 @dataclass(frozen=True)
 class SharedConf(_ConfFile):
-    """The cluster's file; None: the node is in no cluster, or pmxcfs does not run there."""
+    """The copy in /etc/pve. `text` is None if the node is standalone or pmxcfs is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
 
 
 @dataclass(frozen=True)
 class LocalConf(_ConfFile):
-    """The node's own file; None: there is none."""
+    """The copy that corosync reads. `text` is None if it does not exist."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/corosync/corosync.conf")
 
 
 @dataclass(frozen=True)
 class ConfCopies:
-    """The two files of every node that answered."""
+    """Both copies from every responding node."""
 
     shared: PerNode[SharedConf]
     local: PerNode[LocalConf]
 
     @property
     def texts(self) -> dict[str, str]:
-        """Each different cluster file by its digest, the one that most nodes have first."""
+        """The distinct /etc/pve copies by digest, most common first."""
         found = [file.text for file in self.shared.by_node.values() if file.text is not None]
         return {digest(text): text for text in sorted(found, key=found.count, reverse=True)}
 
@@ -68,7 +63,7 @@ class ConfCopies:
 
 
 def config_version(text: str | None) -> int | None:
-    """The version that *text* carries; None if there is no text, or it cannot be read."""
+    """Return the config_version of `text`, or None if it is missing or unreadable."""
     try:
         setting = parse(text).last("totem", "config_version") if text is not None else None
     except ConfSyntaxError:
@@ -77,7 +72,7 @@ def config_version(text: str | None) -> int | None:
 
 
 def check_copies(copies: ConfCopies) -> Iterator[Finding]:
-    """Copies that differ between nodes or between the two places of one node; nodes that have none."""
+    """Report copies that are missing, or that differ between nodes or within one node."""
     if len(copies.texts) > 1:
         kinds = "; ".join(f"{name[:8]}: {', '.join(copies.nodes_with(name))}" for name in copies.texts)
         yield Finding(Severity.BAD, NODES_DIFFER.format(kinds=kinds), NODES_DIFFER_FIX)

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a corosync.conf says: the cluster, its nodes, its links, its timeouts, its QDevice.
-
-At which port and over what corosync's links go, as the file says it. Pure.
-"""
+"""A typed model of corosync.conf: nodes, links, timeouts and the QDevice."""
 
 from __future__ import annotations
 
@@ -24,10 +19,12 @@ DEFAULT_TOKEN_MS = 3000  # corosync 3.1 (totemconfig.c); 1000 before 3.1
 DEFAULT_COEFFICIENT_MS = 650
 DEFAULT_PRIORITY = 1
 
+BASE_PORT = 5405
+
 
 @dataclass(frozen=True)
 class Node:
-    """A node as the file lists it; *addresses* by link number, each as the library writes it, however it was typed."""
+    """A node list entry, with normalized addresses by link number."""
 
     name: NodeName
     id: int
@@ -37,7 +34,7 @@ class Node:
 
 @dataclass(frozen=True)
 class Device:
-    """The quorum device of the file."""
+    """The configured quorum device."""
 
     model: str
     votes: int
@@ -56,9 +53,11 @@ class Timeouts:
 
 @dataclass(frozen=True)
 class CorosyncConf:
-    """The document, and what is read from it. Each change must increase *version* by one.
+    """A parsed corosync.conf.
 
-    *priorities*: by link number; the higher one carries the traffic, equal ones: the lowest link number.
+    Attributes:
+        version: config_version, which each change must increase by one.
+        priorities: By link number. The highest priority carries the traffic; the lowest link number breaks ties.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/corosync.conf")
@@ -79,10 +78,10 @@ class CorosyncConf:
 
     @classmethod
     def from_tree(cls, root: Section) -> Self:
-        """Raise `Unreadable` if a number is none, or a node has no name that a node can have."""
+        """Build the model from a parse tree. Raise `ParseError` for an invalid number or node name."""
         for section in root.sections("totem", "interface"):
             get_int(section, "linknumber", 0)
-            get_int(section, "mcastport", 0)  # so that whoever reckons with it later finds a number
+            get_int(section, "mcastport", 0)  # validate now so that later uses cannot fail
         nodes = [_parse_node(section) for section in root.sections("nodelist", "node")]
         version, name = root.last("totem", "config_version"), root.last("totem", "cluster_name")
         return cls(
@@ -97,7 +96,7 @@ class CorosyncConf:
 
     @property
     def votes(self) -> int:
-        """Of the nodes that it lists: what corosync expects at least once it has loaded it, whatever `expected` had set."""
+        """The listed nodes' votes. After a reload corosync expects at least these, overriding `pvecm expected`."""
         return sum(node.votes for node in self.nodes.values())
 
     @property
@@ -111,12 +110,12 @@ class CorosyncConf:
 
 
 def newest_conf(conf: PerNode[CorosyncConf]) -> CorosyncConf | None:
-    """The file of the highest version that any node has."""
+    """Return the file with the highest config_version on any node."""
     return max(conf.by_node.values(), key=lambda each: each.version, default=None)
 
 
 def get_int(section: Section, key: str, default: int) -> int:
-    """Raise `Unreadable` if the value is not a whole number."""
+    """Return an integer setting or `default`. Raise `ParseError` if the value is not an integer."""
     setting = section.setting(key)
     if setting is None:
         return default
@@ -126,13 +125,13 @@ def get_int(section: Section, key: str, default: int) -> int:
 
 
 def node_addresses(node: Section) -> dict[int, str]:
-    """The addresses of one `node { }` by link number."""
+    """Return the addresses in a `node` section, by link number."""
     found = ((_RING.fullmatch(setting.key), setting.value) for setting in node.settings)
     return {int(match[1]): value for match, value in found if match}
 
 
 def compute_timeouts(root: Section) -> Timeouts:
-    """As corosync computes them: from three nodes on, each adds the coefficient to the token (totemconfig.c)."""
+    """Compute the effective timeouts. Each node beyond two adds the coefficient to the token (totemconfig.c)."""
     token = _totem_ms(root, "token", DEFAULT_TOKEN_MS)
     coefficient = _totem_ms(root, "token_coefficient", DEFAULT_COEFFICIENT_MS)
     more = max(0, len(list(root.sections("nodelist", "node"))) - 2)
@@ -151,7 +150,10 @@ def interface_link(section: Section) -> str:
 
 
 def is_ip(value: str) -> bool:
-    """One with a zone (fe80::1%eth0) is none: another host can do nothing with it, and a zone may be any text."""
+    """Return whether `value` is an IP address without a zone.
+
+    A zone, as in fe80::1%eth0, is meaningless on other hosts and may contain any text.
+    """
     try:
         return bool(ip_address(value)) and "%" not in value
     except ValueError:
@@ -159,12 +161,12 @@ def is_ip(value: str) -> bool:
 
 
 def normalize_address(value: str) -> str:
-    """An address as the library writes it, else a host name in small letters: what means the same reads the same."""
+    """Return a canonical IP address or a lowercase host name, so that equal addresses compare equal."""
     return str(ip_address(value)) if is_ip(value) else value.lower()
 
 
 def digest(text: str) -> str:
-    """The SHA-1 by which Proxmox VE itself names a version of the file (`config_digest`)."""
+    """Return the SHA-1 that Proxmox VE uses as the file's `config_digest`."""
     return sha1(text.encode("utf-8", "surrogateescape"), usedforsecurity=False).hexdigest()
 
 
@@ -204,17 +206,17 @@ def _parse_device(root: Section) -> Device | None:
     )
 
 
-BASE_PORT = 5405
-
-
 def link_port(root: Section, link: int) -> int:
-    """An `mcastport` of the link's interface section counts for all nodes (corosync.conf(5)). Raise `Unreadable` if it is no number."""
+    """Return the port of `link`. Raise `ParseError` if it is not a number.
+
+    An interface's `mcastport` applies to all nodes (corosync.conf(5)).
+    """
     ports = [get_int(section, "mcastport", 0) for section in _interfaces(root, link)]
     return next(filter(None, reversed(ports)), BASE_PORT + link)
 
 
 def link_transport(root: Section, link: int) -> str:
-    """`udp` where it is knet's usual."""
+    """Return the transport of `link`; knet's default is `udp`."""
     totem = root.last("totem", "transport")
     own = [section.get("knet_transport") for section in _interfaces(root, link)]
     return totem.value if totem and totem.value != "knet" else next(filter(None, reversed(own)), "udp")

@@ -1,4 +1,4 @@
-"""The core of `conf set`: a corosync.conf with some keys changed, and whether it may be written. Pure."""
+"""The logic of `conf set`, which edits a local corosync.conf."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from bot.core.action import Severity
 
 @dataclass(frozen=True)
 class EditResult:
-    """The new file, what changed, and what is wrong with it that was not wrong before."""
+    """The edited file, its diff, and in `worse` the lint issues that the edit introduced."""
 
     text: str
     diff: str
@@ -22,16 +22,16 @@ class EditResult:
 
     @property
     def may_be_written(self) -> bool:
-        return all(flaw.level is not Severity.BAD for flaw in self.worse)
+        return all(issue.level is not Severity.BAD for issue in self.worse)
 
 
 def apply_settings(text: str, settings: Sequence[str]) -> EditResult:
-    """Each of *settings* is `totem.token=5000` or `nodelist.node.pve01.ring1_addr=…`; config_version is raised by one.
+    """Apply assignments such as `totem.token=5000` and raise config_version by one.
 
-    Raise `Unreadable` if *text* is no corosync.conf, `Refused` if a setting is none or has no place in it.
+    Raise `ParseError` if `text` is malformed, or `UserError` if an assignment is invalid or its section is missing.
     """
     old = parse(text)
     new = with_changes(old, [KeyValue(setting) for setting in settings])
-    known = {(flaw.rule, flaw.what.render("en")) for flaw in lint(text)}
-    worse = tuple(flaw for flaw in lint(render(new)) if (flaw.rule, flaw.what.render("en")) not in known)
+    known = {(issue.rule, issue.what.render("en")) for issue in lint(text)}
+    worse = tuple(issue for issue in lint(render(new)) if (issue.rule, issue.what.render("en")) not in known)
     return EditResult(render(new), diff(old, new), worse)

@@ -1,4 +1,4 @@
-"""A whole corosync.conf as one word of a command line: what a form sends must be a command like any other."""
+"""Encoding of a whole corosync.conf as one argument, so that the edit form submits an ordinary command."""
 
 from __future__ import annotations
 
@@ -6,33 +6,33 @@ import re
 import unicodedata
 import zlib
 from base64 import urlsafe_b64decode, urlsafe_b64encode
-from binascii import Error as NotBase64
+from binascii import Error as Base64Error
 from typing import ClassVar, Self
 
 from bot.core.i18n import Text, UserError
 
-MAX_CONF_LENGTH = 3000  # characters; what an input of Slack's takes
-_MAX_PACKED_LENGTH = 1700  # of the 2000 characters of a command line; some file of two nodes needs 500
+MAX_CONF_LENGTH = 3000  # characters; the limit of a Slack input
+_MAX_PACKED_LENGTH = 1700  # a command line has 2000 characters; a two-node file needs about 500
 _DIGEST = re.compile(r"[0-9a-f]{40}")
 
 
 class PackedConf(str):
-    """zlib in base64. Raise `Refused` if *word* is not a file that was packed so, or too long."""
+    """A zlib-compressed, base64-encoded file. Invalid or oversized input raises `UserError`."""
 
     SHOWN: ClassVar = "TEXT"
 
     def __new__(cls, word: str) -> Self:
-        made = super().__new__(cls, word)
+        packed = super().__new__(cls, word)
         _require_visible(_unpack(word))
-        return made
+        return packed
 
     @classmethod
     def pack(cls, text: str) -> Self:
-        """Raise `Refused` for what the form cannot hold, or the command line could not carry."""
+        """Encode `text`. Raise `UserError` if it does not fit the form or a command line."""
         if len(text) > MAX_CONF_LENGTH:
             raise UserError(TOO_LONG.format(length=len(text), most=MAX_CONF_LENGTH))
         _require_visible(text)
-        # No word of a command line begins with a hyphen.
+        # The prefix keeps the argument from starting with a hyphen.
         word = "z" + urlsafe_b64encode(zlib.compress(text.encode(), 9)).decode().rstrip("=")
         if len(word) > _MAX_PACKED_LENGTH:
             raise UserError(PAYLOAD_TOO_LARGE)
@@ -44,7 +44,7 @@ class PackedConf(str):
 
 
 class Digest(str):
-    """The SHA-1 by which Proxmox VE names a version of the file. Raise `Refused` if *word* is none."""
+    """A Proxmox VE `config_digest` (SHA-1). Invalid input raises `UserError`."""
 
     def __new__(cls, word: str) -> Self:
         if not _DIGEST.fullmatch(word):
@@ -53,18 +53,18 @@ class Digest(str):
 
 
 def _require_visible(text: str) -> None:
-    """Nothing that hides or turns round what approvers read."""
+    """Reject control characters, which could hide or reorder the text that approvers read."""
     if any(unicodedata.category(character)[0] == "C" and character not in "\n\t" for character in text):
         raise UserError(CONTROL_CHARACTERS)
 
 
 def _unpack(word: str) -> str:
-    """At most as much as was ever packed, whatever *word* would grow to."""
+    """Decode `word`, limiting the decompressed size."""
     padded = word[1:] + "=" * (-len(word[1:]) % 4)
     reader = zlib.decompressobj()
     try:
         text = reader.decompress(urlsafe_b64decode(padded), 4 * MAX_CONF_LENGTH).decode()
-    except (NotBase64, zlib.error, ValueError):
+    except (Base64Error, zlib.error, ValueError):
         raise UserError(NOT_PACKED) from None
     if not word.startswith("z") or not reader.eof or len(text) > MAX_CONF_LENGTH:
         raise UserError(NOT_PACKED)

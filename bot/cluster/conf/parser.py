@@ -1,4 +1,4 @@
-"""The text of a corosync.conf as a tree that keeps every byte: comments, order, repeats, blanks, line ends."""
+"""A lossless corosync.conf parser that preserves comments, order, duplicates, whitespace and line endings."""
 
 from __future__ import annotations
 
@@ -10,6 +10,7 @@ from functools import lru_cache
 from typing import TypeAlias
 
 from bot.core.action import ParseError
+from bot.core.errors import BotError
 from bot.core.i18n import Text
 from bot.core.names import truncate
 
@@ -17,26 +18,26 @@ from bot.core.names import truncate
 _BLANK = " \t\n\v\f\r"
 _MAX_DIGITS = 20
 _MAX_DEPTH = 32  # corosync's own sections go three deep
-# The line of totem's key, with or without its colon, also in a comment.
+# Matches totem's secret key, even if commented out or missing its colon.
 _KEY = re.compile(r"^([\s#]*key[ \t]*[: \t][ \t]*)\S[^\r\n]*", re.MULTILINE)
 _LINE = re.compile(r"[^\n]*\n|[^\n]+")
 
 
 class ConfSyntaxError(ParseError):
-    """The text is not a corosync.conf; *line* is where it stops being one."""
+    """A syntax error in corosync.conf at `line`."""
 
     def __init__(self, line: int, why: Text, shown: str = "") -> None:
         self.line, self.why = line, why.format(shown=truncate(mask_secret_key(shown.strip(_BLANK))))
         super().__init__(f"line {line}: {self.why.render('en')}")
 
 
-class NoSuchSectionError(LookupError):
-    """The path names a section that the file does not have; the message is its name."""
+class NoSuchSectionError(BotError, LookupError):
+    """A path names a missing section. The message is the section's name."""
 
 
 @dataclass(frozen=True)
 class Setting:
-    """`key: value`; *raw* is the line as written, *line* its number in the file."""
+    """A `key: value` line, with its original text (`raw`) and line number."""
 
     key: str
     value: str
@@ -45,14 +46,14 @@ class Setting:
 
     @property
     def int_value(self) -> int | None:
-        """The value as a whole number of 64 bits, as corosync's largest; None if it is none."""
+        """The value as an integer of up to 20 digits (corosync's widest type has 64 bits), or None."""
         digits = self.value.isascii() and self.value.isdecimal() and len(self.value) <= _MAX_DIGITS
         return int(self.value) if digits else None
 
 
 @dataclass(frozen=True)
 class Section:
-    """`name { … }`; the root has no name, opening or closing."""
+    """A `name { … }` block. The root has no name, opening line or closing line."""
 
     name: str
     entries: tuple[Entry, ...] = ()
@@ -61,7 +62,7 @@ class Section:
     line: int = 0
 
     def setting(self, key: str) -> Setting | None:
-        """The last one of that key, which is the one that corosync uses."""
+        """Return the last setting of `key`, which is the one corosync uses."""
         return next((e for e in reversed(self.settings) if e.key == key), None)
 
     def get(self, key: str, default: str = "") -> str:
@@ -73,7 +74,7 @@ class Section:
         return tuple(e for e in self.entries if isinstance(e, Setting))
 
     def sections(self, *path: str) -> Iterator[Section]:
-        """Every section at *path* below this one, in the order written: corosync reads repeats as one."""
+        """Yield every section at `path` in file order. Corosync merges repeated sections."""
         if not path:
             yield self
             return
@@ -82,7 +83,7 @@ class Section:
                 yield from entry.sections(*path[1:])
 
     def last(self, *path: str) -> Setting | None:
-        """The setting that counts for the key at the end of *path*."""
+        """Return the effective setting at `path`, across repeated sections."""
         found = [section.setting(path[-1]) for section in self.sections(*path[:-1])]
         return next((setting for setting in reversed(found) if setting), None)
 
@@ -99,7 +100,7 @@ Entry: TypeAlias = Setting | Section | str
 
 
 def parse(text: str) -> Section:
-    """Read *text* as corosync's own parser does. Raise `BadCorosyncConf` if it would refuse a line."""
+    """Parse `text` as corosync does. Raise `ConfSyntaxError` for a line that it would reject."""
     return _parse(text)
 
 
@@ -120,21 +121,21 @@ def render(section: Section) -> str:
 
 
 def mask_secret_key(text: str) -> str:
-    """*text* as people may see it: with totem's secret key starred out, whether or not the rest can be read."""
+    """Mask the value of totem's `key`, even if the text cannot be parsed."""
     return _KEY.sub(r"\1***", text)
 
 
 def with_value(root: Section, path: tuple[str, ...], value: str) -> Section:
-    """Set the key at the end of *path*, and change that line only; a new key becomes its section's last line.
+    """Set the key at `path`, changing only that line. A new key is appended to its section.
 
-    After `interface` a word of the path is its linknumber, after `node` its name or nodeid.
-    Raise `NoSuchSection` if a section of the path does not exist.
+    In the path, `interface` is followed by a link number and `node` by a name or ID. Raise `NoSuchSectionError` if a
+    section is missing.
     """
     return parse(render(_set_value(root, path, value)))
 
 
 def value_at(root: Section, path: tuple[str, ...]) -> str | None:
-    """What `with_value` would replace; None where it would add a line. Raise `NoSuchSection` as it does."""
+    """Return the value that `with_value` would replace, or None. Raise `NoSuchSectionError` as it does."""
     if len(path) == 1:
         found = root.setting(path[0])
         return found.value if found else None
@@ -142,7 +143,7 @@ def value_at(root: Section, path: tuple[str, ...]) -> str | None:
 
 
 def with_setting(section: Section, key: str, value: str) -> Section:
-    """That line of *section* changed only; a new key becomes its last line. The lines below are not counted anew."""
+    """Set or append `key` in `section`, without updating line numbers."""
     old = section.setting(key)
     if old is None:
         return replace(section, entries=(*section.entries, _new_line(section, key, value)))
@@ -155,7 +156,10 @@ def with_setting(section: Section, key: str, value: str) -> Section:
 
 
 def with_version_bumped(root: Section) -> Section:
-    """Every change needs a greater config_version, or nodes ignore it (pmxcfs, dcdb.c). Raise `ValueError` if it has none."""
+    """Raise config_version by one, or nodes would ignore the change (pmxcfs, dcdb.c).
+
+    Raise `ValueError` if the file has no version.
+    """
     current = root.last("totem", "config_version")
     if current is None or current.int_value is None:
         raise ValueError("the file has no config_version that could be increased")
@@ -163,7 +167,7 @@ def with_version_bumped(root: Section) -> Section:
 
 
 def diff(old: Section, new: Section) -> str:
-    """What changed, as `diff -u` shows it; empty if nothing did."""
+    """Return a unified diff, which is empty if nothing changed."""
     before, after = (render(tree).replace("\r\n", "\n").split("\n") for tree in (old, new))
     return "\n".join(unified_diff(before, after, "corosync.conf", "corosync.conf.new", lineterm=""))
 
@@ -214,7 +218,7 @@ def _set_value(section: Section, path: tuple[str, ...], value: str) -> Section:
 
 
 def _descend(section: Section, path: tuple[str, ...]) -> tuple[Section, tuple[str, ...]]:
-    """The section to which the first words of *path* lead, and the others."""
+    """Return the child section that the start of `path` selects, and the rest of the path."""
     here = [e for e in section.entries if isinstance(e, Section) and e.name == path[0]]
     rest = path[1:]
     if path[0] in ("interface", "node"):
@@ -226,7 +230,7 @@ def _descend(section: Section, path: tuple[str, ...]) -> tuple[Section, tuple[st
 
 
 def _new_line(section: Section, key: str, value: str) -> Setting:
-    """A line indented and ended as its neighbours are."""
+    """Build a setting with the indentation and line ending of its neighbours."""
     like = section.settings[-1].raw if section.settings else ""
     outer = section.opening
     end = "\r\n" if outer.endswith("\r\n") else "\n"

@@ -1,4 +1,4 @@
-"""The sections and keys that corosync and its QDevice know, and what each value may be (corosync.conf(5))."""
+"""The sections, keys and values that corosync and corosync-qdevice accept (corosync.conf(5))."""
 
 from __future__ import annotations
 
@@ -112,7 +112,7 @@ CHOICES: dict[tuple[str, ...], dict[str, frozenset[str]]] = {
     },
 }
 
-# Keys that take any word.
+# Keys that accept any value.
 FREE_FORM_KEYS: dict[tuple[str, ...], frozenset[str]] = {
     TOTEM: frozenset(
         [
@@ -159,12 +159,12 @@ OBSOLETE = frozenset(
 
 
 def sections_of(key: str) -> list[tuple[str, ...]]:
-    """Return the sections in which corosync reads *key*."""
+    """Return the sections in which corosync reads `key`."""
     return [NODE] if RING.fullmatch(key) else [path for path in FREE_FORM_KEYS if key in (known_keys(path) or ())]
 
 
 def known_keys(path: tuple[str, ...]) -> frozenset[str] | None:
-    """The keys of the section at *path*; None: any key is taken there."""
+    """Return the valid keys of the section at `path`, or None if any key is accepted."""
     if path not in FREE_FORM_KEYS:
         return None
     return FREE_FORM_KEYS[path] | frozenset(NUMBER_RANGES.get(path, ())) | frozenset(CHOICES.get(path, ()))

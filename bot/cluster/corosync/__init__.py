@@ -1,0 +1,1 @@
+"""The running corosync daemon: its loaded configuration, unit and package, and its and pmxcfs's logs."""

@@ -1,11 +1,4 @@
-"""MERGED
-
-The keys of a running corosync, as `corosync-cmapctl` prints them.
-
-Links whose timers are those of an older, longer token: a node takes such a link for down no sooner than the token is lost.
-
-After a reload corosync before 3.1.10-pve1 goes by the token of before (seen with 3.1.7).
-"""
+"""The configuration map of a running corosync, from `corosync-cmapctl`."""
 
 from __future__ import annotations
 
@@ -19,10 +12,12 @@ from bot.core.action import CommandResult, ParseError
 _PAIR = re.compile(r"^(\S+) \((\w+)\) = ?(.*)$")
 _NOT_RUNNING = "Failed to initialize the cmap API"
 
+_PING_TIMEOUT = re.compile(r"interface\.(\d{1,9})\.knet_ping_timeout")
+
 
 @dataclass(frozen=True)
 class RunningConfig:
-    """What corosync really uses, defaults and coefficient included; None: corosync does not run there."""
+    """The effective totem values, including defaults and the coefficient; None if corosync is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "runtime.config")
 
@@ -36,9 +31,11 @@ class RunningConfig:
 
 @dataclass(frozen=True)
 class LoadedTotem:
-    """The totem section that corosync has loaded, which need not be the one in the file.
+    """The totem section that corosync has loaded, which may differ from the file.
 
-    *version* None: it does not run. *settings*: the keys of the section itself, each value as text.
+    Attributes:
+        version: None if corosync is not running.
+        settings: The section's direct keys, with values as text.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "totem")
@@ -59,7 +56,7 @@ class LoadedTotem:
 
 
 def parse_cmap(output: CommandResult) -> dict[str, int | str] | None:
-    """Every key and its value, or None when corosync does not run. Raise `Unreadable` naming a line of another form."""
+    """Return all keys and values, or None if corosync is not running. Raise `ParseError` for a malformed line."""
     if output.exit != 0 and _NOT_RUNNING in output.stderr:
         return None
     if output.exit != 0 or output.truncated:
@@ -89,14 +86,15 @@ def _keys_under(prefix: str, keys: Mapping[str, int | str]) -> dict[str, int | s
     return {key.removeprefix(prefix): value for key, value in keys.items() if key.startswith(prefix)}
 
 
-_PING_TIMEOUT = re.compile(r"interface\.(\d{1,9})\.knet_ping_timeout")
-
-
 def stale_ping_timeouts(running: RunningConfig, token_ms: int | None = None) -> Mapping[int, int]:
-    """After how many milliseconds each such link is taken for down. *token_ms*: where the node itself does not say it."""
+    """Return the ping timeouts in ms, by link, that are at least as long as the token timeout.
+
+    Such a link is not declared down before the token is lost. Before 3.1.10-pve1, a reload derives link timers from
+    the previous token timeout (observed with 3.1.7). `token_ms` is used if the node reports none.
+    """
     totem = running.totem or {}
     token = totem.get("token", token_ms)
-    waits = {int(found[1]): ms for key, ms in totem.items() if (found := _PING_TIMEOUT.fullmatch(key))}
+    waits = {int(match[1]): ms for key, ms in totem.items() if (match := _PING_TIMEOUT.fullmatch(key))}
     return {
         link: ms for link, ms in waits.items() if isinstance(ms, int) and isinstance(token, int) and 0 < token <= ms
     }

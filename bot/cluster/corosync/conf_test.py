@@ -1,9 +1,4 @@
-"""MERGED
-
-A corosync.conf that is to be, tried on a node by corosync itself: it catches what only that node can know.
-
-Whether corosync would start with the corosync.conf that lies on the node, by its own word.
-"""
+"""Validation of corosync.conf with `corosync -t` on a node, which catches node-specific errors."""
 
 from __future__ import annotations
 
@@ -17,7 +12,7 @@ _ERROR = re.compile(r"\[MAIN *\] (?:parse error in config: )?(.+)|^parser error:
 _SUCCESS_MESSAGE, _REJECTION_CODES = (
     "exiting normally",
     {7, 8, 134},
-)  # 134: it aborts at a config_version that is no number
+)  # 134: abort on a non-numeric config_version
 _SCRIPT = """set -eu
 umask 077
 file=$(mktemp)
@@ -31,7 +26,7 @@ exit "$code"
 
 @dataclass(frozen=True)
 class Candidate:
-    """*why* is "" for a file that corosync would start with there, else what it says against it."""
+    """The result of testing a proposed file. `why` is corosync's error, or "" if it accepts the file."""
 
     why: str = ""
 
@@ -41,16 +36,16 @@ class Candidate:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        said = [(found[1] or f"line {found[2]}").strip() for found in _ERROR.finditer(output.stderr)]
+        errors = [(found[1] or f"line {found[2]}").strip() for found in _ERROR.finditer(output.stderr)]
         if output.exit == 0 and _SUCCESS_MESSAGE in output.stderr:
             return cls()
         if output.exit in _REJECTION_CODES:
-            return cls(said[0] if said else f"exit {output.exit}")
+            return cls(errors[0] if errors else f"exit {output.exit}")
         raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
 
 
 @dataclass(frozen=True)
 class ConfTest(Candidate):
-    """*why* is "" where it would, as far as it looks: `corosync -t` takes much that it cannot run with."""
+    """The result of testing the node's current file. `corosync -t` accepts many files that fail at run time."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync", "-t")

@@ -1,7 +1,7 @@
-"""What a running corosync goes by, against the corosync.conf with which it would start again. Pure.
+"""Differences between a running corosync and the file that it would read on restart.
 
-Of a key that it does not change while it runs corosync keeps the old value in its map (cfg.c); but a port it shows as the new
-one, and keeps its sockets (seen with 3.1.7): so those are looked at.
+For keys that cannot change at run time, cmap keeps the old value (cfg.c). Ports are an exception: cmap shows the new
+port while the old socket stays open (observed with 3.1.7), so the sockets are compared instead.
 """
 
 from __future__ import annotations
@@ -20,14 +20,14 @@ _DEFAULTS = {"version": "2", "transport": "knet", "secauth": "off", "crypto_mode
 _SECAUTH_DEFAULTS = {
     "crypto_cipher": "aes256",
     "crypto_hash": "sha256",
-}  # with secauth, where nothing else is said (totemconfig.c)
-# It is said by cipher and hash, and only they count.
+}  # implied by `secauth: on` (totemconfig.c)
+# secauth is compared through the cipher and hash, mcastport through the sockets.
 _COMPARED_INDIRECTLY = frozenset({"secauth", "mcastport"})
 
 
 @dataclass(frozen=True)
 class TotemDifference:
-    """A key of the section totem: the value that *runs* and that of the *file*; "" for none."""
+    """A totem key with its running value (`runs`) and its value in the file; "" if unset."""
 
     key: str
     runs: str
@@ -35,17 +35,17 @@ class TotemDifference:
 
 
 def incompatible_settings(loaded: LoadedTotem, root: Section) -> Iterator[TotemDifference]:
-    """Where nodes that have the one and nodes that have the other do not talk, or are not of one cluster."""
+    """Yield the differences that would cut a restarted node off from the others."""
     yield from _compare(IMMUTABLE_KEYS - _COMPARED_INDIRECTLY, loaded, root)
 
 
 def pending_restart_settings(loaded: LoadedTotem, root: Section) -> Iterator[TotemDifference]:
-    """What a start brings into force."""
+    """Yield the differences that a restart would apply."""
     yield from _compare(RESTART_KEYS, loaded, root)
 
 
 def unbound_links(node: NodeName, sockets: UdpSockets, conf: CorosyncConf) -> Iterator[tuple[int, str, int]]:
-    """Link, address and port of *node* by the file, where its running corosync has no socket."""
+    """Yield the link, address and port of each configured endpoint of `node` that has no socket."""
     listed = conf.nodes.get(node)
     for link, address in sorted(listed.addresses.items()) if listed else ():
         port = link_port(conf.root, link)

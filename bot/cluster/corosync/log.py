@@ -1,4 +1,4 @@
-"""The last lines of corosync's journal, and what the known ones mean."""
+"""The recent entries in corosync's journal."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _LINES = 1000
 
 @dataclass(frozen=True)
 class LinkEvent:
-    """A link to a peer came up or went down, by the log of one node."""
+    """A link to a peer going up or down, as logged by one node."""
 
     at_us: int
     peer_id: int
@@ -28,7 +28,12 @@ class LinkEvent:
 
 @dataclass(frozen=True)
 class CorosyncLog:
-    """Oldest first. *asked_at_us*: when the bot asked, by its own clock. *tested*: the lines that a link test caused."""
+    """One node's recent corosync log, oldest line first.
+
+    Attributes:
+        asked_at_us: The time of the read, by the bot's clock.
+        tested: The lines that a link test caused.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = (
         "journalctl",

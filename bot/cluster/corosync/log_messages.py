@@ -1,4 +1,4 @@
-"""The messages of corosync's log that mean something, in words."""
+"""Known corosync log messages and their explanations."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.core.i18n import Text
 
 @dataclass(frozen=True)
 class KnownMessage:
-    """A message that means something: how to tell it, how bad it is, what it says in words, what to do."""
+    """A log pattern with its severity, explanation and suggested fix."""
 
     pattern: re.Pattern[str]
     level: Severity
@@ -20,12 +20,12 @@ class KnownMessage:
 
 
 def match_corosync_message(line: str) -> KnownMessage | None:
-    """What *line* means, if it is one of the messages worth knowing."""
+    """Return the first known message that matches `line`, or None."""
     return next((each for each in COROSYNC_MESSAGES if each.pattern.search(line)), None)
 
 
 def define_message(pattern: str, level: Severity, meaning: Text, fix: Text) -> KnownMessage:
-    """*pattern*: a regular expression, searched in the line."""
+    """Build a `KnownMessage` from a regular expression that may match anywhere in a line."""
     return KnownMessage(re.compile(pattern), level, meaning, fix)
 
 

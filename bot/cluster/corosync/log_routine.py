@@ -67,10 +67,10 @@ class _Peers:
             self.reached.clear()
 
     def explains(self, line: LogLine) -> bool:
-        if turn := LINK_EVENT.search(line.text):
-            host = int(turn["host"])
+        if event := LINK_EVENT.search(line.text):
+            host = int(event["host"])
             self.reached.add(host)
-            if turn["state"] == "up":
+            if event["state"] == "up":
                 self.left_at_us.pop(host, None)
             return self._just_left(host, line)
         # knet logs this for every host it configures, before any link is up.

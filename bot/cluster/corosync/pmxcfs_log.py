@@ -54,7 +54,7 @@ class PmxcfsLog(CorosyncLog):
         return next((line for line in lines_after(self.lines, _START) if "[database] crit:" in line.text), None)
 
     def unresolved_error(self, now_us: int) -> LogLine | None:
-        """Return the first recent error, unless pmxcfs is just reconnecting. *now_us* uses the node's clock."""
+        """Return the first recent error, unless pmxcfs is just reconnecting. `now_us` uses the node's clock."""
         errors = self.errors
         lost_us = next((line.at_us for line in errors if _RECONNECTING.search(line.text)), 0)
         if now_us - lost_us < RECONNECT_S * SECOND_US:

@@ -1,9 +1,4 @@
-"""MERGED
-
-The corosync package that a node has: its revision says which of Proxmox VE's own corrections are in it.
-
-What systemd says of corosync on a node: whether it runs, whether it may start, and which start this is.
-"""
+"""Corosync's package version and systemd unit."""
 
 from __future__ import annotations
 
@@ -19,10 +14,16 @@ _VERSION = re.compile(
 _REJOIN_FIXED_IN = (3, 1, 10, 3)  # corosync-pve, changelog of 3.1.10-pve3
 _TIMERS_FIXED_IN = (3, 1, 10, 1)  # corosync-pve, patch 0003
 
+_KEYS = ("LoadState", "ActiveState", "InvocationID")
+
 
 @dataclass(frozen=True)
 class CorosyncPackage:
-    """*numbers*: of the version, and Proxmox VE's revision, 0 for a package of somebody else."""
+    """The installed package, whose revision shows which Proxmox patches it has.
+
+    Attributes:
+        numbers: Major, minor, patch and pve revision. The revision is 0 for other vendors' builds.
+    """
 
     ARGV: ClassVar = ("dpkg-query", "--status", "corosync")
 
@@ -31,32 +32,32 @@ class CorosyncPackage:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = _VERSION.search(output.stdout)
-        if output.exit != 0 or found is None:
+        match = _VERSION.search(output.stdout)
+        if output.exit != 0 or match is None:
             raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
-        version, *numbers = found.groups()
+        version, *numbers = match.groups()
         major, minor, patch, revision = (int(number or 0) for number in numbers)
         return cls(version, (major, minor, patch, revision))
 
     @property
     def has_stale_rejoin_bug(self) -> bool:
-        """Whether a node with an outdated corosync.conf that comes back can hang /etc/pve on all nodes."""
+        """Whether a node that rejoins with an outdated corosync.conf can hang /etc/pve on all nodes."""
         return self.numbers < _REJOIN_FIXED_IN
 
     @property
     def keeps_old_timers(self) -> bool:
-        """Whether after a reload with another token the links go on with timers of the old one."""
+        """Whether link timers still follow the old token timeout after a reload."""
         return self.numbers < _TIMERS_FIXED_IN
-
-
-_KEYS = ("LoadState", "ActiveState", "InvocationID")
 
 
 @dataclass(frozen=True)
 class CorosyncUnit:
-    """*load*: "loaded", "masked", "not-found"…; *active*: "active", "inactive", "failed"…, as systemd names them.
+    """The state of corosync.service.
 
-    *invocation*: another one after each start; "" where it was not started since the node booted.
+    Attributes:
+        load: LoadState, such as "loaded", "masked" or "not-found".
+        active: ActiveState, such as "active", "inactive" or "failed".
+        invocation: An ID that changes with each start; "" if the unit has not started since boot.
     """
 
     ARGV: ClassVar = ("systemctl", "show", f"--property={','.join(_KEYS)}", "corosync")
@@ -67,10 +68,10 @@ class CorosyncUnit:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        said = dict(line.partition("=")[::2] for line in output.stdout.splitlines())
-        if output.exit != 0 or not said.get("LoadState") or not said.get("ActiveState"):
+        properties = dict(line.partition("=")[::2] for line in output.stdout.splitlines())
+        if output.exit != 0 or not properties.get("LoadState") or not properties.get("ActiveState"):
             raise ParseError(f"exit {output.exit}, line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
-        return cls(*(said.get(key, "") for key in _KEYS))
+        return cls(*(properties.get(key, "") for key in _KEYS))
 
     @property
     def is_running(self) -> bool:

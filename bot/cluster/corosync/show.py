@@ -1,4 +1,4 @@
-"""What `corosync show` tells: the file as it is, the timeouts in force, and nodes that differ."""
+"""The report of `corosync show`: the file, the effective timeouts and differences between nodes."""
 
 from __future__ import annotations
 
@@ -71,17 +71,17 @@ def _findings(copies: ConfCopies, facts: Facts) -> Iterator[Finding]:
     ):  # whether a reload can help depends on the log and the ring
         yield replace(found, fix=DIAGNOSE_FIX.format(**found.text.values))
     yield from _check_timeouts(facts)
-    for node, why in {
+    for node, reason in {
         **facts.running.silent,
         **facts.loaded.silent,
         **facts.local.silent,
         **facts.shared.silent,
     }.items():
-        yield no_answer_finding(node, why)
+        yield no_answer_finding(node, reason)
 
 
 def check_conf_loaded(loaded: PerNode[LoadedTotem], local: PerNode[LocalConf]) -> Iterator[Finding]:
-    """Where corosync runs on another version than its file has."""
+    """Report nodes whose loaded config_version differs from the one on disk."""
     for node, running in loaded.by_node.items():
         on_disk = _version_on_disk(local, node)
         if running.version is not None and on_disk is not None and running.version != on_disk:
@@ -140,7 +140,7 @@ def _data(copies: ConfCopies, facts: Facts) -> dict[str, Json]:
     return {
         "files": [_file_data(copies, name, text) for name, text in copies.texts.items()],
         "nodes": {node: _node_data(node, facts) for node in copies.answering},
-        "silent": {node: why.render("en") for node, why in facts.shared.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in facts.shared.silent.items()},
     }
 
 

@@ -1,0 +1,1 @@
+"""High availability: manager status, configuration, health checks and watchdog handling."""

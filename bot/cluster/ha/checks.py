@@ -1,9 +1,4 @@
-"""MERGED
-
-HA health: whether the master and the LRMs are alive, and which services are down.
-
-What is said of HA in more than one action: what no node told, and what to do about it.
-"""
+"""HA health checks for the master, the LRMs and the services, and messages shared by the HA actions."""
 
 from __future__ import annotations
 
@@ -85,12 +80,12 @@ def master_age_s(ha: Ha, lrms: Lrms | None, clocks: PerNode[Clock]) -> int | Non
         return None
     now_s = ha.asked_at_s + offset_s(clocks, ha.master)
     if not clocks.by_node and lrms and lrms.by_node:
-        now_s = max(one.at_s for one in lrms.by_node.values())
+        now_s = max(item.at_s for item in lrms.by_node.values())
     return max(0, now_s - ha.timestamp_s)
 
 
 def _from_main_partition(views: ClusterViews, each: PerNode[T]) -> T | None:
-    """Nodes outside the main partition have an outdated /etc/pve."""
+    """Return an answer from the main partition. Other nodes have an outdated /etc/pve."""
     ring = views.ring
     return next((answer for node, answer in each.by_node.items() if node in ring), None)
 
@@ -100,12 +95,12 @@ def _online(views: ClusterViews) -> set[str]:
 
 
 def _is_in_use(ha: Ha, configured: HaResources | None) -> bool:
-    """Otherwise the master goes idle and stops writing (pve-ha-manager 5.2.0, CRM.pm, can_get_active)."""
+    """Return whether HA has work. An idle master stops writing (pve-ha-manager 5.2.0, CRM.pm, can_get_active)."""
     return bool(ha.disarm or (ha.services if configured is None else configured.by_sid))
 
 
 def _check_recovery(views: ClusterViews, ha: Ha, configured: HaResources, rules: HaRules) -> Iterator[Finding]:
-    """A service stays in recovery until a node can take it (pve-ha-manager 5.2.0, Manager.pm, next_state_recovery)."""
+    """Report services that wait for a recovery node (pve-ha-manager 5.2.0, Manager.pm, next_state_recovery)."""
     targets = [node for node in _online(views) if ha.nodes.get(node) != MAINTENANCE]
     places = {sid: node for sid, (node, _) in ha.services.items()}
     groups: dict[tuple[str, str], list[str]] = {}
@@ -138,7 +133,7 @@ def _check_lost_nodes(views: ClusterViews, ha: Ha, *, has_master: bool) -> Itera
 
 
 def _check_standby_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
-    """An idle LRM keeps writing too, and the master may pick its node for a recovery."""
+    """Report stale idle LRMs. They normally keep writing, and the master may pick them for a recovery."""
     for node in sorted((_online(views) - ha.armed) & lrms.by_node.keys()):
         if lrms.is_stale(node) and not lrms.in_maintenance(node):
             text = STANDBY_STALE.format(node=node, age=_format_duration(lrms.age_s(node)))
@@ -163,7 +158,10 @@ def check_service_errors(ha: Ha) -> Iterator[Finding]:
 
 
 def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Finding]:
-    """Told of nodes that run services: the watchdog of such a node ends it. Without quorum nobody can write."""
+    """Report stale LRMs on nodes with services, which the watchdog will reset.
+
+    The check is skipped without quorum, when no LRM can write.
+    """
     if views.best is None or not views.best.quorate:
         return
     for node in sorted(node for node in views.ids if node in ha.armed and views.online(node)):
@@ -264,7 +262,6 @@ STANDBY_STALE = Text(
     en="pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
     fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer de machine sur ce nœud",
 )
-
 
 START_COROSYNC = Text(
     en="Start it on one: /pve-cluster corosync start --node {node}",

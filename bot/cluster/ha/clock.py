@@ -12,9 +12,9 @@ NO_CLOCKS: PerNode[Clock] = PerNode({}, {})
 
 
 def offset_s(clocks: PerNode[Clock], node: str) -> int:
-    """Return *node*'s clock minus the bot's, or the cluster's median if the node did not answer.
+    """Return `node`'s clock minus the bot's, or the cluster's median if the node did not answer.
 
     This is the lower bound, so a slow connection never makes a timestamp look older.
     """
-    offsets = {str(name): round((one.offset_us - one.error_us) / 1_000_000) for name, one in clocks.by_node.items()}
+    offsets = {str(name): round((item.offset_us - item.error_us) / 1_000_000) for name, item in clocks.by_node.items()}
     return offsets.get(node, median_low(offsets.values())) if offsets else 0

@@ -1,9 +1,4 @@
-"""MERGED
-
-What HA was told to look after: `/etc/pve/ha/resources.cfg`.
-
-Which nodes HA's rules name: `rules.cfg` since Proxmox VE 9, `groups.cfg` before.
-"""
+"""HA configuration: resources.cfg, rules.cfg (Proxmox VE 9) and groups.cfg (earlier versions)."""
 
 from __future__ import annotations
 
@@ -26,11 +21,20 @@ from bot.core.names import NodeName
 
 IGNORED = "ignored"
 
+_PATHS = ("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg")
+_NODE = re.compile(r"([^:]+)(:\d{1,4})?")
+GROUP = "group"
+
 
 @dataclass(frozen=True)
 class HaResource:
-    """*state*: the one that was asked for. *group*: until Proxmox VE 8, "" for none. *failback*: it returns to a better node.
-    *settings*: all but the state, by the options of `ha-manager add`.
+    """One configured HA resource.
+
+    Attributes:
+        state: The requested state.
+        group: Its HA group, up to Proxmox VE 8; "" for none.
+        failback: Whether it returns to a node of higher priority.
+        settings: All options except the state, named as in `ha-manager add`.
     """
 
     state: str
@@ -41,7 +45,7 @@ class HaResource:
 
 @dataclass(frozen=True)
 class HaResources:
-    """By `vm:100` and the like. Of what is ignored HA keeps its hands off (ha-manager(1))."""
+    """The resources by service ID, such as `vm:100`. HA does not manage ignored ones (ha-manager(1))."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", "/etc/pve/ha/resources.cfg")
 
@@ -60,22 +64,22 @@ class HaResources:
 
 def _parse_resource(entry: ConfigSection) -> HaResource:
     failback = "failback" not in entry.keys or entry.get_bool("failback")
-    # A comment is written with its odd letters as %20 and the like (Tools.pm, encode_text).
+    # Comments are percent-encoded (Tools.pm, encode_text).
     settings = {key: unquote(value) for key, value in entry.keys.items() if key != "state"}
     return HaResource(entry.keys.get("state", "started"), entry.keys.get("group", ""), failback, settings)
 
 
-_PATHS = ("/etc/pve/ha/rules.cfg", "/etc/pve/ha/groups.cfg")
-_NODE = re.compile(r"([^:]+)(:\d{1,4})?")
-GROUP = "group"
-
-
 @dataclass(frozen=True)
 class HaRule:
-    """*kind*: `node-affinity`, or `group`. *nodes*: with their priority as it stands there, ":2" or "".
+    """A node affinity rule or an HA group.
 
-    *resources*: `vm:100` and the like, of a rule; a group is named by its resources. *strict*: nowhere else.
-    *failback*: they return to a better node. *negative*: *nodes* are to be avoided, and the rule stands for all the others.
+    Attributes:
+        kind: "node-affinity" or "group".
+        nodes: Each node's priority suffix as written, such as ":2" or "".
+        resources: The rule's service IDs. Empty for a group, because resources refer to their group instead.
+        strict: Whether resources are restricted to the selected nodes.
+        failback: Whether resources return to a node of higher priority.
+        negative: Whether the rule selects all nodes except `nodes`.
     """
 
     kind: str
@@ -88,23 +92,23 @@ class HaRule:
     negative: bool = False
 
     def priority(self, node: NodeName) -> int | None:
-        """Return *node*'s priority, 0 by default (HA/Groups.pm), or None if the rule does not select it."""
+        """Return `node`'s priority, 0 by default (HA/Groups.pm), or None if the rule does not select it."""
         if self.negative:
             return None if node in self.nodes else 0
         return int(self.nodes[node].lstrip(":") or 0) if node in self.nodes else None
 
     def allows(self, node: str) -> bool:
-        """Whether its resources may run on *node*, if only as a last resort."""
+        """Whether its resources may run on `node`, if only as a last resort."""
         return not (self.is_on and self.strict) or (node in self.nodes) != self.negative
 
     def nodes_without(self, node: str) -> tuple[str, ...]:
-        """Its nodes but *node*, as they are written."""
+        """Return the node list without `node`, keeping the priority suffixes."""
         return tuple(f"{name}{priority}" for name, priority in self.nodes.items() if name != node)
 
 
 @dataclass(frozen=True)
 class Affinity:
-    """A rule of HA by which resources run on one node, or *apart* each on another."""
+    """A resource affinity rule, which keeps resources on one node or, if `apart`, on different nodes."""
 
     name: str
     resources: tuple[str, ...]
@@ -113,9 +117,9 @@ class Affinity:
 
 @dataclass(frozen=True)
 class HaRules:
-    """*rules*: those that name nodes. *affinities*: those that hold between resources, unless they are disabled."""
+    """The node rules and groups (`rules`) and the enabled resource affinity rules (`affinities`)."""
 
-    # head and not cat: it names each file before its content.
+    # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), *_PATHS)
 
     rules: tuple[HaRule, ...] = ()
@@ -129,26 +133,28 @@ class HaRules:
         return cls(rules, tuple(_parse_affinity(entry) for entry in known if _is_affinity(entry)))
 
     def names_for_service(self, sid: str) -> tuple[str, ...]:
-        """The names of those that speak of a service; a group is named by its services."""
+        """Return the names of the rules that list `sid`. Groups list no services."""
         named = [rule.name for rule in self.rules if sid in rule.resources]
         return (*named, *(rule.name for rule in self.affinities if sid in rule.resources))
 
     def for_service(self, sid: str, group: str = "") -> tuple[HaRule, ...]:
-        """Return the enabled node rules of a service. *group*: its HA group, on Proxmox VE 8."""
+        """Return the enabled node rules of a service. `group`: its HA group, on Proxmox VE 8."""
         enabled = (rule for rule in self.rules if rule.is_on)
         return tuple(rule for rule in enabled if (rule.name == group if rule.kind == GROUP else sid in rule.resources))
 
     def excluding(self, sid: str, node: str, places: Mapping[str, str], group: str = "") -> tuple[str, ...]:
-        """Name the rules that keep a service off *node*. *places*: the current node of every service."""
+        """Name the rules that keep a service off `node`. `places`: the current node of every service."""
         # Services that are kept together share their node rules (pve-ha-manager 5.2.0, HA/Rules.pm).
         bundle = self.colocated(sid)
-        strict = {rule.name for one in bundle for rule in self.for_service(one, group) if not rule.allows(node)}
+        strict = {rule.name for item in bundle for rule in self.for_service(item, group) if not rule.allows(node)}
         apart = (rule for rule in self.affinities if rule.apart and not bundle.isdisjoint(rule.resources))
-        taken = {rule.name for rule in apart for one in rule.resources if one not in bundle and places.get(one) == node}
+        taken = {
+            rule.name for rule in apart for item in rule.resources if item not in bundle and places.get(item) == node
+        }
         return tuple(sorted(strict | taken))
 
     def colocated(self, *sids: str) -> frozenset[str]:
-        """They, and what HA moves along with them: rules that share a service are one (Rules/ResourceAffinity.pm)."""
+        """Return `sids` and the services that move with them. Overlapping rules merge (Rules/ResourceAffinity.pm)."""
         known = frozenset(sids)
         found = [rule.resources for rule in self.affinities if not rule.apart and not known.isdisjoint(rule.resources)]
         more = known.union(*found)
@@ -183,7 +189,7 @@ def _parse_affinity(entry: ConfigSection) -> Affinity:
 
 
 def _parse_node(word: str, line: int) -> tuple[NodeName, str]:
-    found = _NODE.fullmatch(word)
-    if found is None:
+    match = _NODE.fullmatch(word)
+    if match is None:
         raise ParseError(f"line {line}: {word[:80]!r}")
-    return parse_node_name(found[1], line), found[2] or ""
+    return parse_node_name(match[1], line), match[2] or ""

@@ -1,18 +1,17 @@
-"""Shell functions with which a step disarms HA before it begins, and has it armed again however the step ends."""
+"""Shell functions that disarm HA before a step and rearm it however the step ends."""
 
 from __future__ import annotations
 
 FREEZE, KEEP = "freeze", "-"
 DISARMED = "is still disarmed"
-_HA_S = 60  # its manager takes commands every ten seconds, then each node lets go of its watchdog
+_HA_S = 60  # the manager polls every ten seconds, then each node releases its watchdog
 _ARM_S = 20
 
-# is_disarmed  whoever did it before arms it again, and nobody else
-# disarm    `ha-manager` only queues, so it is looked for
-# arm       without quorum it cannot be queued, so it is tried for a while
-# armed     the manager takes it a moment later, and what comes next must not take the old word for the new one:
-#           where it does not, what comes next must not begin
-# ha_wait   SECONDS COMMAND…: retry until a deadline on the monotonic clock; one ha-manager call takes a second or more
+# is_disarmed  if HA was already disarmed, the step must not rearm it
+# disarm       polls for the result, because `ha-manager` only queues the command
+# arm          retries, because queuing fails without quorum
+# armed        waits for the rearm, so that the next step cannot mistake the old state for its own disarm
+# ha_wait      SECONDS COMMAND…: retries on the monotonic clock; one ha-manager call takes a second or more
 DISARM_FUNCTIONS = f"""is_disarmed() {{ ha-manager status | grep -q '^fencing disarmed'; }}
 ha_wait() {{
   read -r ha_now _ </proc/uptime
@@ -44,4 +43,4 @@ armed() {{
 }}
 """
 MAX_HA_WAIT_S = 2 * _HA_S + _ARM_S
-"""All that these wait for together."""
+"""The combined worst-case wait of these functions."""

@@ -1,4 +1,4 @@
-"""What is looked at before HA is told anything: the ring, what HA was told, what it does, and the guests that there are."""
+"""The facts that HA actions gather: membership, HA configuration and status, and guests."""
 
 from __future__ import annotations
 
@@ -47,18 +47,18 @@ class HaFacts:
 
     @property
     def version(self) -> int:
-        """Of corosync.conf."""
+        """The config_version of corosync.conf."""
         return self.views.file.version if self.views.file else 0
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        """Those of the cluster, by their numbers."""
+        """The cluster's nodes, ordered by ID."""
         return tuple(sorted(self.views.ids, key=self.views.ids.__getitem__))
 
     @property
     def command_nodes(self) -> tuple[NodeName, ...]:
-        """Where HA can be told something: the nodes of the ring that are what they are called, and take writes."""
-        return tuple(one for one in self.nodes if one in self.views.ring and self._can_run_commands(one))
+        """The members that can run HA commands: their host name matches and /etc/pve is writable."""
+        return tuple(item for item in self.nodes if item in self.views.ring and self._can_run_commands(item))
 
     def _can_run_commands(self, node: NodeName) -> bool:
         own, writes = self.identity.by_node.get(node), self.writable.by_node.get(node)
@@ -69,7 +69,7 @@ class HaFacts:
 
     @property
     def state(self) -> Ha | None:
-        """What HA's manager does, as a node with quorum has it, else any."""
+        """The HA manager's status, preferably from the main partition."""
         return self._prefer_main_partition(self.ha)
 
     @property
@@ -102,13 +102,13 @@ class HaFacts:
         return bool(best and best.quorate and self.command_nodes) and self.master_problem is None
 
     def offerable(self, findings: Iterable[Finding]) -> tuple[Finding, ...]:
-        """Drop the suggested HA commands from *findings* while they would be refused."""
+        """Drop the suggested HA commands from `findings` while they would be refused."""
         accepts = self.accepts_commands
-        return tuple(one if accepts or not one.ask else replace(one, ask="", fix=None) for one in findings)
+        return tuple(item if accepts or not item.ask else replace(item, ask="", fix=None) for item in findings)
 
     @property
     def resource_config(self) -> HaResources | None:
-        """What HA was told to look after."""
+        """The configured HA resources."""
         return self._prefer_main_partition(self.services)
 
     @property
@@ -116,16 +116,16 @@ class HaFacts:
         return self._prefer_main_partition(self.rules)
 
     def _prefer_main_partition(self, each: PerNode[T]) -> T | None:
-        """/etc/pve is the same on all that are in the ring; a node outside has an old one."""
+        """Return an answer from the main partition, whose /etc/pve is current, or else any answer."""
         ring = self.views.ring
         return next((answer for node, answer in each.by_node.items() if node in ring), each.any)
 
 
 def followup_guests(_args: object, facts: HaFacts) -> FollowupReads:
-    """One of the ring knows them all, each with its memory."""
+    """Request the guest list, with memory sizes, from one member."""
     return {"resources": {facts.views.lowest_node: Resources.ARGV}} if facts.views.ring else {}
 
 
 def service_id(guest: Resource) -> str:
-    """As HA calls it: `vm:100`, `ct:101`."""
+    """Return a guest's HA service ID, such as `vm:100` or `ct:101`."""
     return f"{'vm' if guest.kind == QEMU else 'ct'}:{guest.id}"

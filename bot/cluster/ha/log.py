@@ -1,4 +1,4 @@
-"""When nodes came into maintenance and left it, by the journal of HA's manager on one node."""
+"""Node state changes in the HA manager's journal, which show when maintenance began."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ _STATE_CHANGE = re.compile(r"node '([^']+)': state changed from '([^']+)' => '([
 
 @dataclass(frozen=True)
 class NodeStateChange:
-    """HA took a node for something else. *at_us*: the clock of whoever was its master then, Unix time in microseconds."""
+    """A change of a node's HA state. `at_us` is in Unix microseconds, by the clock of the master that logged it."""
 
     at_us: int
     node: str
@@ -25,7 +25,7 @@ class NodeStateChange:
 
 @dataclass(frozen=True)
 class HaLog:
-    """Oldest first. Only the master writes of nodes, and another one may have been master before."""
+    """The state changes logged on one node, oldest first. They cover only the periods when it was master."""
 
     ARGV: ClassVar[tuple[str, ...]] = (
         "journalctl",
@@ -42,7 +42,7 @@ class HaLog:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        # 1: no line has these words (journalctl(1)).
+        # Exit 1: no entry matches (journalctl(1)).
         if output.exit == 1 and not output.stdout and not output.stderr:
             return cls(())
         if output.exit != 0 or output.truncated:
@@ -51,7 +51,7 @@ class HaLog:
         return cls(tuple(sorted(_parse_changes(parse_journal(output.stdout)), key=lambda turn: turn.at_us)))
 
     def maintenance_since_us(self, node: str) -> int | None:
-        """Since when *node* is in maintenance by the last word on it; None if that is another one, or there is none."""
+        """Return when `node` entered maintenance, or None if that is not its last logged change."""
         last = next((turn for turn in reversed(self.turns) if turn.node == node), None)
         return last.at_us if last and last.to == MAINTENANCE else None
 

@@ -1,4 +1,4 @@
-"""The HA manager's package that a node has: what it can be told."""
+"""The installed pve-ha-manager version and the features it supports."""
 
 from __future__ import annotations
 
@@ -10,14 +10,14 @@ from bot.core.action import CommandResult, ParseError
 
 _VERSION = re.compile(r"^Version: ((?:\d{1,4}:)?(\d{1,6})\.(\d{1,6})\.(\d{1,6})[\w.:~+-]*)$", re.MULTILINE)
 _ABSENT = "is not installed"
-# pve-ha-manager, changelog. Before 4.0.6 a manager without services sleeps, and takes no commands.
+# From the pve-ha-manager changelog. Before 4.0.6, a manager without services ignores commands.
 _DISARM_SINCE, _MAINTENANCE_SINCE, _IDLE_COMMANDS_SINCE = (5, 1, 3), (3, 6, 0), (4, 0, 6)
 _PURGE_SINCE = (5, 0, 7)
 
 
 @dataclass(frozen=True)
 class HaPackage:
-    """*version* is "" where it is not installed."""
+    """The pve-ha-manager package. `version` is "" if it is not installed."""
 
     ARGV: ClassVar = ("dpkg-query", "--status", "pve-ha-manager")
 
@@ -28,10 +28,10 @@ class HaPackage:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and _ABSENT in output.stderr:
             return cls("")
-        found = _VERSION.search(output.stdout)
-        if output.exit != 0 or found is None:
+        match = _VERSION.search(output.stdout)
+        if output.exit != 0 or match is None:
             raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
-        version, major, minor, patch = found.groups()
+        version, major, minor, patch = match.groups()
         return cls(version, (int(major), int(minor), int(patch)))
 
     @property
@@ -40,12 +40,12 @@ class HaPackage:
 
     @property
     def has_maintenance(self) -> bool:
-        """Whether it knows the command that puts a node into maintenance."""
+        """Whether it supports the node-maintenance command."""
         return self.numbers >= _MAINTENANCE_SINCE
 
     @property
     def accepts_commands_when_idle(self) -> bool:
-        """Whether it takes commands also where it has no services."""
+        """Whether the manager processes commands when it has no services."""
         return self.numbers >= _IDLE_COMMANDS_SINCE
 
     @property

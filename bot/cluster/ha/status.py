@@ -1,9 +1,4 @@
-"""MERGED
-
-What the local resource manager of each node last wrote of itself: `lrm_status` in its directory of /etc/pve.
-
-What the HA manager last wrote of itself: `/etc/pve/ha/manager_status`.
-"""
+"""Parsers for the status files of the HA manager and of each node's local resource manager (LRM)."""
 
 from __future__ import annotations
 
@@ -19,14 +14,28 @@ from bot.core.action import CommandResult, ParseError, PerNode
 
 MAINTENANCE = "maintenance"
 LRM_FILE = "lrm_status"
-_LRM_STALE_S = 60  # it writes every 5 to 10 s while there is quorum
+_LRM_STALE_S = 60  # an LRM writes every 5 to 10 s while it has quorum
 WATCHDOG_STATES = ("active", "lost_agent_lock")
-"""The states in which it keeps the watchdog, with services or without (LRM.pm); in maintenance only with services."""
+"""The LRM states that hold the watchdog even without services, unlike maintenance (LRM.pm)."""
+
+DISARMED, ERROR = "disarmed", "error"
+FENCE, RECOVERY = "fence", "recovery"
+_MAINTENANCE_NODE = "maintenance_node"
+_WATCHDOG_S = 60  # ha-manager.adoc: a node with active services and no quorum is reset after this time
+# States in which HA does not keep a service running, so no watchdog protects it.
+_AT_REST = frozenset({"ignored", "stopped", "disabled"})
+# States for which a node in maintenance does not hold its watchdog (Tools.pm, count_active_services).
+_INACTIVE = _AT_REST | {"freeze", "error", "request_start"}
 
 
 @dataclass(frozen=True)
 class Lrm:
-    """*mode*: "active", "maintenance", "disarm"…; of a node that is off as it was. *at_s*: its own clock, Unix time."""
+    """One node's lrm_status.
+
+    Attributes:
+        mode: For example "active", "maintenance" or "disarm". An offline node keeps its last value.
+        at_s: The last write in Unix time, by the node's clock.
+    """
 
     mode: str
     state: str
@@ -35,7 +44,7 @@ class Lrm:
 
 @dataclass(frozen=True)
 class Lrms:
-    """All of them, as one node's /etc/pve has them; none of a node where HA never ran. *asked_at_s*: the bot's clock."""
+    """The status of every LRM that has ever run, from one node's /etc/pve. `asked_at_s` uses the bot's clock."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-r", f"--include={LRM_FILE}", ".", NODES_DIR)
 
@@ -45,7 +54,7 @@ class Lrms:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        # 1: there is no such file, or an empty one (grep(1)).
+        # Exit 1: the files are missing or empty (grep(1)).
         if output.exit not in {0, 1} or output.truncated or output.stderr:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         found: dict[str, str] = {}
@@ -67,20 +76,21 @@ class Lrms:
         return node in self.by_node and self.by_node[node].mode == MAINTENANCE
 
     def is_stale(self, node: str) -> bool:
-        """Whether it has not written for so long that it does not run, if the clocks agree."""
+        """Return whether the status is missing or too old for a running LRM, assuming the clocks agree."""
         return node not in self.by_node or self.age_s(node) > _LRM_STALE_S
 
     @property
     def watchdog_nodes(self) -> frozenset[str]:
-        """The nodes whose watchdog it keeps, and that reset themselves without quorum: also beside a service that is stopped, and
-        for ten minutes after the last one has gone.
+        """The nodes whose LRM holds the watchdog, and which therefore reset without quorum.
+
+        An LRM also holds it for stopped services, and for ten minutes after its last service has left.
         """
         return frozenset(
-            node for node, one in self.by_node.items() if one.state in WATCHDOG_STATES and not self.is_stale(node)
+            node for node, lrm in self.by_node.items() if lrm.state in WATCHDOG_STATES and not self.is_stale(node)
         )
 
     def age_s(self, node: str) -> int:
-        """Since *node*, one of `by_node`, wrote last."""
+        """Return the seconds since the last write of `node`, which must be in `by_node`."""
         return self.asked_at_s + offset_s(self.clocks, node) - self.by_node[node].at_s
 
 
@@ -91,25 +101,19 @@ def _parse_lrm(document: Any) -> Lrm:
         raise ParseError(f"line 1: not the state of a local resource manager: {error}") from error
 
 
-DISARMED, ERROR = "disarmed", "error"
-FENCE, RECOVERY = "fence", "recovery"
-_MAINTENANCE_NODE = "maintenance_node"
-_WATCHDOG_S = 60  # ha-manager.adoc: a node with active services and no quorum is reset after this time
-# Services that no watchdog guards: nobody keeps them running.
-_AT_REST = frozenset({"ignored", "stopped", "disabled"})
-# Those for which a node in maintenance does not keep its watchdog (Tools.pm, count_active_services).
-_INACTIVE = _AT_REST | {"freeze", "error", "request_start"}
-
-
 @dataclass(frozen=True)
 class Ha:
-    """*services*: sid → (node, state). Empty where HA was never used: no watchdog is armed then.
+    """The contents of /etc/pve/ha/manager_status.
 
-    *disarm*: "disarming" or "disarmed" where somebody disarmed it (pve-ha-manager 5.1.3), else "".
-    *master*: the node whose manager decides, "" where none ever did. *asked*: the nodes that were asked to be in maintenance.
-    *homes*: where the services that a maintenance moved away go back to, by sid. *running*: the services that their node started:
-    the manager calls one `started` as soon as it wants that, before anything was tried (Manager.pm).
-    *timestamp_s*: the master's last write, by its own clock. *asked_at_s*: when the file was read, by the bot's clock.
+    Attributes:
+        services: Node and state by service ID. Empty if HA was never used, in which case no watchdog is armed.
+        disarm: "disarming", "disarmed" or "" (pve-ha-manager 5.1.3).
+        master: The master node; "" if there never was one.
+        asked: The nodes for which maintenance was requested.
+        homes: The node that each service returns to after maintenance.
+        running: The services that really started. The state `started` is set before the first attempt (Manager.pm).
+        timestamp_s: The master's last write, by its own clock.
+        asked_at_s: The time of the read, by the bot's clock.
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/ha/manager_status")
@@ -139,7 +143,7 @@ class Ha:
             }
             nodes = {str(name): str(state) for name, state in _section_items(document, "node_status")}
             asked = frozenset(
-                str(name) for name, wish in _section_items(document, "node_request") if wish.get("maintenance")
+                str(name) for name, request in _section_items(document, "node_request") if request.get("maintenance")
             )
             homes = {
                 sid: str(s[_MAINTENANCE_NODE])
@@ -156,10 +160,10 @@ class Ha:
 
     @property
     def armed(self) -> frozenset[str]:
-        """The nodes that reset themselves when they lose quorum for longer than the watchdog waits.
+        """The nodes that the watchdog resets if they stay without quorum.
 
-        Also while HA is disarmed, one in maintenance keeps its watchdog as long as it has services (LRM.pm). `freeze` leaves none.
-        A service in recovery still names the node that was fenced.
+        Even while HA is disarmed, a node in maintenance keeps its watchdog if it has active services (LRM.pm);
+        `freeze` leaves none active. Services in recovery are ignored because they still name the fenced node.
         """
         disarmed = self.disarm == DISARMED
         at_rest = _INACTIVE if disarmed else _AT_REST
@@ -167,14 +171,14 @@ class Ha:
         return frozenset(node for node in active if not disarmed or self.nodes.get(node) == MAINTENANCE)
 
     def display_state(self, sid: str) -> str:
-        """The state as Proxmox VE itself shows it (Tools.pm, Status.pm); "" of a service with which HA has not begun."""
+        """Return the state that Proxmox VE displays (Tools.pm, Status.pm); "" if HA has not seen the service yet."""
         _, state = self.services.get(sid, ("", ""))
         if state != "started" or sid in self.running:
             return state
-        return "ignore" if self.disarm else "starting"  # disarmed with `freeze` none is left `started`
+        return "ignore" if self.disarm else "starting"  # `freeze` mode leaves no service in `started`
 
     def active_on(self, node: str) -> tuple[str, ...]:
-        """The services there that its watchdog guards as soon as HA is armed."""
+        """Return the services on `node` that activate its watchdog when HA is armed."""
         placed = self.services.items()
         return tuple(sorted(sid for sid, (where, state) in placed if where == node and state not in _AT_REST))
 

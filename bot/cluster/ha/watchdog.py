@@ -1,4 +1,4 @@
-"""Whether HA is armed while a cluster's corosync is changed, and whether it can be disarmed meanwhile."""
+"""The risk of watchdog resets during a corosync change, and whether disarming HA can avoid it."""
 
 from __future__ import annotations
 
@@ -28,20 +28,20 @@ class WatchdogState:
 
     @property
     def will_disarm(self) -> bool:
-        """Whether it is disarmed meanwhile: it is armed, every node's can be, and nobody else is about to do it."""
-        begun = any(ha.disarm for ha in self.ha.by_node.values())
-        able = not self.packages.silent and all(one.can_disarm for one in self.packages.by_node.values())
-        return bool(self.armed) and able and not begun and not self._is_master_stale
+        """Whether the step disarms HA: it is armed, all nodes support disarming, and nobody else has begun to."""
+        in_progress = any(ha.disarm for ha in self.ha.by_node.values())
+        supported = not self.packages.silent and all(item.can_disarm for item in self.packages.by_node.values())
+        return bool(self.armed) and supported and not in_progress and not self._is_master_stale
 
     @property
     def _is_master_stale(self) -> bool:
-        """Only a live master acts on `disarm-ha`."""
-        newest = max(self.ha.by_node.values(), key=lambda one: one.timestamp_s or 0, default=Ha())
+        """Whether the master has stopped writing. Only a live master acts on `disarm-ha`."""
+        newest = max(self.ha.by_node.values(), key=lambda item: item.timestamp_s or 0, default=Ha())
         return (master_age_s(newest, self.lrm.any, self.clocks) or 0) > STALE_S
 
     @property
     def attestation(self) -> Text | None:
-        """What an approver must answer to where it stays armed, or may."""
+        """The question that an approver must answer if HA stays armed or its state is unknown."""
         if not self.ha.by_node:
             return MAY_BE_ARMED
         text = NO_MASTER_STATEMENT if self._is_master_stale else STAYS_ARMED
@@ -58,15 +58,17 @@ class WatchdogState:
 
 
 def armed_nodes(ha: PerNode[Ha], lrm: PerNode[Lrms], clocks: PerNode[Clock] = NO_CLOCKS) -> frozenset[str]:
-    """By the services that HA has there, and by its part there, which keeps the watchdog for a while without any."""
-    services = (one.armed for one in ha.by_node.values())
-    return frozenset[str]().union(*services, *(one.with_clocks(clocks).watchdog_nodes for one in lrm.by_node.values()))
+    """Return the nodes that have active services or whose LRM still holds the watchdog."""
+    services = (item.armed for item in ha.by_node.values())
+    return frozenset[str]().union(
+        *services, *(item.with_clocks(clocks).watchdog_nodes for item in lrm.by_node.values())
+    )
 
 
 def check_left_disarmed(before: PerNode[Ha] | None, after: PerNode[Ha]) -> Iterator[Finding]:
-    """Unless it was so when this began: the script tells it to arm, and may have been cut off.
+    """Warn if a step left HA disarmed, as happens when it is killed before rearming.
 
-    *before* is None where whoever saw the cluster before has died.
+    `before` is None if the process that gathered the earlier facts has died.
     """
     now, was = after.any, before.any if before else None
     if now and now.disarm and not (was and was.disarm):

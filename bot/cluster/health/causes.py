@@ -13,7 +13,7 @@ from bot.core.i18n import Text, join_texts
 
 @dataclass(frozen=True)
 class CauseRule:
-    """Each of *causes* explains the *symptoms* that concern the same node, or no node in particular."""
+    """Each of `causes` explains the `symptoms` that concern the same node, or no node in particular."""
 
     causes: AbstractSet[str]
     symptoms: AbstractSet[str]
@@ -137,22 +137,22 @@ def _merge(cause: Finding, symptoms: list[Finding]) -> Finding:
     consequences = [symptom for symptom in symptoms if symptom.code in CONSEQUENCES]
     is_restated = cause.code == "node.offline" and "ha.service-node-offline" in codes
     summary = join_texts(
-        (without_evidence(one.text) for one in (consequences if is_restated else [cause, *consequences])), ". "
+        (without_evidence(finding.text) for finding in (consequences if is_restated else [cause, *consequences])), ". "
     )
     summary = summary.format(**{**without_evidence(cause.text).values, **summary.values}, symptoms=codes).with_code(
         cause.code
     )
     # "Stop no node" would contradict the network fixes that restart corosync.
     advising = _EXTENDS_FIX - {"quorum.no-margin"} if cause.code in _NETWORK else _EXTENDS_FIX
-    advice = [one for one in symptoms if one.code in advising]
-    fixes = _unique(one.fix for one in (cause, *advice) if one.fix)
+    advice = [finding for finding in symptoms if finding.code in advising]
+    fixes = _unique(finding.fix for finding in (cause, *advice) if finding.fix)
     evidence = [*evidence_of(cause.text)]
     for symptom in symptoms:
         if symptom.code not in CONSEQUENCES | _RESTATEMENTS:
             evidence.append(without_evidence(symptom.text))
         if symptom.code not in _LOSS_LOG | _EXIT_LOG:
             evidence += evidence_of(symptom.text)
-    level = min((one.level for one in (cause, *symptoms)), key=ORDER.index)
+    level = min((finding.level for finding in (cause, *symptoms)), key=ORDER.index)
     merged = replace(cause, level=level, text=summary, fix=join_texts(fixes, ". ") if fixes else None)
     return with_evidence(merged, *_unique(evidence))
 

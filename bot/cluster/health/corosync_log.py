@@ -1,4 +1,4 @@
-"""What `corosync log` tells: the last lines of each node, and what the known ones mean."""
+"""The report of `corosync log`: each node's recent lines, with known messages explained."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ _RECENT_US = 7 * 86_400 * 1_000_000
 
 
 class LineCount(int):
-    """How many lines of a log to show. Raise `Refused` unless *typed* is a number from 1 to 500."""
+    """The number of log lines to show. Anything but 1 to 500 raises `UserError`."""
 
     def __new__(cls, typed: str | int) -> Self:
         digits = str(typed)
@@ -43,7 +43,7 @@ class Facts:
 
 def report(args: Args, facts: Facts, _after: Facts) -> Report:
     by_node = mark_link_tests(facts.log.by_node)
-    found = (*check_logs(by_node), *(no_answer_finding(node, why) for node, why in facts.log.silent.items()))
+    found = (*check_logs(by_node), *(no_answer_finding(node, reason) for node, reason in facts.log.silent.items()))
     return Report(
         level=worst_severity((finding.level for finding in found), answered=bool(by_node)),
         headline=_headline(by_node),
@@ -55,7 +55,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
             "nodes": {
                 node: [_line_to_json(line, log) for line in log.lines[-args.lines :]] for node, log in by_node.items()
             },
-            "silent": {node: why.render("en") for node, why in facts.log.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.log.silent.items()},
         },
     )
 
@@ -65,27 +65,27 @@ def target_nodes(args: Args) -> tuple[NodeName, ...] | None:
 
 
 def _message_times(log: CorosyncLog) -> dict[int, list[int]]:
-    """When each message worth knowing was logged, by its place in `KNOWN`."""
+    """Return the timestamps of each known message, by its index in `COROSYNC_MESSAGES`."""
     found: dict[int, list[int]] = {}
     for line in log.lines:
-        meant = match_corosync_message(line.text)
-        if meant and line not in log.routine:
-            found.setdefault(COROSYNC_MESSAGES.index(meant), []).append(line.at_us)
+        message = match_corosync_message(line.text)
+        if message and line not in log.routine:
+            found.setdefault(COROSYNC_MESSAGES.index(message), []).append(line.at_us)
     return dict(sorted(found.items()))
 
 
 def check_logs(by_node: Mapping[NodeName, CorosyncLog]) -> Iterator[Finding]:
-    """The messages that tell of trouble; those of more than 7 days ago are notes."""
+    """Report logged problems. Those older than 7 days become notes."""
     for node, log in by_node.items():
         for index, at_us in _message_times(log).items():
             each = COROSYNC_MESSAGES[index]
             if each.level is not Severity.NOTE:
                 times = pluralize(len(at_us), en=("time", "times"), fr=("fois", "fois"))
-                said = OCCURRENCES.format(
+                text = OCCURRENCES.format(
                     node=node, times=times, last=format_timestamp(max(at_us)), meaning=each.meaning
                 )
                 yield Finding(
-                    each.level if _is_recent(log, at_us) else Severity.NOTE, said.with_code(each.meaning.code), each.fix
+                    each.level if _is_recent(log, at_us) else Severity.NOTE, text.with_code(each.meaning.code), each.fix
                 )
 
 
@@ -119,15 +119,15 @@ def _table(by_node: Mapping[NodeName, CorosyncLog]) -> tuple[Table, ...]:
 
 def _log_excerpt(node: NodeName, log: CorosyncLog, lines: int) -> CodeBlock:
     shown = "\n".join(f"{format_timestamp(line.at_us)} {line.text}" for line in log.lines[-lines:])
-    told = pluralize(
+    count = pluralize(
         min(lines, len(log.lines)), en=("last line", "last lines"), fr=("dernière ligne", "dernières lignes")
     )
-    return CodeBlock(LAST.format(node=node, lines=told), shown or EMPTY)
+    return CodeBlock(LAST.format(node=node, lines=count), shown or EMPTY)
 
 
 def _line_to_json(line: LogLine, log: CorosyncLog) -> Json:
-    meant = None if line in log.routine else match_corosync_message(line.text)
-    return {"at_us": line.at_us, "text": line.text, "meaning": meant.meaning.render("en") if meant else None}
+    message = None if line in log.routine else match_corosync_message(line.text)
+    return {"at_us": line.at_us, "text": line.text, "meaning": message.meaning.render("en") if message else None}
 
 
 NOT_A_COUNT = Text(en="--lines takes a number from 1 to {most}", fr="--lines prend un nombre de 1 à {most}")

@@ -19,17 +19,17 @@ SUDO_REFUSED = "ssh.sudo-refused"
 
 
 def not_checked(reads: Reads, skip: Collection[NodeName] = (), level: Severity = Severity.NOTE) -> Iterator[Finding]:
-    """Report failed reads at *level*, except on the nodes in *skip*. Reads that sudo refuses are grouped into notes."""
+    """Report failed reads at `level`, except on the nodes in `skip`. Reads that sudo refuses are grouped into notes."""
     refused: dict[str, list[str]] = {}
     failed: dict[tuple[NodeName, str], Finding] = {}
     for check, facts in reads.items():
-        errors = [(node, why) for fact in facts for node, why in fact.silent.items() if node not in skip]
-        if nodes := sorted({node for node, why in errors if why.code == SUDO_REFUSED}):
+        errors = [(node, reason) for fact in facts for node, reason in fact.silent.items() if node not in skip]
+        if nodes := sorted({node for node, reason in errors if reason.code == SUDO_REFUSED}):
             refused.setdefault(", ".join(nodes), []).append(check)
-        for node, why in errors:
-            if why.code != SUDO_REFUSED:
-                text = FAILED.format(node=node, check=CHECKS[check], why=why)
-                failed.setdefault((node, why.render("en")), Finding(level, text))
+        for node, reason in errors:
+            if reason.code != SUDO_REFUSED:
+                text = FAILED.format(node=node, check=CHECKS[check], why=reason)
+                failed.setdefault((node, reason.render("en")), Finding(level, text))
     yield from failed.values()
     for where, checks in refused.items():
         yield Finding(Severity.NOTE, REFUSED.format(nodes=where, checks=check_names(checks)), ALLOW)

@@ -1,4 +1,4 @@
-"""A finding and what it rests on; whom it is about; and the order in which findings are told."""
+"""Attaching evidence to findings, and ranking findings by impact."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ _NOT_BROKEN_YET = frozenset({"cert.expiring", "cert.ca-expiring"})
 
 
 def with_evidence(finding: Finding, *evidence: Text) -> Finding:
-    """*finding* with what was seen, and where."""
+    """Return `finding` with the evidence lines appended."""
     if not evidence:
         return finding
     lines = (*evidence_of(finding.text), *evidence)
@@ -46,7 +46,7 @@ def with_evidence(finding: Finding, *evidence: Text) -> Finding:
 
 
 def evidence_of(text: Text) -> tuple[Text, ...]:
-    """Return the lines that `seen` attached to *text*."""
+    """Return the lines that `with_evidence` attached to `text`."""
     lines = text.values.get("seen")
     if "what" not in text.values or not isinstance(lines, Text):
         return ()
@@ -66,7 +66,7 @@ def unit_evidence(node: NodeName, unit: str, service: Service | None) -> list[Te
 
 
 def without_evidence(text: Text) -> Text:
-    """What a finding says, without its evidence."""
+    """Return a finding's text without its evidence."""
     what = text.values.get("what")
     return without_evidence(what) if evidence_of(text) and isinstance(what, Text) else text
 
@@ -92,13 +92,13 @@ def _rank(finding: Finding) -> tuple[int, int, int]:
 
 
 def symptom_codes(finding: Finding) -> tuple[str, ...]:
-    """Return the codes of the findings that were folded into *finding*."""
+    """Return the codes of the findings that were folded into `finding`."""
     codes = without_evidence(finding.text).values.get("symptoms")
     return codes if isinstance(codes, tuple) else ()
 
 
 def is_about(finding: Finding, node: NodeName) -> bool:
-    """Whether it names *node*: by itself, or in a list."""
+    """Return whether `finding` mentions `node`, alone or in a list."""
     return node in _mentioned_names(finding.text)
 
 

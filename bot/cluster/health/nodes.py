@@ -59,7 +59,7 @@ class NodeHealth:
         return PerNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.silent)
 
     def findings(self, resources: PerNode[HaResources] = NOT_QUERIED) -> Iterator[Finding]:
-        """The HA daemons count only on nodes that see HA *resources*: clusters without any often disable them."""
+        """Check each node. HA daemons count only if there are HA `resources`, since they are often disabled otherwise."""
         for node in sorted({*self.members.by_node, *self.members.silent}):
             yield from self._check_storage(node)
             if node in self.unavailable:

@@ -1,0 +1,1 @@
+"""Operating system facts and commands: network, disk, clock, packages, systemd and SSH."""

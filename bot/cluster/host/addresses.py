@@ -1,4 +1,4 @@
-"""The network interfaces of a node and their addresses: the answer of `ip -j addr`."""
+"""A node's network interfaces and addresses, from `ip -j addr`."""
 
 from __future__ import annotations
 
@@ -15,9 +15,12 @@ Network = IPv4Network | IPv6Network
 
 @dataclass(frozen=True)
 class Interface:
-    """*state*: as the kernel calls it, `UP`, `DOWN`, `UNKNOWN` for what has no carrier. *addresses*: with their networks.
+    """One network interface.
 
-    *master*: the bridge or bond that it is part of. *below*: the interface on which it is a VLAN. "" for neither.
+    Attributes:
+        state: The kernel's operstate, such as `UP`, `DOWN`, or `UNKNOWN` for devices without a carrier.
+        master: The bridge or bond that it belongs to, or "".
+        below: The parent interface of a VLAN, or "".
     """
 
     name: str
@@ -34,7 +37,7 @@ class Interface:
 
 @dataclass(frozen=True)
 class Addresses:
-    """Loopback included, as it is."""
+    """All interfaces of a node, including loopback."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ip", "-j", "addr")
 
@@ -51,37 +54,37 @@ class Addresses:
 
     @property
     def reachable(self) -> tuple[str, ...]:
-        """Those that other hosts may know it by."""
-        own = (address.ip for one in self.interfaces for address in one.addresses)
+        """The addresses that are neither loopback nor link-local."""
+        own = (address.ip for item in self.interfaces for address in item.addresses)
         return tuple(str(ip) for ip in own if not (ip.is_loopback or ip.is_link_local))
 
     def interface_of(self, ip: str) -> Interface | None:
-        return next((one for one in self.interfaces if self._network(one, ip) is not None), None)
+        return next((item for item in self.interfaces if self._network(item, ip) is not None), None)
 
     def has(self, ip: str) -> bool:
         return self.interface_of(ip) is not None
 
     def network_of(self, ip: str) -> Network | None:
-        """The network in which this node has *ip*; None: it does not have it."""
-        found = (self._network(one, ip) for one in self.interfaces)
+        """Return the subnet of `ip`, or None if the node does not have that address."""
+        found = (self._network(item, ip) for item in self.interfaces)
         return next((network for network in found if network is not None), None)
 
     def address_in(self, network: Network) -> str | None:
-        """The first address that this node has in *network*."""
-        own = (address.ip for one in self.interfaces for address in one.addresses)
+        """Return the node's first address in `network`."""
+        own = (address.ip for item in self.interfaces for address in item.addresses)
         return next((str(ip) for ip in own if ip.version == network.version and ip in network), None)
 
     def bridges_and_bonds(self, ip: str) -> tuple[str, ...]:
-        """The interfaces through which *ip* goes that others are part of: its bridge, and the bond below that."""
-        own, known = self.interface_of(ip), {one.name: one for one in self.interfaces}
-        ways, found = [own.name] if own else [], dict[str, bool]()
-        while ways:
-            name = ways.pop()
+        """Return the bridges and bonds that carry the traffic of `ip`."""
+        own, known = self.interface_of(ip), {item.name: item for item in self.interfaces}
+        pending, found = [own.name] if own else [], dict[str, bool]()
+        while pending:
+            name = pending.pop()
             if name in known and name not in found:
-                parts = [one.name for one in self.interfaces if one.master == name]
+                parts = [item.name for item in self.interfaces if item.master == name]
                 found[name] = bool(parts)
-                ways += [*parts, known[name].below]
-        return tuple(sorted(name for name, gathers in found.items() if gathers))
+                pending += [*parts, known[name].below]
+        return tuple(sorted(name for name, has_ports in found.items() if has_ports))
 
     @staticmethod
     def _network(interface: Interface, ip: str) -> Network | None:
@@ -90,6 +93,8 @@ class Addresses:
 
 
 def _parse_interface(each: Mapping[str, Any]) -> Interface:
-    addresses = tuple(ip_interface(f"{one['local']}/{one['prefixlen']}") for one in each["addr_info"] if "local" in one)
+    addresses = tuple(
+        ip_interface(f"{item['local']}/{item['prefixlen']}") for item in each["addr_info"] if "local" in item
+    )
     master, below = (str(each.get(key, "")) for key in ("master", "link"))
     return Interface(str(each["ifname"]), int(each["mtu"]), str(each["operstate"]), addresses, master, below)

@@ -1,4 +1,4 @@
-"""What apt would do with one package on a host, and what is in its way: looked at, nothing is changed (apt-get(8), --simulate)."""
+"""Commands that install and remove packages, and a dry run of them (apt-get(8), --simulate)."""
 
 from __future__ import annotations
 
@@ -10,13 +10,13 @@ from typing import Self
 from bot.core.action import CommandResult, ParseError
 
 LOCK_S = 60
-# Never takes a package away, never renews one that is there, never asks, keeps the files that an administrator changed.
+# Never remove or upgrade packages, never prompt, and keep locally modified configuration files.
 INSTALL = ("--no-remove", "--no-upgrade", "--no-install-recommends", "install")
 _RUN = (
     *("env", "DEBIAN_FRONTEND=noninteractive", "apt-get", "-q", "-y"),
     *("-o", f"DPkg::Lock::Timeout={LOCK_S}", "-o", "Dpkg::Options::=--force-confold", "-o", "Dpkg::Use-Pty=0"),
 )
-# `check` alone takes the lock of dpkg for a moment, and sees a dpkg that was interrupted; a simulation does neither.
+# Unlike a simulation, `check` briefly takes the dpkg lock and detects an interrupted dpkg run.
 _SCRIPT = """code=0
 dpkg-query --show --showformat='half: ${Package} is ${db:Status-Status}\n' | grep -E ' is (half-.*|unpacked)$'
 apt-get -qq check >/dev/null || code=$?
@@ -30,7 +30,11 @@ _HALF = "half: "
 
 
 class AptObstacle(StrEnum):
-    """*locked*: another apt or dpkg runs, which passes. *unfinished*: one was interrupted, or a package is half there."""
+    """The reason apt cannot proceed.
+
+    `LOCKED` is temporary: another apt or dpkg is running. `UNFINISHED` means an interrupted run or a half-installed
+    package.
+    """
 
     NONE = ""
     LOCKED = "locked"
@@ -41,9 +45,13 @@ class AptObstacle(StrEnum):
 
 @dataclass(frozen=True)
 class AptTrial:
-    """*fresh*: what would come, "name version". *renewed*: what is there and would come newer. *removed*: what would go.
+    """The result of an apt dry run.
 
-    *said*: the words of what is in the way.
+    Attributes:
+        fresh: The packages to install, as "name version".
+        renewed: The packages to upgrade.
+        removed: The packages to remove.
+        said: The error message for `obstacle`.
     """
 
     fresh: tuple[str, ...] = ()
@@ -58,7 +66,7 @@ class AptTrial:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        if output.truncated or output.exit not in {0, 100}:  # 100: of any error (apt-get(8))
+        if output.truncated or output.exit not in {0, 100}:  # 100: any apt error (apt-get(8))
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         lines = output.stdout.splitlines()
         half = [line.removeprefix(_HALF) for line in lines if line.startswith(_HALF)]
@@ -66,36 +74,36 @@ class AptTrial:
             _parse_line(number, line) for number, line in enumerate(lines, 1) if line[:5] in {"Inst ", "Conf ", "Remv "}
         ]
         errors = [line.strip() for line in output.stderr.splitlines() if line.startswith(("E:", "dpkg: error"))]
-        obstacle, said = _classify_errors(errors, half, output.exit)
+        obstacle, message = _classify_errors(errors, half, output.exit)
         return cls(
             tuple(f"{name} {new}" for verb, name, old, new in found if verb == "Inst" and not old),
             tuple(name for verb, name, old, _ in found if verb == "Inst" and old),
             tuple(name for verb, name, _, _ in found if verb == "Remv"),
             obstacle,
-            said,
+            message,
         )
 
     @property
     def can_proceed(self) -> bool:
-        """Whether nothing is in the way; a lock passes, and is waited for."""
+        """Whether apt can run, possibly after waiting for a lock."""
         return self.obstacle in {AptObstacle.NONE, AptObstacle.LOCKED}
 
 
 def install_argv(package: str) -> tuple[str, ...]:
-    """Waits `LOCK_S` for another apt."""
+    """Build the install command, which waits up to `LOCK_S` for another apt."""
     return (*_RUN, *INSTALL, package)
 
 
 def remove_argv(package: str) -> tuple[str, ...]:
-    """Its settings and what it keeps stay."""
+    """Build the remove command, which keeps the package's configuration and data."""
     return (*_RUN, "remove", package)
 
 
 def _parse_line(number: int, line: str) -> tuple[str, str, str, str]:
-    found = _LINE.fullmatch(line)
-    if found is None:
+    match = _LINE.fullmatch(line)
+    if match is None:
         raise ParseError(f"line {number}: {line[:200]!r}")
-    verb, name, old, new = found.groups()
+    verb, name, old, new = match.groups()
     return verb, name, old or "", new or ""
 
 

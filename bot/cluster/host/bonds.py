@@ -1,4 +1,4 @@
-"""How bonds of network cards spread their traffic: the kernel's own word for it, below /sys/class/net."""
+"""Bond modes and LACP rates, from /sys/class/net."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _ABSENT = "No such file or directory"
 
 @dataclass(frozen=True)
 class Bonds:
-    """*modes*: `active-backup`, `802.3ad`, `balance-rr`…, by interface; none of an interface that is no bond."""
+    """The mode of each bond, such as `active-backup` or `802.3ad`. Other interfaces are omitted."""
 
     modes: Mapping[str, str] = field(default_factory=dict)
 
@@ -44,7 +44,7 @@ class LacpRates:
 
 
 def _parse_options(output: CommandResult, file: str) -> dict[str, str]:
-    # 2: one of the files is not there (grep(1)): no bond.
+    # Exit 2: a file is missing (grep(1)), so that interface is not a bond.
     missing = all(line.endswith(_ABSENT) for line in output.stderr.splitlines())
     if output.exit not in {0, 2} or output.truncated or not missing or (output.exit == 2 and not output.stderr):
         raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
@@ -52,9 +52,9 @@ def _parse_options(output: CommandResult, file: str) -> dict[str, str]:
 
 
 def _parse_option(number: int, line: str, file: str) -> tuple[str, str]:
-    """`/sys/class/net/bond0/bonding/mode:balance-rr 0`, `…/lacp_rate:slow 0` (drivers/net/bonding/bond_sysfs.c)."""
-    name, found, said = line.removeprefix(_FOLDER).partition(f"{file}:")
-    mode, _, code = said.partition(" ")
+    """Parse a line like `/sys/class/net/bond0/bonding/mode:balance-rr 0` (drivers/net/bonding/bond_sysfs.c)."""
+    name, found, value = line.removeprefix(_FOLDER).partition(f"{file}:")
+    mode, _, code = value.partition(" ")
     if not line.startswith(_FOLDER) or not found or not mode or not code.isdecimal():
         raise ParseError(f"line {number}: {line[:200]!r}")
     return name, mode

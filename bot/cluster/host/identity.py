@@ -1,4 +1,4 @@
-"""Who a node says it is: its host name, and what its own copy of corosync.conf says of it."""
+"""A node's host name and its entry in its local corosync.conf."""
 
 from __future__ import annotations
 
@@ -18,9 +18,9 @@ _HEADER = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
 
 @dataclass(frozen=True)
 class Identity:
-    """*host*: as Proxmox VE names the node, the first label of its host name. *conf* None: it has no corosync.conf."""
+    """The node name (the first label of the host name) and the local corosync.conf, if there is one."""
 
-    # head and not cat: it names each file before its content.
+    # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(_LIMIT), _HOST, CONF)
 
     host: str
@@ -45,6 +45,6 @@ class Identity:
 
     @property
     def node_id(self) -> int | None:
-        """Its number in its own file; None: the file does not name it."""
+        """The node's ID in its own file; None if it is not listed."""
         nodes = self.conf.nodes if self.conf else {}
         return next((node.id for name, node in nodes.items() if name == self.host), None)

@@ -1,4 +1,4 @@
-"""What makes a host a member of a cluster, or is left of one: corosync's key, and its file here and in /etc/pve."""
+"""Files that show current or former cluster membership: the authkey and both corosync.conf copies."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ FILES = (KEY, CONF, SHARED_CONF)
 
 @dataclass(frozen=True)
 class Leftovers:
-    """Those of `FILES` that are there."""
+    """The paths in `FILES` that exist."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *FILES)
 
@@ -25,7 +25,7 @@ class Leftovers:
     def parse(cls, output: CommandResult) -> Self:
         found = tuple(output.stdout.split())
         missing = [line for line in output.stderr.splitlines() if line.endswith(": No such file or directory")]
-        # 2: one of them is missing (ls(1)).
+        # Exit 2: a file is missing (ls(1)).
         if output.exit not in {0, 2} or not set(found) <= set(FILES) or len(found) + len(missing) != len(FILES):
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
         return cls(found)

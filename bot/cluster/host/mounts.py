@@ -1,4 +1,4 @@
-"""What is mounted on a node, and what of it other hosts can mount too."""
+"""A node's mounted file systems, and which of them are shared with other hosts."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ class Mount:
 
 @dataclass(frozen=True)
 class Mounts:
-    """Odd characters in a name come escaped, and stay so."""
+    """The output of findmnt. Special characters in paths remain escaped."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("findmnt", "--raw", "--noheadings", "--output", "FSTYPE,TARGET")
 

@@ -1,4 +1,4 @@
-"""What comes back from other hosts' addresses to one node: `ping` with a given size, and connections to TCP ports."""
+"""Ping and TCP probes from one node to other hosts."""
 
 from __future__ import annotations
 
@@ -14,9 +14,9 @@ from bot.core.action import CommandResult, ParseError
 
 PING_COUNT = 3
 CONNECT_S = 3
-PING_S = 8  # it takes 2; a name server that is dead costs 5 more before the next one is asked (resolv.conf(5))
+PING_S = 8  # ping takes 2 s, and a dead name server adds 5 s (resolv.conf(5))
 DEFAULT_PAYLOAD = 56
-# One line for each target, so that what runs side by side is not mixed; all of it takes about 3 s, where names have a meaning.
+# One line per target keeps parallel output from interleaving. The script takes about 3 s if names resolve.
 SCRIPT = f"""\
 tell() {{ printf '%s %s|%s\\n' "$1" "$2" "${{3//$'\\n'/|}}"; }}
 ping_() {{ said=$(timeout {PING_S} ping -n -c {PING_COUNT} -i 0.2 -W 1 -M do -s "$2" "$1" 2>&1); tell "ping $1 $2" $? "$said"; }}
@@ -29,7 +29,7 @@ wait"""
 _LINE = re.compile(r"(ping|tcp) (\S+) (\d{1,6}) (\d{1,3})\|(.*)")
 _STATISTICS = re.compile(r"(\d{1,3}) packets transmitted, (\d{1,3}) received")
 _TIME = re.compile(r"time=(\d{1,9}(?:\.\d{1,6})?) ms")
-# getaddrinfo(3), gai_strerror: of ping(8) and of bash alike.
+# Messages of gai_strerror(3), printed by both ping and bash.
 _RESOLVER_ERRORS = (
     "Name or service not known",
     "failure in name resolution",
@@ -42,7 +42,7 @@ _NOT_FOUND = 127
 
 @dataclass(frozen=True)
 class Ping:
-    """*payload*: bytes, without the headers; it may not be fragmented on the way."""
+    """A ping with fragmentation forbidden. `payload` is in bytes, excluding headers."""
 
     address: str
     payload: int = DEFAULT_PAYLOAD
@@ -56,7 +56,7 @@ class Port:
 
 @dataclass(frozen=True)
 class PingResult:
-    """*received* of *sent*. *latency_ms*: there and back, of the middle one: the first has to find the way."""
+    """Packet counts and the median round-trip time. The median discounts the slower first packet."""
 
     sent: int
     received: int
@@ -64,7 +64,7 @@ class PingResult:
 
 
 class PortState(StrEnum):
-    """What a connection meets. *silent*: nothing comes back in `CONNECT_S` seconds, or the network says that none will."""
+    """The result of a TCP connect. `SILENT` means unreachable, or no reply within `CONNECT_S` seconds."""
 
     OPEN = "open"
     REFUSED = "refused"
@@ -73,9 +73,11 @@ class PortState(StrEnum):
 
 @dataclass(frozen=True)
 class Paths:
-    """*echoes*: empty for a node that has no `ping`, which then says nothing of them.
+    """One node's probe results.
 
-    *nameless*: names that mean no address there; it can say nothing of what they stand for.
+    Attributes:
+        echoes: The ping results; empty if `ping` is not installed.
+        nameless: The host names that did not resolve, and so were not probed.
     """
 
     echoes: Mapping[Ping, PingResult] = field(default_factory=dict)
@@ -84,10 +86,10 @@ class Paths:
 
     @staticmethod
     def argv(pings: Iterable[Ping], ports: Iterable[Port] = ()) -> tuple[str, ...]:
-        """Each target once, all side by side."""
-        asked = [word for ping in dict.fromkeys(pings) for word in ("ping", ping.address, str(ping.payload))]
-        asked += [word for port in dict.fromkeys(ports) for word in ("tcp", port.address, str(port.number))]
-        return ("bash", "-c", SCRIPT, "paths", *asked)
+        """Build a command that probes each distinct target in parallel."""
+        probes = [word for ping in dict.fromkeys(pings) for word in ("ping", ping.address, str(ping.payload))]
+        probes += [word for port in dict.fromkeys(ports) for word in ("tcp", port.address, str(port.number))]
+        return ("bash", "-c", SCRIPT, "paths", *probes)
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
@@ -95,59 +97,59 @@ class Paths:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         echoes: dict[Ping, PingResult] = {}
         ports: dict[Port, PortState] = {}
-        nameless: set[str] = set()
+        unresolved: set[str] = set()
         for number, line in enumerate(output.stdout.splitlines(), 1):
-            found = _LINE.fullmatch(line)
-            if found is None:
+            match = _LINE.fullmatch(line)
+            if match is None:
                 raise ParseError(f"line {number}: {line[:200]!r}")
-            kind, address, size, code, said = found.groups()
-            if int(code) and any(reason in said for reason in _RESOLVER_ERRORS):
-                nameless.add(address)
+            kind, address, size, code, text = match.groups()
+            if int(code) and any(reason in text for reason in _RESOLVER_ERRORS):
+                unresolved.add(address)
             elif kind == "tcp":
-                ports[Port(address, int(size))] = _parse_port_state(number, int(code), said)
+                ports[Port(address, int(size))] = _parse_port_state(number, int(code), text)
             elif int(code) == _TIMED_OUT and not is_ip(address):  # no name server answered
-                nameless.add(address)
+                unresolved.add(address)
             elif int(code) != _NOT_FOUND:
-                echoes[Ping(address, int(size))] = _parse_ping(number, said)
-        # Of such a name a port is silent too: nobody came as far as to ask it.
-        asked = {port: door for port, door in ports.items() if port.address not in nameless}
-        return cls(echoes, asked, frozenset(nameless))
+                echoes[Ping(address, int(size))] = _parse_ping(number, text)
+        # Ports of unresolved names look filtered, but were never contacted.
+        probes = {port: state for port, state in ports.items() if port.address not in unresolved}
+        return cls(echoes, probes, frozenset(unresolved))
 
     @property
     def probed_addresses(self) -> frozenset[str]:
-        """The addresses of which it says anything."""
+        """The addresses that have a result."""
         return frozenset({ping.address for ping in self.echoes} | {port.address for port in self.ports})
 
     def port_state(self, address: str, port: int) -> PortState | None:
-        """None: it was not asked."""
+        """Return the state of a port, or None if it was not probed."""
         return self.ports.get(Port(address, port))
 
     def latency_ms(self, address: str) -> float | None:
-        """Of the packets that came back, whatever their size, the small ones first."""
+        """Return the latency of the smallest ping that was answered."""
         times = [(ping.payload, echo.latency_ms) for ping, echo in self.echoes.items() if ping.address == address]
         return next((latency for _, latency in sorted(times) if latency is not None), None)
 
     def reaches(self, address: str) -> bool | None:
-        """Whether anything at all came back from *address*; None: nobody asked, or could."""
-        back = [echo.received > 0 for ping, echo in self.echoes.items() if ping.address == address]
-        back += [door is not PortState.SILENT for port, door in self.ports.items() if port.address == address]
-        return any(back) if back else None
+        """Return whether `address` answered any probe, or None if it was not probed."""
+        replies = [echo.received > 0 for ping, echo in self.echoes.items() if ping.address == address]
+        replies += [state is not PortState.SILENT for port, state in self.ports.items() if port.address == address]
+        return any(replies) if replies else None
 
 
-def _parse_ping(number: int, said: str) -> PingResult:
-    counts = _STATISTICS.search(said)
-    if counts is None and "unreachable" not in said:
-        raise ParseError(f"line {number}: {said[:200]!r}")
+def _parse_ping(number: int, text: str) -> PingResult:
+    counts = _STATISTICS.search(text)
+    if counts is None and "unreachable" not in text:
+        raise ParseError(f"line {number}: {text[:200]!r}")
     sent, received = (int(counts[1]), int(counts[2])) if counts else (PING_COUNT, 0)
-    times = [float(time) for time in _TIME.findall(said)]
+    times = [float(time) for time in _TIME.findall(text)]
     return PingResult(sent, received, median(times) if times and received else None)
 
 
-def _parse_port_state(number: int, code: int, said: str) -> PortState:
+def _parse_port_state(number: int, code: int, text: str) -> PortState:
     if code == 0:
         return PortState.OPEN
-    if "Connection refused" in said:
+    if "Connection refused" in text:
         return PortState.REFUSED
-    if code == _TIMED_OUT or "route to host" in said or "unreachable" in said or "timed out" in said:
+    if code == _TIMED_OUT or "route to host" in text or "unreachable" in text or "timed out" in text:
         return PortState.SILENT
-    raise ParseError(f"line {number}: {said[:200]!r}")
+    raise ParseError(f"line {number}: {text[:200]!r}")

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a node makes of other nodes' names: the answer of `getent hosts NAME…`.
-
-What a node's own host name resolves to there: the answer of `hostname -i`.
-"""
+"""Host name resolution on a node, from `hostname -i` and `getent hosts`."""
 
 from __future__ import annotations
 
@@ -17,7 +12,7 @@ from bot.core.action import CommandResult, ParseError
 
 @dataclass(frozen=True)
 class KnownNames:
-    """Addresses by name, in lower case, whole and by its first label. A name that nobody knows is not in it."""
+    """Addresses by lowercase host name, both full and short. Unresolved names are omitted."""
 
     by_name: Mapping[str, tuple[str, ...]]
 
@@ -27,7 +22,7 @@ class KnownNames:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        # 2: one of the names is not known (getent(1)).
+        # Exit 2: a name was not found (getent(1)).
         if output.exit not in {0, 2}:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         found: dict[str, tuple[str, ...]] = {}
@@ -52,7 +47,7 @@ def _split_hosts_line(number: int, line: str) -> list[str]:
 
 @dataclass(frozen=True)
 class OwnName:
-    """*addresses*: in the resolver's order; empty: the name does not resolve."""
+    """The addresses of the node's own host name in resolver order; empty if it does not resolve."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("hostname", "-i")
 
@@ -64,12 +59,12 @@ class OwnName:
             return cls(())
         if output.exit != 0 or not output.stdout.strip():
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
-        # %: an address of one link alone comes with its interface.
+        # Strip the zone from link-local addresses.
         return cls(tuple(dict.fromkeys(_parse_address(word.partition("%")[0]) for word in output.stdout.split())))
 
     @property
     def address(self) -> str | None:
-        """The one that Proxmox VE takes: the first that is no loopback's (Network.pm, get_ip_from_hostname)."""
+        """The first non-loopback address, which Proxmox VE uses (Network.pm, get_ip_from_hostname)."""
         return next((each for each in self.addresses if not ip_address(each).is_loopback), None)
 
 

@@ -31,7 +31,7 @@ class RootDisk:
 
 @dataclass(frozen=True)
 class RootInodes:
-    """The inode counts of df(1), coreutils 9.1. *total* is 0 on a file system without an inode limit."""
+    """The inode counts of df(1), coreutils 9.1. `total` is 0 on a file system without an inode limit."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("df", "--output=itotal,iavail", "/")
 

@@ -1,4 +1,4 @@
-"""What systemd says of corosync, pmxcfs and the Proxmox VE daemons on a node: whether they run, and how they ended."""
+"""The systemd state of corosync, pmxcfs and the Proxmox VE daemons."""
 
 from __future__ import annotations
 
@@ -17,8 +17,13 @@ _SUFFIX = ".service"
 
 @dataclass(frozen=True)
 class Service:
-    """*load*, *active* and *result* as systemd names them: "loaded", "masked"; "active", "failed"; "success",
-    "exit-code", "signal", "timeout"… *status*: the exit code or signal of its last run.
+    """One systemd unit.
+
+    Attributes:
+        load: LoadState, such as "loaded" or "masked".
+        active: ActiveState, such as "active" or "failed".
+        result: Result, such as "success", "exit-code", "signal" or "timeout".
+        status: The exit code or signal of its last run.
     """
 
     load: str
@@ -38,13 +43,13 @@ class Service:
 
     @property
     def failed(self) -> bool:
-        """It ended by itself and not well; it may be on its way up again."""
+        """Whether the last run failed. The unit may be restarting."""
         return not self.is_running and self.result != "success"
 
 
 @dataclass(frozen=True)
 class Services:
-    """By the unit's name, without its suffix."""
+    """The corosync and pve-cluster units, by name without the suffix."""
 
     ARGV: ClassVar[tuple[str, ...]] = (
         "systemctl",
@@ -58,7 +63,7 @@ class Services:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        """One paragraph for each unit, its lines in systemd's own order. Raise `Unreadable` unless both are there."""
+        """Parse one paragraph per unit, with lines in any order. Raise `ParseError` unless both units are present."""
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[:200]!r}")
         found = dict(_parse_units(output.stdout))
@@ -94,9 +99,12 @@ class Daemons:
 
 def _parse_units(text: str) -> Iterator[tuple[str, Service]]:
     for paragraph in text.strip().split("\n\n"):
-        said = dict(line.partition("=")[::2] for line in paragraph.splitlines())
+        properties = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         try:
-            load, active, result, status = (said[key] for key in _KEYS[1:])
-            yield said["Id"].removesuffix(_SUFFIX), Service(load, active, result, int(status), bool(said.get("Job")))
+            load, active, result, status = (properties[key] for key in _KEYS[1:])
+            yield (
+                properties["Id"].removesuffix(_SUFFIX),
+                Service(load, active, result, int(status), bool(properties.get("Job"))),
+            )
         except (KeyError, ValueError) as error:
             raise ParseError(f"line 1: {paragraph[:200]!r}") from error

@@ -1,13 +1,4 @@
-"""MERGED
-
-The keys that may log in as root on a node: on a cluster's nodes their list lies in /etc/pve, and goes with it.
-
-The host keys of a node, as its own disk has them: what another node must know of it before it logs in there.
-
-Which hosts root of a node knows: lines put into its own list, and taken out again.
-
-The public key with which root of a node logs in to the other nodes.
-"""
+"""A node's public SSH keys, and commands that edit root's known_hosts."""
 
 from __future__ import annotations
 
@@ -29,7 +20,7 @@ _LINE = re.compile(
 
 @dataclass(frozen=True)
 class LoginKey:
-    """*blob*: the key itself, as base64. *options*: what restricts it, "" for nothing."""
+    """An SSH public key. `blob` is its base64 data and `options` its authorized_keys restrictions, if any."""
 
     type: str
     blob: str
@@ -38,15 +29,18 @@ class LoginKey:
 
     @property
     def name(self) -> str:
-        """How people recognise it: its comment, else the end of the key."""
+        """A display name: the comment, or else the end of the key."""
         return self.comment or f"{self.type} …{self.blob[-12:]}"
 
 
 @dataclass(frozen=True)
 class LoginKeys:
-    """No keys: there is no such file, or what its link leads to is not there. *has_bot*: the bot's own is among them.
+    """Root's authorized_keys. On a cluster member it links into /etc/pve and disappears with that mount.
 
-    *bot*: that key, with which it asked; "" if it used none.
+    Attributes:
+        keys: Empty if the file or its link target is missing.
+        has_bot: Whether the bot's key is listed.
+        bot: The key that the bot logged in with; "" if it used none.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", AUTHORIZED_KEYS)
@@ -67,20 +61,18 @@ class LoginKeys:
 
     @property
     def count(self) -> int:
-        """A line that is there twice counts once: the nodes' own merging keeps those of other than RSA keys as often as
-        they come (PVE::Cluster::Setup, ssh_merge_keys).
-        """
+        """The number of distinct lines. Proxmox VE deduplicates only RSA keys (PVE::Cluster::Setup, ssh_merge_keys)."""
         return len({*self.keys})
 
     def lacks(self, key: LoginKey) -> bool:
-        """Whether *key* may not log in by this list, whatever its comment and its options."""
+        """Return whether `key` is missing, ignoring comments and options."""
         return all((key.type, key.blob) != (own.type, own.blob) for own in self.keys)
 
 
 def parse_key(line: str) -> LoginKey | None:
-    """One line of authorized_keys(5) or of a `.pub` file; None: it is none."""
-    found = _LINE.fullmatch(line.strip()[:_MAX_LINE_LENGTH])
-    return LoginKey(found["type"], found["blob"], found["comment"] or "", found["options"] or "") if found else None
+    """Parse a line of authorized_keys(5) or of a `.pub` file. Return None if it is not a key."""
+    match = _LINE.fullmatch(line.strip()[:_MAX_LINE_LENGTH])
+    return LoginKey(match["type"], match["blob"], match["comment"] or "", match["options"] or "") if match else None
 
 
 def _key_lines(text: str) -> list[tuple[int, str]]:
@@ -88,7 +80,7 @@ def _key_lines(text: str) -> list[tuple[int, str]]:
 
 
 def _parse_authorized_key(number: int, line: str) -> LoginKey:
-    """A server leaves out what it does not understand; a list of which the bot cannot say who is in it is none."""
+    """Parse a line strictly. sshd skips invalid lines, but the bot must know everyone who has access."""
     key = parse_key(line)
     if key is None:
         raise ParseError(f"line {number}: {line[:80]!r}")
@@ -101,9 +93,9 @@ _HEADER = re.compile(r"^==> (\S+) <==\n", re.MULTILINE)
 
 @dataclass(frozen=True)
 class HostKeys:
-    """Those that there are, the best first."""
+    """The public host keys on a node's disk, preferred algorithm first."""
 
-    # head and not cat: it names each file, and a missing one does not hide the others.
+    # Unlike cat, `head -v` labels each file, so a missing one does not affect the others.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", "16384", *HOST_KEY_FILES)
 
     keys: tuple[LoginKey, ...]
@@ -123,8 +115,8 @@ def _parse_host_key(path: str, line: str) -> LoginKey:
     return key
 
 
-# $@: lines of known_hosts. One that is not ended would take ours into it. A full disk, a power cut or the end of the step
-# must not leave half a line, which _FORGET would not find: the list is replaced whole, with the mode and owner it had.
+# $@: known_hosts lines. A missing final newline is added first. The file is replaced atomically, keeping its mode and
+# owner, so that a full disk, power cut or kill cannot leave a partial line that the removal would miss.
 _ADD_HOSTS_SCRIPT = """set -eu
 umask 077
 mkdir -p /root/.ssh
@@ -166,7 +158,10 @@ ROOT_PUBLIC_KEY = "/root/.ssh/id_rsa.pub"
 
 @dataclass(frozen=True)
 class OwnKey:
-    """*key* None: it has none; `pvecm add` would make one, but nobody could let it in before."""
+    """The public key with which root logs in to other nodes.
+
+    `key` is None if there is none. `pvecm add` would generate one, but too late to authorize it in advance.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", ROOT_PUBLIC_KEY)
 

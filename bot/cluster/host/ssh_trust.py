@@ -1,4 +1,4 @@
-"""Whether root of a node can log in elsewhere as `pvecm` does it: with its RSA key, asked for nothing."""
+"""A probe of whether root can log in to other hosts as `pvecm` does: by RSA key, without prompts."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from typing import Self
 
 from bot.core.action import CommandResult, ParseError
 
-# Nothing may be written by asking: an unknown host key stays unknown. `ssh-copy-id -i`, which pvecm runs, tries this key only.
+# The probe must not record host keys. It uses only the key that pvecm passes to `ssh-copy-id -i`.
 LOGIN = (
     *("ssh", "-n", "-i", "/root/.ssh/id_rsa"),
     *(
@@ -26,8 +26,8 @@ LOGIN = (
         for word in ("-o", option)
     ),
 )
-# $@: address and name of each, "-" for no node: of a node newer versions know the host key by its name, from its own file.
-# One line for each, side by side; all of it takes 14 s at most.
+# $@: pairs of address and node name ("-" for an external host). Newer Proxmox VE versions look up a node's host key by
+# name in a per-node file. Targets are probed in parallel, one output line each, within 14 s.
 SCRIPT = f"""\
 login() {{ timeout 7 {" ".join(LOGIN)} "$@" true 2>&1; }}
 named() {{ login -o "HostKeyAlias=$2" -o "UserKnownHostsFile=/etc/pve/nodes/$2/ssh_known_hosts" "root@$1"; }}
@@ -45,7 +45,7 @@ _LINE = re.compile(r"(\S+) (\d{1,3})\|(.*)")
 
 
 class LoginStatus(StrEnum):
-    """What the login met. *unknown*: the host key is not known there, or is another one."""
+    """The result of a login. `UNKNOWN_HOST` covers both unknown and changed host keys."""
 
     OPEN = "open"
     UNKNOWN_HOST = "unknown host key"
@@ -55,26 +55,28 @@ class LoginStatus(StrEnum):
 
 @dataclass(frozen=True)
 class LoginAttempt:
+    """The status of a login (`way`) and ssh's output (`said`)."""
+
     way: LoginStatus
     said: str = ""
 
 
 @dataclass(frozen=True)
 class SshTrust:
-    """By address."""
+    """The login attempts by target address."""
 
     tried: Mapping[str, LoginAttempt]
 
     @staticmethod
     def argv(names: Mapping[str, str]) -> tuple[str, ...]:
-        """*names*: of the nodes by address, "" for a host that is none."""
+        """Build the probe. `names` maps each address to its node name, or to "" for an external host."""
         return ("bash", "-c", SCRIPT, "trust", *(word for at, name in names.items() for word in (at, name or "-")))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        # ssh ends its own lines with \r\n, and only \n ends one here.
+        # ssh's messages end in \r\n, but only \n separates results.
         lines = output.stdout.replace("\r", "").removesuffix("\n").split("\n")
         return cls(dict(_parse_attempt(number, line) for number, line in enumerate(lines, 1) if output.stdout))
 
@@ -83,16 +85,16 @@ class SshTrust:
 
 
 def _parse_attempt(number: int, line: str) -> tuple[str, LoginAttempt]:
-    found = _LINE.fullmatch(line)
-    if found is None:
+    match = _LINE.fullmatch(line)
+    if match is None:
         raise ParseError(f"line {number}: {line[:200]!r}")
-    address, code, said = found.groups()
-    return address, LoginAttempt(_classify_login(int(code), said), said.strip("| ")[:200])
+    address, code, text = match.groups()
+    return address, LoginAttempt(_classify_login(int(code), text), text.strip("| ")[:200])
 
 
-def _classify_login(code: int, said: str) -> LoginStatus:
+def _classify_login(code: int, text: str) -> LoginStatus:
     if code == 0:
         return LoginStatus.OPEN
-    if "Host key verification failed" in said or "host key is known" in said:
+    if "Host key verification failed" in text or "host key is known" in text:
         return LoginStatus.UNKNOWN_HOST
-    return LoginStatus.REFUSED if "Permission denied" in said else LoginStatus.OTHER
+    return LoginStatus.REFUSED if "Permission denied" in text else LoginStatus.OTHER

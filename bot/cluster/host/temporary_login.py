@@ -1,7 +1,7 @@
-"""A login of one node's root elsewhere that ends by itself: who is let in, how it is told from a lasting one, and its end.
+"""Expiring authorized_keys entries that let one node's root log in to another host.
 
-PVE::Cluster::Setup::ssh_merge_keys keeps, of the lines with one RSA key and a comment of one word at their end, only the
-first, whatever options stand before it. A comment of several words makes ours none of them: it swallows no other line.
+PVE::Cluster::Setup::ssh_merge_keys deduplicates RSA keys that have a one-word comment, ignoring their options.
+Temporary entries use a comment of several words, so that they never displace a permanent entry.
 """
 
 from __future__ import annotations
@@ -16,9 +16,9 @@ from bot.core.action import CommandResult, ParseError
 
 VALID_HOURS = 1
 
-# Whoever loses power right after the rename must not find an empty list: nobody could log in any more.
-# $1: the addresses it may come from; $2: the key; $3: our comment. sshd reads the time in the host's own zone, as date
-# writes it. The list may be a link into /etc/pve, where a file is replaced as a whole.
+# $1: allowed source addresses; $2: the key; $3: the comment.
+# `sync` keeps a power cut after the rename from leaving an empty file, which would lock everyone out. sshd and date
+# both use the host's time zone. The file may link into /etc/pve, where files are replaced as a whole.
 _GRANT_SCRIPT = """set -eu
 umask 077
 mkdir -p /root/.ssh
@@ -34,8 +34,8 @@ sync "$new"
 mv -f "$new" "$list"
 echo "$3: let in until $until"
 """.replace("@HOURS@", str(VALID_HOURS))
-# $1: the key; $2: our comment; $3: the comment of its lasting line, if it is to have one. After a join /etc/pve can be
-# read-only for seconds.
+# $1: the key; $2: the temporary entry's comment; $3: the permanent entry's comment, if one is wanted.
+# The script retries because /etc/pve can be read-only for a few seconds after a join.
 _REVOKE_SCRIPT = """set -eu
 umask 077
 list=$(readlink -f /root/.ssh/authorized_keys)
@@ -57,9 +57,9 @@ echo "$2: let in no more"
 
 @dataclass(frozen=True)
 class BriefLogins:
-    """The brief logins that are in a host's list, by their comments, also those that have ended: of what no step took back.
+    """The comments of the temporary entries that no step has removed, including expired ones.
 
-    Only lines with our comment are asked for: who else is in the list of a host outside is not ours to know.
+    Only lines with the bot's comment are read, so the other keys of an external host stay private.
     """
 
     comments: frozenset[str] = frozenset()
@@ -70,7 +70,7 @@ class BriefLogins:
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        # 1: no such line, which is an answer; 2: an error (grep(1)).
+        # Exit 1: no match; exit 2: an error (grep(1)).
         none = output.exit == 1 or "No such file or directory" in output.stderr
         if (output.exit != 0 and not none) or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
@@ -79,10 +79,13 @@ class BriefLogins:
 
 
 def grant_login_argv(key: LoginKey, addresses: Iterable[str], comment: str) -> tuple[str, ...]:
-    """*comment*: of several words, always."""
+    """Build the command that adds a temporary entry. `comment` must have several words."""
     return ("sh", "-c", _GRANT_SCRIPT, "admit", ",".join(addresses), f"{key.type} {key.blob}", comment)
 
 
 def revoke_login_argv(key: LoginKey, comment: str, lasting: str = "") -> tuple[str, ...]:
-    """Lines of the same key with another comment stay; *lasting*: that of one that must be there afterwards."""
+    """Build the command that removes the entry with this key and comment.
+
+    If `lasting` is given, a permanent entry with that comment is added unless the key already has one.
+    """
     return ("sh", "-c", _REVOKE_SCRIPT, "dismiss", f"{key.type} {key.blob}", comment, lasting)

@@ -1,4 +1,4 @@
-"""The UDP sockets of a node: corosync has one for each link, at the address and port that it took when it started."""
+"""A node's UDP sockets. Corosync binds one per link when it starts."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _LINE = re.compile(r"\s*\S+\s+\d+\s+\d+\s+\[?([^\s%\]]*)\]?(?:%[^\s:]+)?\]?:(\d{
 
 @dataclass(frozen=True)
 class UdpSockets:
-    """*local*: address and port of each that has both, as `ss` shows them (ss(8)), addresses as the library writes them."""
+    """The normalized address and port of each socket that is bound to both (ss(8))."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ss", "-Huan")
 

@@ -1,4 +1,4 @@
-"""Which Proxmox VE, corosync and kernel a node runs, and since when it is up: all without the start of Perl."""
+"""A node's Proxmox VE, corosync and kernel versions and its uptime, read without Perl's startup cost."""
 
 from __future__ import annotations
 
@@ -22,10 +22,10 @@ def _first_line(output: CommandResult) -> str:
 
 def _match_first_line(pattern: re.Pattern[str], output: CommandResult) -> re.Match[str]:
     line = _first_line(output)
-    found = pattern.match(line)
-    if found is None:
+    match = pattern.match(line)
+    if match is None:
         raise ParseError(f"line 1: {line[:200]!r}")
-    return found
+    return match
 
 
 @dataclass(frozen=True)
@@ -38,15 +38,15 @@ class PveVersion:
 
     @property
     def release(self) -> tuple[int, ...]:
-        """9 and 1 of 9.1.4: what comes after them mends, and changes nothing else."""
+        """The major and minor version. Later components only denote bug fixes."""
         return tuple(map(int, re.findall(r"\d+", self.version)[:2]))
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
-        found = _PACKAGE.search(output.stdout)
-        if output.exit != 0 or found is None or not _INSTALLED.search(output.stdout):
+        match = _PACKAGE.search(output.stdout)
+        if output.exit != 0 or match is None or not _INSTALLED.search(output.stdout):
             raise ParseError(f"line 1: {(output.stdout or output.stderr).strip()[:200]!r}")
-        return cls(found[1])
+        return cls(match[1])
 
 
 @dataclass(frozen=True)
@@ -62,7 +62,7 @@ class CorosyncVersion:
 
 @dataclass(frozen=True)
 class Booted:
-    """The kernel that runs, and for how long."""
+    """The running kernel and the uptime."""
 
     ARGV: ClassVar = ("cat", "/proc/uptime", "/proc/sys/kernel/osrelease")
 

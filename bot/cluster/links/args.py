@@ -1,9 +1,4 @@
-"""MERGED
-
-The address of a link as it is typed, and the links that a command names: link0 to link7.
-
-The number of a link as it is typed.
-"""
+"""Argument types for link numbers and the `--link0` to `--link7` options."""
 
 from __future__ import annotations
 
@@ -21,9 +16,9 @@ IpAddress = IPv4Address | IPv6Address
 
 
 class LinkAddress(str):
-    """`IP`, `IP,priority=N` or `address=IP,priority=N`, kept as it was typed: pvecm reads it so (Corosync.pm).
+    """A link in pvecm's syntax, kept verbatim: `IP`, `IP,priority=N` or `address=IP,priority=N` (Corosync.pm).
 
-    Raise `Refused` if it is none of these; a host name is none, for corosync would ask the resolver for it at each start.
+    Other input raises `UserError`. Host names are rejected because corosync would resolve them again at each start.
     """
 
     ip: IpAddress
@@ -38,13 +33,13 @@ class LinkAddress(str):
 
     @property
     def address(self) -> str:
-        """As the node's own tools and corosync.conf write it."""
+        """The IP address in canonical form."""
         return str(self.ip)
 
 
 @dataclass(frozen=True, kw_only=True)
 class NodeLinkArgs:
-    """Among the arguments of what makes *node* a member: on which links it is one."""
+    """The arguments shared by commands that make `node` a member: its address on each link."""
 
     node: NodeName
     link0: LinkAddress | None = None
@@ -58,7 +53,7 @@ class NodeLinkArgs:
 
 
 def links_from_args(args: Any) -> Mapping[int, LinkAddress]:
-    """The links that *args*, which has some of the fields link0 to link7, gives, by number."""
+    """Return the `link0` to `link7` fields that are set in `args`, by link number."""
     known = {field.name for field in fields(args)}
     named = {number: getattr(args, f"link{number}") for number in range(MAX_LINKS) if f"link{number}" in known}
     return {number: link for number, link in named.items() if link is not None}
@@ -85,6 +80,17 @@ def _parse_priority(more: list[str]) -> int | None:
     return int(digits)
 
 
+class LinkNumber(int):
+    """A link number. Anything but 0 to 7 raises `UserError`."""
+
+    SHOWN = "N"
+
+    def __new__(cls, word: str) -> Self:
+        if not (len(word) == 1 and word.isascii() and word.isdecimal() and int(word) < MAX_LINKS):
+            raise UserError(NOT_A_LINK.format(word=truncate(word)))
+        return super().__new__(cls, word)
+
+
 NO_ADDRESS = Text(
     en="“{word}” is not an IP address. A link takes an address, as in 10.0.1.11 or 10.0.1.11,priority=20: a host name may "
     "come to mean another one later",
@@ -95,18 +101,6 @@ NO_PRIORITY = Text(
     en="“{word}” is not the priority of a link: priority=0 to priority=255, and the higher one carries the traffic",
     fr="« {word} » n'est pas la priorité d'un lien : priority=0 à priority=255, et la plus haute porte le trafic",
 )
-
-
-class LinkNumber(int):
-    """0 to 7. Raise `Refused` if *word* is anything else."""
-
-    SHOWN = "N"
-
-    def __new__(cls, word: str) -> Self:
-        if not (len(word) == 1 and word.isascii() and word.isdecimal() and int(word) < MAX_LINKS):
-            raise UserError(NOT_A_LINK.format(word=truncate(word)))
-        return super().__new__(cls, word)
-
 
 NOT_A_LINK = Text(
     en="“{word}” is not the number of a link: 0 to 7", fr="« {word} » n'est pas le numéro d'un lien : de 0 à 7"

@@ -1,11 +1,4 @@
-"""MERGED
-
-Links that are down between many nodes for one reason: between all of them, or between some and all others. Pure.
-
-Links that are up, but slow, narrow or unsteady. Pure.
-
-What is wrong with the links: nodes that nobody reaches, links that are down, slow, narrow or unsteady.
-"""
+"""Health checks for existing links: outages, latency, MTU and flapping."""
 
 from __future__ import annotations
 
@@ -29,14 +22,20 @@ from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, pluralize
 from bot.core.names import NodeName
 
-# Of so many each connection is told. By the nodes of the cluster, and not by what is down: the watch knows a thing by how it is told.
+# Clusters up to this size get one finding per pair. The limit counts nodes rather than failed pairs, so that the health
+# monitor keeps recognizing a problem as it spreads.
 MAX_UNGROUPED_NODES = 4
 Partition = frozenset[NodeName]
+
+_MTU_MARGIN = 100
+_MAX_OVERHEAD = 200  # IP, UDP, knet and crypto headers; 103 bytes with Proxmox VE's defaults
+_DISCOVERY_PINGS = 60  # about 50 s with the default token; on a healthy path discovery takes under a second
+MAX_UNGROUPED_PAIRS = 3  # per link and kind of issue
 
 
 @dataclass(frozen=True)
 class Outage:
-    """*nodes* reach none of *others* over *link*; neither are named where no two nodes reach each other."""
+    """A failure of `link` between `nodes` and `others`. Both are empty if the link is down everywhere."""
 
     link: int
     pairs: tuple[LinkPair, ...]
@@ -45,25 +44,25 @@ class Outage:
 
 
 def find_outages(found: tuple[LinkPair, ...], lost: Collection[NodeName]) -> Iterator[Outage]:
-    """*lost*: the nodes that nobody reaches, of which something else is told."""
+    """Group failed pairs into outages. The isolated nodes in `lost` are reported separately."""
     if len(_node_names(found)) <= MAX_UNGROUPED_NODES:
         return
     for link in sorted({pair.link for pair in found}):
         here = tuple(pair for pair in found if pair.link == link and not {pair.a, pair.b} & {*lost})
-        islands = _find_partitions(here)
-        if here and len(islands) == len(_node_names(here)):
+        partitions = _find_partitions(here)
+        if here and len(partitions) == len(_node_names(here)):
             yield Outage(link, here)
             continue
-        for island in islands[1:]:
-            between = tuple(pair for pair in here if (pair.a in island) is not (pair.b in island))
-            yield Outage(link, between, island, _node_names(here) - island)
+        for partition in partitions[1:]:
+            between = tuple(pair for pair in here if (pair.a in partition) is not (pair.b in partition))
+            yield Outage(link, between, partition, _node_names(here) - partition)
 
 
 def outage_finding(outage: Outage, carried: Collection[tuple[NodeName, NodeName]]) -> Finding:
-    """*carried*: the nodes that any link connects, two by two."""
+    """Describe an outage. `carried` holds the node pairs that some link still connects."""
     is_carried = all((pair.a, pair.b) in carried for pair in outage.pairs)
-    said, fix = _outage_texts(outage, is_carried=is_carried)
-    return Finding(Severity.WARNING if is_carried else Severity.BAD, said.format(link=outage.link), fix)
+    text, fix = _outage_texts(outage, is_carried=is_carried)
+    return Finding(Severity.WARNING if is_carried else Severity.BAD, text.format(link=outage.link), fix)
 
 
 def _outage_texts(outage: Outage, *, is_carried: bool) -> tuple[Text, Text]:
@@ -82,13 +81,161 @@ def _node_names(pairs: tuple[LinkPair, ...]) -> Partition:
 
 
 def _find_partitions(pairs: tuple[LinkPair, ...]) -> list[Partition]:
-    """The nodes that reach each other, maybe over others, the most first. What nobody could say counts as connected."""
-    islands = [frozenset({name}) for name in _node_names(pairs)]
+    """Return the connected components, largest first. Pairs in an unknown state count as connected."""
+    partitions = [frozenset({name}) for name in _node_names(pairs)]
     for pair in pairs:
         if pair.connected is not False or pair.one_sided:
-            joined = [island for island in islands if island & {pair.a, pair.b}]
-            islands = [*(island for island in islands if island not in joined), frozenset().union(*joined)]
-    return sorted(islands, key=lambda island: (-len(island), min(island)))
+            joined = [partition for partition in partitions if partition & {pair.a, pair.b}]
+            partitions = [
+                *(partition for partition in partitions if partition not in joined),
+                frozenset().union(*joined),
+            ]
+    return sorted(partitions, key=lambda partition: (-len(partition), min(partition)))
+
+
+@dataclass(frozen=True)
+class QualityIssue:
+    """A latency, MTU or flapping problem. Among issues of one kind, a larger `size` is worse."""
+
+    pair: LinkPair
+    size: int
+    finding: Finding
+
+
+def find_quality_issues(found: tuple[LinkPair, ...]) -> tuple[QualityIssue, ...]:
+    mtus = most_common_mtus(found)
+    return tuple(issue for pair in found for issue in _check_pair(pair, mtus.get(pair.link, 0)))
+
+
+def check_quality(found: tuple[LinkPair, ...]) -> Iterator[Finding]:
+    """Report quality issues. If many pairs of a link share one, report only the worst."""
+    groups: dict[tuple[int, str], list[QualityIssue]] = {}
+    for issue in find_quality_issues(found):
+        groups.setdefault((issue.pair.link, issue.finding.code), []).append(issue)
+    for (link, code), group in groups.items():
+        if len(group) <= (1 if code in {MTU_STALLED.code, BELOW_INTERFACE.code} else MAX_UNGROUPED_PAIRS):
+            yield from (issue.finding for issue in group)
+            continue
+        worst = max(group, key=lambda issue: issue.size).finding
+        yield replace(
+            worst, text=MORE_AFFECTED.format(link=link, worst=worst.text, more=len(group) - 1).with_code(worst.code)
+        )
+
+
+def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
+    if pair.connected and pair.latency_us is not None and pair.latency_us >= SLOW_US:
+        level = Severity.BAD if pair.latency_us >= TOO_SLOW_US else Severity.WARNING
+        yield QualityIssue(
+            pair, pair.latency_us, Finding(level, _format_pair(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX)
+        )
+    yield from _check_mtu(pair, usual_mtu)
+    failures = pair.downs - pair.orderly_downs
+    if failures > (0 if pair.connected else 1):
+        times = pluralize(failures, en=("time", "times"), fr=("fois", "fois"))
+        yield QualityIssue(
+            pair, failures, Finding(Severity.WARNING, _format_pair(pair, FLAPS).format(times=times), FLAPS_FIX)
+        )
+
+
+def _check_mtu(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
+    initial = MIN_MTU_V6 if pair.is_ipv6 else MIN_MTU_V4
+    settled = [end.mtu for end in pair.ends if end.connected and (end.mtu > initial or end.samples >= _DISCOVERY_PINGS)]
+    if not settled:
+        return
+    mtu, interface = min(settled), pair.interface_mtu
+    is_narrow = interface is not None and mtu < interface - _MAX_OVERHEAD
+    if mtu <= MIN_MTU_V4 and (interface is None or is_narrow):
+        text = MTU_STALLED
+    elif mtu < usual_mtu - _MTU_MARGIN:
+        text = SMALL_MTU.format(usual=usual_mtu)
+    elif is_narrow:
+        text = BELOW_INTERFACE.format(interface=interface)
+    else:
+        return
+    fix = MTU_FIX
+    if interface and is_narrow:
+        fix = PROBE_FIX.format(interface=interface, payload=interface - (48 if pair.is_ipv6 else 28))
+    yield QualityIssue(pair, -mtu, Finding(Severity.WARNING, _format_pair(pair, text).format(mtu=mtu), fix))
+
+
+def check_links(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> tuple[Finding, ...]:
+    """Return one finding per cause, grouping the pairs that share an outage."""
+    lost = isolated_nodes(found, facts)
+    outages, reached = tuple(find_outages(found, lost)), _exclude_nodes(found, lost)
+    down = _check_down_links(reached, outages)
+    return (
+        *_check_lost_nodes(lost, facts),
+        *down,
+        *check_quality(reached),
+        *_check_nodes(facts, lost),
+        *_check_conf(conf),
+    )
+
+
+def problem_pairs(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[LinkPair, ...]:
+    """Return the pairs that are down, unknown or degraded, with grouped outages last. Omit isolated nodes."""
+    lost = isolated_nodes(found, facts)
+    reached, outages = _exclude_nodes(found, lost), _outage_pairs(find_outages(found, lost))
+    degraded = {issue.pair for issue in find_quality_issues(reached)}
+    return tuple(sorted((pair for pair in reached if not pair.connected or pair in degraded), key=outages.__contains__))
+
+
+def _exclude_nodes(found: tuple[LinkPair, ...], lost: tuple[NodeName, ...]) -> tuple[LinkPair, ...]:
+    return tuple(pair for pair in found if pair.a not in lost and pair.b not in lost)
+
+
+def _outage_pairs(of: Iterable[Outage]) -> frozenset[LinkPair]:
+    return frozenset(pair for outage in of for pair in outage.pairs)
+
+
+def no_answer_findings(facts: LinkFacts) -> tuple[Finding, ...]:
+    """Report the failed reads when no node returned its link configuration."""
+    return tuple(no_answer_finding(node, reason) for node, reason in facts.conf.silent.items())
+
+
+def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[Finding]:
+    """Report each isolated node once instead of per link. `_check_nodes` reports stopped ones."""
+    for node in lost:
+        if reason := facts.stats.silent.get(node):
+            yield Finding(Severity.BAD, NODE_UNREACHABLE.format(node=node, why=reason), LOST_FIX.format(node=node))
+        elif node not in stopped_nodes(facts):
+            yield Finding(Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node))
+
+
+def _check_down_links(found: tuple[LinkPair, ...], outages: tuple[Outage, ...]) -> Iterator[Finding]:
+    carried = {(pair.a, pair.b) for pair in found if pair.connected}
+    yield from (outage_finding(outage, carried) for outage in outages)
+    reported = _outage_pairs(outages)
+    for pair in found:
+        if pair.one_sided:
+            yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX)
+        elif pair.connected is False and pair not in reported:
+            is_carried = (pair.a, pair.b) in carried
+            text = _format_pair(pair, DOWN if is_carried else CUT_OFF)
+            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX)
+
+
+def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
+    for node in stopped_nodes(facts):
+        yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
+    for node, reason in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
+        if node in lost and node in facts.stats.silent:
+            continue
+        yield no_answer_finding(node, reason)
+    seen = {tuple(sorted(c.priorities.items())) for c in facts.conf.by_node.values()}
+    if len(seen) > 1 or len({c.links for c in facts.conf.by_node.values()}) > 1:
+        yield Finding(Severity.BAD, DISAGREE, DISAGREE_FIX)
+
+
+def _check_conf(conf: CorosyncConf) -> Iterator[Finding]:
+    if conf.transport != "knet":
+        yield Finding(Severity.NOTE, NO_STATISTICS.format(transport=conf.transport), NO_STATISTICS_FIX)
+    if len(conf.nodes) > 1 and len(conf.links) == 1:
+        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
+
+
+def _format_pair(pair: LinkPair, text: Text) -> Text:
+    return text.format(link=pair.link, a=pair.a, b=pair.b)
 
 
 DOWN_EVERYWHERE = Text(
@@ -133,82 +280,6 @@ PARTITIONED_FIX = Text(
     en="Check what is between the two on that network: the line between their switches, a router, a firewall (UDP 5405 + link number)",
     fr="Vérifiez ce qui sépare les deux sur ce réseau : la liaison entre leurs commutateurs, un routeur, un pare-feu (UDP 5405 + numéro du lien)",
 )
-
-
-_MTU_MARGIN = 100
-_MAX_OVERHEAD = 200  # IP, UDP, knet and crypto headers; 103 bytes with Proxmox VE's defaults
-_DISCOVERY_PINGS = 60  # about 50 s with the default token; on a healthy path discovery takes under a second
-MAX_UNGROUPED_PAIRS = 3  # so many connections of a link are told one by one
-
-
-@dataclass(frozen=True)
-class QualityIssue:
-    """*size*: of the same kind the greater one is worse."""
-
-    pair: LinkPair
-    size: int
-    finding: Finding
-
-
-def find_quality_issues(found: tuple[LinkPair, ...]) -> tuple[QualityIssue, ...]:
-    mtus = most_common_mtus(found)
-    return tuple(flaw for pair in found for flaw in _check_pair(pair, mtus.get(pair.link, 0)))
-
-
-def check_quality(found: tuple[LinkPair, ...]) -> Iterator[Finding]:
-    """Of what many connections of one link have in common, the worst."""
-    alike: dict[tuple[int, str], list[QualityIssue]] = {}
-    for flaw in find_quality_issues(found):
-        alike.setdefault((flaw.pair.link, flaw.finding.code), []).append(flaw)
-    for (link, code), some in alike.items():
-        if len(some) <= (1 if code in {MTU_STALLED.code, BELOW_INTERFACE.code} else MAX_UNGROUPED_PAIRS):
-            yield from (flaw.finding for flaw in some)
-            continue
-        worst = max(some, key=lambda flaw: flaw.size).finding
-        yield replace(
-            worst, text=MORE_AFFECTED.format(link=link, worst=worst.text, more=len(some) - 1).with_code(worst.code)
-        )
-
-
-def _check_pair(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
-    if pair.connected and pair.latency_us is not None and pair.latency_us >= SLOW_US:
-        level = Severity.BAD if pair.latency_us >= TOO_SLOW_US else Severity.WARNING
-        yield QualityIssue(
-            pair, pair.latency_us, Finding(level, _format_pair2(pair, SLOW).format(ms=pair.latency_us / 1000), SLOW_FIX)
-        )
-    yield from _check_mtu(pair, usual_mtu)
-    failures = pair.downs - pair.orderly_downs
-    if failures > (0 if pair.connected else 1):
-        times = pluralize(failures, en=("time", "times"), fr=("fois", "fois"))
-        yield QualityIssue(
-            pair, failures, Finding(Severity.WARNING, _format_pair2(pair, FLAPS).format(times=times), FLAPS_FIX)
-        )
-
-
-def _check_mtu(pair: LinkPair, usual_mtu: int) -> Iterator[QualityIssue]:
-    initial = MIN_MTU_V6 if pair.is_ipv6 else MIN_MTU_V4
-    settled = [end.mtu for end in pair.ends if end.connected and (end.mtu > initial or end.samples >= _DISCOVERY_PINGS)]
-    if not settled:
-        return
-    mtu, interface = min(settled), pair.interface_mtu
-    is_narrow = interface is not None and mtu < interface - _MAX_OVERHEAD
-    if mtu <= MIN_MTU_V4 and (interface is None or is_narrow):
-        text = MTU_STALLED
-    elif mtu < usual_mtu - _MTU_MARGIN:
-        text = SMALL_MTU.format(usual=usual_mtu)
-    elif is_narrow:
-        text = BELOW_INTERFACE.format(interface=interface)
-    else:
-        return
-    fix = MTU_FIX
-    if interface and is_narrow:
-        fix = PROBE_FIX.format(interface=interface, payload=interface - (48 if pair.is_ipv6 else 28))
-    yield QualityIssue(pair, -mtu, Finding(Severity.WARNING, _format_pair2(pair, text).format(mtu=mtu), fix))
-
-
-def _format_pair2(pair: LinkPair, text: Text) -> Text:
-    return text.format(link=pair.link, a=pair.a, b=pair.b)
-
 
 MORE_AFFECTED = Text(
     en="{worst}. {more} more {more:connection|connections} of this link {more:is|are} like that, none worse",
@@ -257,87 +328,6 @@ FLAPS_FIX = Text(
     en="See when in /pve-cluster corosync log; look for a bad cable or an overloaded network",
     fr="Voyez quand dans /pve-cluster corosync log ; cherchez un mauvais câble ou un réseau surchargé",
 )
-
-
-def check_links(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> tuple[Finding, ...]:
-    """One for each cause: what is down between many nodes together is not told of each two of them."""
-    lost = isolated_nodes(found, facts)
-    together, reached = tuple(find_outages(found, lost)), _exclude_nodes(found, lost)
-    down = _check_down_links(reached, together)
-    return (
-        *_check_lost_nodes(lost, facts),
-        *down,
-        *check_quality(reached),
-        *_check_nodes(facts, lost),
-        *_check_conf(conf),
-    )
-
-
-def problem_pairs(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[LinkPair, ...]:
-    """Those that are down, unknown or have a finding, what is down together last; without those of a node that nobody reaches."""
-    lost = isolated_nodes(found, facts)
-    reached, together = _exclude_nodes(found, lost), _outage_pairs(find_outages(found, lost))
-    odd = {flaw.pair for flaw in find_quality_issues(reached)}
-    return tuple(sorted((pair for pair in reached if not pair.connected or pair in odd), key=together.__contains__))
-
-
-def _exclude_nodes(found: tuple[LinkPair, ...], lost: tuple[NodeName, ...]) -> tuple[LinkPair, ...]:
-    return tuple(pair for pair in found if pair.a not in lost and pair.b not in lost)
-
-
-def _outage_pairs(of: Iterable[Outage]) -> frozenset[LinkPair]:
-    return frozenset(pair for outage in of for pair in outage.pairs)
-
-
-def no_answer_findings(facts: LinkFacts) -> tuple[Finding, ...]:
-    """For when no node showed which links there are."""
-    return tuple(no_answer_finding(node, why) for node, why in facts.conf.silent.items())
-
-
-def _check_lost_nodes(lost: tuple[NodeName, ...], facts: LinkFacts) -> Iterator[Finding]:
-    """One finding for a node that nobody reaches, in place of one for each of its links; `_of_nodes` has the stopped ones."""
-    for node in lost:
-        if why := facts.stats.silent.get(node):
-            yield Finding(Severity.BAD, NODE_UNREACHABLE.format(node=node, why=why), LOST_FIX.format(node=node))
-        elif node not in stopped_nodes(facts):
-            yield Finding(Severity.BAD, ISOLATED.format(node=node), LOST_FIX.format(node=node))
-
-
-def _check_down_links(found: tuple[LinkPair, ...], together: tuple[Outage, ...]) -> Iterator[Finding]:
-    carried = {(pair.a, pair.b) for pair in found if pair.connected}
-    yield from (outage_finding(outage, carried) for outage in together)
-    told = _outage_pairs(together)
-    for pair in found:
-        if pair.one_sided:
-            yield Finding(Severity.BAD, _format_pair(pair, ONE_SIDED), ONE_SIDED_FIX)
-        elif pair.connected is False and pair not in told:
-            is_carried = (pair.a, pair.b) in carried
-            text = _format_pair(pair, DOWN if is_carried else CUT_OFF)
-            yield Finding(Severity.WARNING if is_carried else Severity.BAD, text, DOWN_FIX)
-
-
-def _check_nodes(facts: LinkFacts, lost: tuple[NodeName, ...]) -> Iterator[Finding]:
-    for node in stopped_nodes(facts):
-        yield Finding(Severity.BAD, STOPPED.format(node=node), STOPPED_FIX.format(node=node))
-    for node, why in {**facts.log.silent, **facts.conf.silent, **facts.stats.silent}.items():
-        if node in lost and node in facts.stats.silent:
-            continue
-        yield no_answer_finding(node, why)
-    seen = {tuple(sorted(c.priorities.items())) for c in facts.conf.by_node.values()}
-    if len(seen) > 1 or len({c.links for c in facts.conf.by_node.values()}) > 1:
-        yield Finding(Severity.BAD, DISAGREE, DISAGREE_FIX)
-
-
-def _check_conf(conf: CorosyncConf) -> Iterator[Finding]:
-    if conf.transport != "knet":
-        yield Finding(Severity.NOTE, NO_STATISTICS.format(transport=conf.transport), NO_STATISTICS_FIX)
-    if len(conf.nodes) > 1 and len(conf.links) == 1:
-        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
-
-
-def _format_pair(pair: LinkPair, text: Text) -> Text:
-    return text.format(link=pair.link, a=pair.a, b=pair.b)
-
 
 DOWN = Text(
     code="link.down",

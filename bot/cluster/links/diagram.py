@@ -1,4 +1,4 @@
-"""A cluster as a picture shows it: its nodes on their networks, and the votes against the line of the quorum. Pure."""
+"""Chart data and alternative text for cluster diagrams and vote changes."""
 
 from __future__ import annotations
 
@@ -15,12 +15,17 @@ from bot.core.i18n import Language, Text, per_language, pluralize
 from bot.core.names import NodeName
 from bot.core.plan import Plan
 
-MAX_SEGMENTS = 64  # votes: more are one part of the bar
+MAX_SEGMENTS = 64  # more votes are drawn as a single segment
 
 
 @dataclass(frozen=True)
 class ClusterDiagram:
-    """*said*: the verdict. *pairs*: every link between two nodes; none where nobody was asked of them."""
+    """A diagram of nodes, links and votes.
+
+    Attributes:
+        said: The headline.
+        pairs: The link states; empty if they were not read.
+    """
 
     said: Text
     views: ClusterViews
@@ -29,20 +34,20 @@ class ClusterDiagram:
 
     @property
     def chart_json(self) -> Text:
-        """What `bot.connectors.charts` draws, as JSON in each language."""
+        """The input for `bot.connectors.charts`, as JSON in each language."""
         return per_language(lambda language: _json("cluster", self._chart_data(language)))
 
     @property
     def alt(self) -> Text:
-        """The same in words."""
+        """The alternative text."""
         nodes = [
             NODE.format(node=node, state=self._state(node)[1], links=self._describe_links(node))
             for node in self.views.ids
         ]
-        return per_language(lambda language: ". ".join(one.render(language) for one in (self.said, *nodes)))
+        return per_language(lambda language: ". ".join(item.render(language) for item in (self.said, *nodes)))
 
     def _chart_data(self, language: Language) -> dict[str, Json]:
-        voters: list[Json] = [*sorted(self._voters(), key=lambda one: not one["is_cast"])]
+        voters: list[Json] = [*sorted(self._voters(), key=lambda item: not item["is_cast"])]
         needed = self.view.needed
         return {
             "name": self.views.name or "?",
@@ -53,13 +58,13 @@ class ClusterDiagram:
         }
 
     def _node(self, node: NodeName, language: Language) -> Json:
-        state, said = self._state(node)
+        state, description = self._state(node)
         votes = pluralize(self._votes(node), en=("vote", "votes"), fr=("voix", "voix"))
         links: list[Json] = [self._link_state(node, number) for number in self._links]
         return {
             "name": node,
             "state": state,
-            "said": said.render(language),
+            "said": description.render(language),
             "votes": votes.render(language),
             "links": links,
         }
@@ -76,12 +81,12 @@ class ClusterDiagram:
         return listed.votes if listed else 1
 
     def _link_state(self, node: NodeName, number: int) -> str:
-        """To the nodes that are there: of one that is off, every link to it is down, which says nothing of the others."""
-        is_there = self.views.online(node)
+        """Summarize a node's link. For an online node, ignore offline peers, whose links are always down."""
+        is_online = self.views.online(node)
         seen = {
             pair.connected
             for pair in self.pairs
-            if pair.link == number and node in (pair.a, pair.b) and (not is_there or self._both_online(pair))
+            if pair.link == number and node in (pair.a, pair.b) and (not is_online or self._both_online(pair))
         }
         return "unknown" if seen <= {None} else "up" if False not in seen else "partly" if True in seen else "down"
 
@@ -89,8 +94,10 @@ class ClusterDiagram:
         return bool(self.views.online(pair.a) and self.views.online(pair.b))
 
     def _describe_links(self, node: NodeName) -> Text:
-        said = [LINK_IS.format(number=number, state=LINKS[self._link_state(node, number)]) for number in self._links]
-        return per_language(lambda language: "".join(one.render(language) for one in said))
+        description = [
+            LINK_IS.format(number=number, state=LINKS[self._link_state(node, number)]) for number in self._links
+        ]
+        return per_language(lambda language: "".join(item.render(language) for item in description))
 
     def _voters(self) -> Iterator[dict[str, Json]]:
         for node in self.views.ids:
@@ -101,7 +108,7 @@ class ClusterDiagram:
 
 
 def vote_change_chart(plan: Plan) -> Attachment | None:
-    """What a plan changes of the quorum, drawn; None if it changes nothing."""
+    """Return a chart of the plan's effect on the votes, or None if it has none."""
     if plan.before is None or plan.after is None or plan.before == plan.after:
         return None
     drawn, alt = (
@@ -112,7 +119,7 @@ def vote_change_chart(plan: Plan) -> Attachment | None:
 
 
 def vote_change_json(title: Text, before: Votes, after: Votes) -> Text:
-    """What `bot.connectors.charts` draws of a change of the votes, as JSON in each language."""
+    """Return the input for a before-and-after chart, as JSON in each language."""
 
     def shown(language: Language) -> str:
         panels: list[Json] = [_panel(name, votes, language) for name, votes in ((NOW, before), (AFTER, after))]
@@ -122,13 +129,15 @@ def vote_change_json(title: Text, before: Votes, after: Votes) -> Text:
 
 
 def describe_vote_change(title: Text, before: Votes, after: Votes) -> Text:
-    said = (PANEL.format(name=name, votes=_describe_votes(votes)) for name, votes in ((NOW, before), (AFTER, after)))
-    return per_language(_join_sentences([title, *said]))
+    description = (
+        PANEL.format(name=name, votes=_describe_votes(votes)) for name, votes in ((NOW, before), (AFTER, after))
+    )
+    return per_language(_join_sentences([title, *description]))
 
 
 def _join_sentences(texts: Iterable[Text]) -> Callable[[Language], str]:
     all_ = [*texts]
-    return lambda language: ". ".join(one.render(language) for one in all_)
+    return lambda language: ". ".join(item.render(language) for item in all_)
 
 
 def _panel(name: Text, votes: Votes, language: Language) -> Json:
@@ -143,15 +152,15 @@ def _panel(name: Text, votes: Votes, language: Language) -> Json:
 
 
 def _segments(votes: int, *, is_cast: bool) -> list[Json]:
-    """Who has them is not said, so each is a part of its own."""
+    """Return one bar segment per vote, since the votes' owners are unknown."""
     each = [1] * votes if votes <= MAX_SEGMENTS else [votes]
-    return [{"name": "", "votes": one, "is_cast": is_cast} for one in each]
+    return [{"name": "", "votes": item, "is_cast": is_cast} for item in each]
 
 
 def _describe_votes(votes: Votes) -> Text:
     failures = pluralize(votes.survives, en=("failure", "failures"), fr=("panne", "pannes"))
-    told = QUORATE.format(failures=failures) if votes.quorate else NOT_QUORATE
-    return VOTE_SUMMARY.format(present=votes.present, expected=votes.expected, told=told)
+    status = QUORATE.format(failures=failures) if votes.quorate else NOT_QUORATE
+    return VOTE_SUMMARY.format(present=votes.present, expected=votes.expected, told=status)
 
 
 def _json(picture: str, shown: Mapping[str, Json]) -> str:

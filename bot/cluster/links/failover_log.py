@@ -29,14 +29,14 @@ class _LinkTest:
     def explains(self, node: NodeName, line: LogLine) -> bool:
         if not self.start_us <= line.at_us <= self.end_us:
             return False
-        if turn := LINK_EVENT.search(line.text):
+        if event := LINK_EVENT.search(line.text):
             # The tested node loses the link to all its peers; a peer loses it to the tested node only.
-            return turn["link"] == self.link and (turn["host"] in self.peer_ids) == (node == self.node)
+            return event["link"] == self.link and (event["host"] in self.peer_ids) == (node == self.node)
         return bool(_FAILOVER.search(line.text))
 
 
 def mark_link_tests(logs: Mapping[NodeName, CorosyncLog]) -> Mapping[NodeName, CorosyncLog]:
-    """Return *logs* with the expected effects of each link test marked as routine. A lost member is never expected."""
+    """Return `logs` with the expected effects of each link test marked as routine. A lost member is never expected."""
     tests = list(_tests(logs))
     if not tests:
         return logs

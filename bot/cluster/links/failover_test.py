@@ -1,18 +1,10 @@
-"""MERGED
+"""The script that temporarily cuts one link of a node to test failover, and the facts about that test.
 
-What cuts one link of one node for a while and watches, as one script on that node: corosync's own ports, and nothing else.
+Corosync binds one UDP socket per link, to the node's address and port 5405 + link, and sends to the same port on its
+peers (observed with ss(8)). The nftables rules match only that traffic.
 
-corosync binds one UDP socket for each link, to the node's address and port 5405 + link, and sends from it to the same port
-of the others (seen with ss(8)): so source and destination port are the same, and both addresses are known.
-
-What is cut ends three times over, whoever dies: the script takes its table away; a timer of systemd, seen active before,
-does; and in the kernel the addresses leave the table's set by themselves.
-
-What the last link test on a node wrote down while it ran: `/var/lib/pve-cluster-bot/link-test`.
-
-The tables of nftables on a node: whether one of a link test is among them, and whether there is an nft at all.
-
-The timer on a node that ends a link test there: whether it is armed, and when it comes.
+Three independent mechanisms end the cut: the script deletes its table, a systemd timer that was verified beforehand
+does the same, and the kernel expires the addresses in the table's set.
 """
 
 from __future__ import annotations
@@ -30,25 +22,25 @@ RECORD = f"{NODE_STATE_DIR}/link-test"
 QUORUM_HELD = "the quorum held"
 MARKER = "pve-cluster-bot: link test cuts link {link} for {seconds} s to node IDs {peers}"
 DELETE = f"nft delete table inet {TABLE}"
-GRACE_S = 5  # the script takes its table away itself; the timer comes this much later
-STABLE_S = 15  # for so long all links stood, and the ring, before one is cut
-RECONNECT_S = 40  # a link comes back after some answered pings, each a fraction of the token apart
-# Both in one transaction: deleting what is not there does no harm (`destroy` is newer than Debian 12).
+GRACE_S = 5  # the fallback timer fires this long after the script should have ended the cut
+STABLE_S = 15  # links and membership must be stable for this long before the cut
+RECONNECT_S = 40  # reconnecting takes several pongs, each a fraction of the token timeout apart
+# Adding first makes the delete idempotent. Debian 12 has no `nft destroy`.
 DROP_TABLE = f"add table inet {TABLE}; delete table inet {TABLE}"
 
-# Comments would be shown on the card as commands; why each line stands here:
-# now       hundredths of a second since the boot: a clock that nobody sets
-# look      to how many nodes the link is connected, how many any other one reaches, and the data packets over both
-# standing  a ring's number changes with every change of its members, also between two looks
-# CALM_S    of a link that came up, knet takes ten times as long to see that it is down, and a second less with each second
-#           (seen): in that time a member would be lost before another link carries. And which links carry is seen meanwhile:
-#           where others do anyway, as with link_mode rr or active, the first packet over them is no switch-over
-# AccuracySec  else a timer may be a minute late (systemd.timer(5))
-# is-active    before the rule, and after it: whoever was stopped in between for long must not cut without a timer
-# '' TERM   systemd tells every process of the unit to end, those that take the table away too (seen)
-# whole     once more right before the rule: the looks above take seconds
-# logger    `journalctl --unit` also shows root's entries with OBJECT_SYSTEMD_UNIT (systemd 252). `link_test_log` reads the marker
-# placed    before it is: a program that is told to end in the midst may have done its work
+# Notes on the script, kept here because the request card would show them as commands:
+# now          monotonic time in hundredths of a second
+# look         counts peers connected on this link and on any other, and the data packets of both
+# standing     the ring ID reveals any membership change, even between two polls
+# STABLE_S     knet takes ten times longer to detect the failure of a link that just came up, shrinking by a
+#              second per second (observed), so an early cut would lose a member. The wait also shows which
+#              links carry traffic: with link_mode rr or active, a packet on another link is not a failover
+# AccuracySec  by default a timer may be a minute late (systemd.timer(5))
+# is-active    checked before and after adding the rules, so that a paused script cannot cut without a timer
+# '' TERM      systemd signals every process of the unit, including the cleanup commands (observed)
+# whole        repeated right before the cut, because the earlier checks take seconds
+# logger       `journalctl --unit` shows root's entries with OBJECT_SYSTEMD_UNIT (systemd 252); see `failover_log`
+# placed       set in advance, because an interrupted nft may already have applied the rules
 _SCRIPT = f"""set -eu
 umask 077
 rules=$1 link=$2 seconds=$3 socket=$4
@@ -173,7 +165,13 @@ say "{QUORUM_HELD}"
 
 @dataclass(frozen=True)
 class FailoverTest:
-    """*own*, *others*: the addresses of the link, all of one family. *peers*: the ids of the others in the ring."""
+    """The arguments of the test script.
+
+    Attributes:
+        own: The node's address on the link.
+        others: The peers' addresses, of the same family.
+        peers: The node IDs of the other members.
+    """
 
     link: int
     seconds: int
@@ -184,7 +182,7 @@ class FailoverTest:
 
     @property
     def rules(self) -> str:
-        """One transaction of nft(8), which fails where the table is there already."""
+        """An nft(8) transaction that cuts the link. It fails if the table already exists."""
         ip, type_ = ("ip", "ipv4_addr") if ip_address(self.own).version == 4 else ("ip6", "ipv6_addr")
         ports = f"udp sport {self.port} udp dport {self.port} drop"
         return (
@@ -198,13 +196,13 @@ class FailoverTest:
 
     @property
     def socket(self) -> str:
-        """As ss(8) shows corosync's."""
+        """Corosync's socket in the notation of ss(8)."""
         address = ip_address(self.own)
         return f"{address if address.version == 4 else f'[{address}]'}:{self.port}"
 
     @property
     def timeout_s(self) -> int:
-        return self.seconds + GRACE_S + STABLE_S + RECONNECT_S + 30  # and what its commands take
+        return self.seconds + GRACE_S + STABLE_S + RECONNECT_S + 30  # allow for the commands' run time
 
     @property
     def argv(self) -> tuple[str, ...]:
@@ -218,11 +216,18 @@ _TEXT_KEYS = ("ring", "carried", "shared", "lost", "held")
 
 @dataclass(frozen=True)
 class LinkRecord:
-    """As far as it came; all is None or empty where no test ever was.
+    """The record of a node's last link test. Stages that it did not reach are None or empty.
 
-    *ring*: its number before. *carried*: whether the link carried traffic before. *shared*: whether others did then too. *cut_us*: Unix time by the node's
-    clock. *down_ms*, *switched_ms*: from then until the link was down to every node, until another one carried; *back_ms*:
-    from the end of the cut until it was connected again. *lost*: why it was given up, in a word. *held*: it came to its end.
+    Attributes:
+        ring: The ring ID before the cut.
+        carried: Whether the link carried traffic before the cut.
+        cut_us: The start of the cut in Unix microseconds, by the node's clock.
+        down_ms: The time from the cut until the link was down to all peers.
+        switched_ms: The time from the cut until another link carried traffic.
+        back_ms: The time from the end of the cut until the link reconnected.
+        lost: A keyword for why the test was aborted.
+        held: Whether the test completed.
+        shared: Whether other links also carried traffic before the cut.
     """
 
     ARGV: ClassVar[tuple[str, ...]] = ("cat", RECORD)
@@ -244,14 +249,16 @@ class LinkRecord:
             if "No such file or directory" in output.stderr:
                 return cls()
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
-        said = dict(_parse_record_line(number, line) for number, line in enumerate(output.stdout.splitlines(), start=1))
+        values = dict(
+            _parse_record_line(number, line) for number, line in enumerate(output.stdout.splitlines(), start=1)
+        )
         return cls(
-            **{name: int(said[name]) for name in _NUMBER_KEYS if name in said},
-            ring=said.get("ring", ""),
-            carried=said.get("carried") == "yes",
-            shared=said.get("shared") == "yes",
-            lost=said.get("lost", ""),
-            held=said.get("held") == "yes",
+            **{name: int(values[name]) for name in _NUMBER_KEYS if name in values},
+            ring=values.get("ring", ""),
+            carried=values.get("carried") == "yes",
+            shared=values.get("shared") == "yes",
+            lost=values.get("lost", ""),
+            held=values.get("held") == "yes",
         )
 
 
@@ -267,7 +274,7 @@ _NOT_FOUND = 127
 
 @dataclass(frozen=True)
 class NftTables:
-    """*names*: with their family, as in `inet filter`; None: nft is not installed."""
+    """A node's nftables tables with their family, such as `inet filter`; None if nft is not installed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("nft", "-j", "list", "tables")
 
@@ -280,7 +287,7 @@ class NftTables:
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {output.stderr.strip()[:200]!r}")
         try:
-            found = [one["table"] for one in read_json(output.stdout)["nftables"] if "table" in one]
+            found = [item["table"] for item in read_json(output.stdout)["nftables"] if "table" in item]
             return cls(tuple(sorted(f"{table['family']} {table['name']}" for table in found)))
         except (KeyError, TypeError) as error:
             raise ParseError(f"line 1: not a list of tables: {error}") from error
@@ -292,7 +299,7 @@ class NftTables:
 
 @dataclass(frozen=True)
 class RevertTimer:
-    """*at_us*: Unix time in microseconds by the node's clock; None: it is not armed."""
+    """When the timer that ends a test fires, in Unix microseconds by the node's clock; None if not armed."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("systemctl", "list-timers", "--output=json", f"{UNIT}.timer")
 

@@ -1,4 +1,4 @@
-"""The links that a node is to have, who is at their other ends, and what to ask the two sides about the way between them."""
+"""The planned links of a node, and the probes that test them in both directions."""
 
 from __future__ import annotations
 
@@ -21,10 +21,13 @@ _HEADERS = {4: 28, 6: 48}  # IP and ICMP
 
 @dataclass(frozen=True)
 class PlannedLinks:
-    """*links*: the addresses of *node*, *peers*: those of the others, each by link number.
+    """The links that a node will have.
 
-    *contacts*: the address of each node's host name, *node*'s too, where the others reach its sshd and its API; who is not
-    in it is asked for no port. *priorities*: where one is set; the higher one carries the traffic.
+    Attributes:
+        links: The node's addresses by link number.
+        peers: Each other node's addresses by link number.
+        contacts: The address of each host name, including `node`, for SSH and the API. Only these get TCP probes.
+        priorities: The explicit link priorities.
     """
 
     node: NodeName
@@ -35,12 +38,12 @@ class PlannedLinks:
 
     @property
     def active_link(self) -> int:
-        """The link that carries the traffic: of the highest priority, of equal ones the lowest number."""
+        """The link that carries the traffic: highest priority first, then lowest number."""
         return max(self.links, key=lambda link: (self.priorities.get(link, DEFAULT_PRIORITY), -link))
 
     @property
     def routes(self) -> Iterator[LinkRoute]:
-        """From *node* to each other end of each link, and back."""
+        """Both directions between the node and each peer, on each link."""
         for peer, theirs in sorted(self.peers.items()):
             for link in sorted(self.links.keys() & theirs.keys()):
                 yield LinkRoute(link, self.node, peer, self.links[link], theirs[link])
@@ -49,7 +52,7 @@ class PlannedLinks:
 
 @dataclass(frozen=True)
 class LinkRoute:
-    """One direction of one link: *to* is the address at its end, *at* the one where it begins."""
+    """One direction of a link, from address `at` to address `to`."""
 
     link: int
     source: NodeName
@@ -61,7 +64,7 @@ class LinkRoute:
 def peers_in_subnets(
     links: Mapping[int, str], node: NodeName, addresses: PerNode[Addresses]
 ) -> Mapping[NodeName, Mapping[int, str]]:
-    """For a cluster that is not there yet: the addresses that the other nodes have in the networks of these links."""
+    """Find the other nodes' addresses in the subnets of `links`, for a cluster that does not exist yet."""
     own = addresses.by_node.get(node)
     networks = {link: own.network_of(ip) for link, ip in links.items()} if own else {}
     return {
@@ -72,32 +75,32 @@ def peers_in_subnets(
 
 
 def pings_for_routes(ways: Iterable[LinkRoute], addresses: PerNode[Addresses]) -> dict[NodeName, list[Ping]]:
-    """By who sends them: two sizes along each way."""
+    """Return a small and a full-size ping for each route, by sending node."""
     pings: dict[NodeName, list[Ping]] = {}
-    for way in ways:
-        pings.setdefault(way.source, []).extend((Ping(way.to), Ping(way.to, max_payload(way, addresses))))
+    for route in ways:
+        pings.setdefault(route.source, []).extend((Ping(route.to), Ping(route.to, max_payload(route, addresses))))
     return pings
 
 
 def probe_commands(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Mapping[NodeName, tuple[str, ...]]:
-    """What to ask each side as `Paths`: two sizes of ping along each link, and the TCP ports of the other side's contact."""
+    """Return each node's `Paths` command, which pings the links and probes the other side's TCP ports."""
     return combined_probe_commands((wanted,), addresses)
 
 
 def combined_probe_commands(
     several: Iterable[PlannedLinks], addresses: PerNode[Addresses]
 ) -> Mapping[NodeName, tuple[str, ...]]:
-    """The same for the links of several nodes, in one question to each side."""
-    every = tuple(several)
-    pings = pings_for_routes((way for wanted in every for way in wanted.routes), addresses)
+    """Return one `Paths` command per node that covers the planned links of several nodes."""
+    plans = tuple(several)
+    pings = pings_for_routes((route for wanted in plans for route in wanted.routes), addresses)
     ports: dict[NodeName, list[Port]] = {}
-    for source, to in (each for wanted in every for each in tcp_targets(wanted)):
+    for source, to in (each for wanted in plans for each in tcp_targets(wanted)):
         ports.setdefault(source, []).extend(Port(to, number) for number in TCP_PORTS)
     return {name: Paths.argv(pings.get(name, ()), ports.get(name, ())) for name in sorted({*pings, *ports})}
 
 
 def tcp_targets(wanted: PlannedLinks) -> Iterator[tuple[NodeName, str]]:
-    """Who must reach which address over TCP: the node each other one, and each other one the node."""
+    """Yield each source node and an address that it must reach over TCP, in both directions."""
     own = wanted.contacts.get(wanted.node)
     for peer in sorted(wanted.peers):
         if peer in wanted.contacts:
@@ -107,7 +110,7 @@ def tcp_targets(wanted: PlannedLinks) -> Iterator[tuple[NodeName, str]]:
 
 
 def max_payload(way: LinkRoute, addresses: PerNode[Addresses]) -> int:
-    """The largest that fits into the smaller MTU of the two ends."""
+    """Return the largest ping payload that fits the MTU of both ends."""
     ends = (find_interface(addresses, way.source, way.at), find_interface(addresses, way.target, way.to))
     mtu = min((end.mtu for end in ends if end), default=_DEFAULT_MTU)
     return max(mtu - _HEADERS[ip_address(way.to).version], DEFAULT_PAYLOAD)

@@ -1,10 +1,7 @@
-"""MERGED
+"""Network checks for planned links.
 
-The sentences of `network_findings`.
-
-What is wrong with the networks of links that are to be: on the node itself, and on the way to the others. Pure.
-
-`refused` forbids; all else is for people to judge. UDP is not tried: nobody answers there before corosync runs.
+Only `check_link_addresses` blocks a change; the other findings inform approvers. UDP is not probed, because nothing
+listens until corosync runs.
 """
 
 from __future__ import annotations
@@ -30,7 +27,183 @@ from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-# What forbids
+SLOW_MS = 5  # pvecm.adoc, "Cluster Network": below 5 ms between all nodes …
+TOO_SLOW_MS = 10  # … and above 10 ms it hardly works with more than three
+
+
+def check_link_addresses(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[Finding]:
+    """Block addresses that are not local, not routable or used by two links.
+
+    `pvecm create` accepts them all, but no other node could then join.
+    """
+    own = addresses.by_node.get(wanted.node)
+    found = [
+        finding for link, ip in sorted(wanted.links.items()) for finding in _check_address(wanted.node, link, ip, own)
+    ]
+    seen: dict[object, int] = {}
+    for link, ip in sorted(wanted.links.items()):
+        first = seen.setdefault(ip_address(ip), link)
+        if first != link:
+            found.append(blocker(DUPLICATE_ADDRESS.format(ip=ip, one=first, other=link), USE_ANOTHER))
+    return found
+
+
+def check_planned_links(wanted: PlannedLinks, addresses: PerNode[Addresses], paths: PerNode[Paths]) -> list[Finding]:
+    """Check interfaces, subnets, MTUs, reachability and TCP ports."""
+    return [
+        *check_interfaces(wanted, addresses),
+        *check_subnets(wanted, addresses),
+        *_check_redundancy(wanted),
+        *check_mtus(wanted, addresses),
+        *check_routes(tuple(wanted.routes), addresses, paths),
+        *_check_ports(wanted, paths),
+        *note_udp_untested(wanted),
+    ]
+
+
+def suggest_link_order(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Suggest putting a dedicated network first when creating a cluster."""
+    if dedicated := _idle_dedicated_links(wanted, addresses):
+        better = [*dedicated, *(link for link in sorted(wanted.links) if link not in dedicated)]
+        order = zip(sorted(wanted.links), (wanted.links[link] for link in better), strict=True)
+        words = " ".join(f"--link{number} {ip}" for number, ip in order)
+        yield Finding(
+            Severity.NOTE,
+            DEDICATED.format(link=wanted.active_link, other=dedicated[0]),
+            DEDICATED_FIX.format(words=words),
+        )
+
+
+def suggest_link_priority(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Suggest raising a dedicated network's priority in an existing cluster, whose links keep their numbers."""
+    if dedicated := _idle_dedicated_links(wanted, addresses):
+        first, other = wanted.active_link, dedicated[0]
+        above = wanted.priorities.get(first, DEFAULT_PRIORITY) + 1
+        # If the active link already has the highest priority, lower it instead.
+        room = above <= HIGHEST_PRIORITY
+        changes = f"{other}={above}" if room else f"{other}={HIGHEST_PRIORITY} {first}={HIGHEST_PRIORITY - 1}"
+        yield Finding(Severity.NOTE, DEDICATED.format(link=first, other=other), PREFERRED_FIX.format(changes=changes))
+
+
+def _idle_dedicated_links(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[int]:
+    """Return the links on dedicated networks if the traffic would use the management network."""
+    own, contact = addresses.by_node.get(wanted.node), wanted.contacts.get(wanted.node)
+    management = own.network_of(contact) if own and contact else None
+    if own is None or management is None or own.network_of(wanted.links[wanted.active_link]) != management:
+        return []
+    return [link for link, ip in sorted(wanted.links.items()) if own.network_of(ip) not in {None, management}]
+
+
+def _check_address(node: NodeName, link: int, ip: str, own: Addresses | None) -> Iterator[Finding]:
+    address = ip_address(ip)
+    if address.is_loopback or address.is_link_local:
+        yield blocker(LOOPBACK.format(link=link, ip=ip), LOOPBACK_FIX)
+    elif own is not None and not own.has(ip):
+        known = ", ".join(
+            str(item.ip) for each in own.interfaces for item in each.addresses if _is_routable(str(item.ip))
+        )
+        yield blocker(
+            NOT_LOCAL.format(link=link, ip=ip, node=node), NOT_LOCAL_FIX.format(node=node, known=known or "—")
+        )
+
+
+def _is_routable(ip: str) -> bool:
+    return not (ip_address(ip).is_loopback or ip_address(ip).is_link_local)
+
+
+def check_interfaces(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    for link, ip in sorted(wanted.links.items()):
+        end = find_interface(addresses, wanted.node, ip)
+        if end is not None and end.is_down:
+            found = DOWN.format(link=link, interface=end.name, node=wanted.node)
+            yield Finding(Severity.WARNING, found, DOWN_FIX.format(name=end.name))
+
+
+def check_subnets(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    """Warn about links that share a subnet and so add no redundancy."""
+    own, networks = addresses.by_node.get(wanted.node), dict[object, int]()
+    for link, ip in sorted(wanted.links.items()):
+        network = own.network_of(ip) if own else None
+        first = networks.setdefault(network, link)
+        if network is not None and first != link:
+            yield Finding(Severity.WARNING, SHARED_SUBNET.format(one=first, other=link), USE_ANOTHER)
+
+
+def _check_redundancy(wanted: PlannedLinks) -> Iterator[Finding]:
+    if len(wanted.links) == 1:
+        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
+
+
+def check_mtus(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
+    ends = {link: {wanted.node: ip} for link, ip in sorted(wanted.links.items())}
+    for peer, theirs in sorted(wanted.peers.items()):
+        for link in sorted(wanted.links):
+            if link in theirs:
+                ends[link][peer] = theirs[link]
+            elif peer in addresses.by_node:
+                yield Finding(Severity.WARNING, NOT_IN_SUBNET.format(node=peer, link=link), NOT_IN_SUBNET_FIX)
+    for link, by_node in ends.items():
+        found = {node: find_interface(addresses, node, ip) for node, ip in by_node.items()}
+        mtus = {node: end.mtu for node, end in found.items() if end}
+        if len(set(mtus.values())) > 1:
+            listed = " · ".join(f"{node}: {mtu}" for node, mtu in mtus.items())
+            yield Finding(Severity.WARNING, MTU.format(link=link, mtus=listed), MTU_FIX)
+
+
+def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths: PerNode[Paths]) -> Iterator[Finding]:
+    sources = {route.source for route in ways}
+    without_ping = sorted(node for node, own in paths.by_node.items() if not own.echoes and node in sources)
+    for node in without_ping:
+        yield Finding(Severity.UNKNOWN, NO_PING.format(node=node), NO_PING_FIX.format(node=node))
+    for node, reason in sorted(paths.silent.items()):
+        yield Finding(Severity.UNKNOWN, REACHABILITY_UNKNOWN.format(node=node, why=reason))
+    for route in ways:
+        if route.source in paths.by_node and route.source not in without_ping:
+            yield from _check_route(route, paths.by_node[route.source], max_payload(route, addresses))
+
+
+def _check_route(route: LinkRoute, own: Paths, size: int) -> Iterator[Finding]:
+    small, large = own.echoes.get(Ping(route.to)), own.echoes.get(Ping(route.to, size))
+    if _is_lost(small) and _is_lost(large):
+        yield Finding(
+            Severity.WARNING,
+            _format_route(route, NO_ANSWER).format(ip=route.to),
+            CHECK_ROUTE.format(port=FIRST_UDP_PORT + route.link),
+        )
+    elif _is_lost(large):
+        yield Finding(Severity.WARNING, _format_route(route, FRAGMENTS).format(size=size), FRAGMENTS_FIX)
+    latency = own.latency_ms(route.to)
+    if latency is not None and latency > TOO_SLOW_MS:
+        yield Finding(Severity.BAD, _format_route(route, TOO_SLOW).format(ms=latency), SLOW_FIX)
+    elif latency is not None and latency >= SLOW_MS:
+        yield Finding(Severity.WARNING, _format_route(route, SLOW).format(ms=latency), SLOW_FIX)
+
+
+def _is_lost(echo: PingResult | None) -> bool:
+    return echo is not None and echo.received == 0
+
+
+def _check_ports(wanted: PlannedLinks, paths: PerNode[Paths]) -> Iterator[Finding]:
+    names = {ip: node for node, ip in wanted.contacts.items()}
+    for source, to in tcp_targets(wanted):
+        own = paths.by_node.get(source)
+        for port in TCP_PORTS:
+            state = own.port_state(to, port) if own else None
+            if state is not None and state is not PortState.OPEN:
+                text = PORT.format(node=source, port=port, target=names[to], ip=to, door=PORT_STATE_LABELS[state])
+                yield Finding(Severity.WARNING, text, PORT_FIX)
+
+
+def note_udp_untested(wanted: PlannedLinks) -> Iterator[Finding]:
+    ports = ", ".join(str(FIRST_UDP_PORT + link) for link in sorted(wanted.links))
+    yield Finding(Severity.NOTE, UDP.format(ports=ports), UDP_FIX)
+
+
+def _format_route(route: LinkRoute, text: Text) -> Text:
+    return text.format(link=route.link, node=route.source, target=route.target)
+
+
+# Blockers
 LOOPBACK = Text(
     code="network.loopback-address",
     en="Link {link} would be {ip}, which no other host can reach",
@@ -57,7 +230,7 @@ USE_ANOTHER = Text(
     en="A second link is there for when the first network fails: give it another one",
     fr="Un second lien sert quand le premier réseau tombe : donnez-lui un autre réseau",
 )
-# What people judge
+# Warnings and notes
 SHARED_SUBNET = Text(
     code="network.shared-subnet",
     en="Links {one} and {other} are in one network: what fails takes both",
@@ -167,177 +340,4 @@ UDP_FIX = Text(
     fr="Laissez passer UDP 5405-5412 entre les nœuds dans chaque pare-feu ; nc -zu ne prouve rien. Ensuite : corosync-cfgtool -n",
 )
 
-
 PORT_STATE_LABELS = {PortState.REFUSED: CLOSED, PortState.SILENT: FILTERED}
-SLOW_MS = 5  # pvecm.adoc, "Cluster Network": below 5 ms between all nodes …
-TOO_SLOW_MS = 10  # … and above 10 ms it hardly works with more than three
-
-
-def check_link_addresses(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[Finding]:
-    """Addresses that are not the node's own or that nobody else could reach, and one that two links have.
-
-    `pvecm create` takes all of these, and its cluster then never gets a second node.
-    """
-    own = addresses.by_node.get(wanted.node)
-    found = [
-        finding for link, ip in sorted(wanted.links.items()) for finding in _check_address(wanted.node, link, ip, own)
-    ]
-    seen: dict[object, int] = {}
-    for link, ip in sorted(wanted.links.items()):
-        first = seen.setdefault(ip_address(ip), link)
-        if first != link:
-            found.append(blocker(DUPLICATE_ADDRESS.format(ip=ip, one=first, other=link), USE_ANOTHER))
-    return found
-
-
-def check_planned_links(wanted: PlannedLinks, addresses: PerNode[Addresses], paths: PerNode[Paths]) -> list[Finding]:
-    """Of the links themselves, of each way along them, and of the TCP ports."""
-    return [
-        *check_interfaces(wanted, addresses),
-        *check_subnets(wanted, addresses),
-        *_check_redundancy(wanted),
-        *check_mtus(wanted, addresses),
-        *check_routes(tuple(wanted.routes), addresses, paths),
-        *_check_ports(wanted, paths),
-        *note_udp_untested(wanted),
-    ]
-
-
-def suggest_link_order(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
-    """Of a cluster that is to be: the links in another order."""
-    if elsewhere := _idle_dedicated_links(wanted, addresses):
-        better = [*elsewhere, *(link for link in sorted(wanted.links) if link not in elsewhere)]
-        order = zip(sorted(wanted.links), (wanted.links[link] for link in better), strict=True)
-        words = " ".join(f"--link{number} {ip}" for number, ip in order)
-        yield Finding(
-            Severity.NOTE,
-            DEDICATED.format(link=wanted.active_link, other=elsewhere[0]),
-            DEDICATED_FIX.format(words=words),
-        )
-
-
-def suggest_link_priority(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
-    """Of a cluster that is there: its links keep their numbers."""
-    if elsewhere := _idle_dedicated_links(wanted, addresses):
-        first, other = wanted.active_link, elsewhere[0]
-        above = wanted.priorities.get(first, DEFAULT_PRIORITY) + 1
-        # Above the highest there is nothing: then the first one makes room.
-        room = above <= HIGHEST_PRIORITY
-        changes = f"{other}={above}" if room else f"{other}={HIGHEST_PRIORITY} {first}={HIGHEST_PRIORITY - 1}"
-        yield Finding(Severity.NOTE, DEDICATED.format(link=first, other=other), PREFERRED_FIX.format(changes=changes))
-
-
-def _idle_dedicated_links(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> list[int]:
-    """Links with a network of their own, where the traffic would go over the management network."""
-    own, contact = addresses.by_node.get(wanted.node), wanted.contacts.get(wanted.node)
-    management = own.network_of(contact) if own and contact else None
-    if own is None or management is None or own.network_of(wanted.links[wanted.active_link]) != management:
-        return []
-    return [link for link, ip in sorted(wanted.links.items()) if own.network_of(ip) not in {None, management}]
-
-
-def _check_address(node: NodeName, link: int, ip: str, own: Addresses | None) -> Iterator[Finding]:
-    address = ip_address(ip)
-    if address.is_loopback or address.is_link_local:
-        yield blocker(LOOPBACK.format(link=link, ip=ip), LOOPBACK_FIX)
-    elif own is not None and not own.has(ip):
-        known = ", ".join(str(one.ip) for each in own.interfaces for one in each.addresses if _is_routable(str(one.ip)))
-        yield blocker(
-            NOT_LOCAL.format(link=link, ip=ip, node=node), NOT_LOCAL_FIX.format(node=node, known=known or "—")
-        )
-
-
-def _is_routable(ip: str) -> bool:
-    return not (ip_address(ip).is_loopback or ip_address(ip).is_link_local)
-
-
-def check_interfaces(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
-    for link, ip in sorted(wanted.links.items()):
-        end = find_interface(addresses, wanted.node, ip)
-        if end is not None and end.is_down:
-            found = DOWN.format(link=link, interface=end.name, node=wanted.node)
-            yield Finding(Severity.WARNING, found, DOWN_FIX.format(name=end.name))
-
-
-def check_subnets(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
-    """Two links in one network are one link."""
-    own, networks = addresses.by_node.get(wanted.node), dict[object, int]()
-    for link, ip in sorted(wanted.links.items()):
-        network = own.network_of(ip) if own else None
-        first = networks.setdefault(network, link)
-        if network is not None and first != link:
-            yield Finding(Severity.WARNING, SHARED_SUBNET.format(one=first, other=link), USE_ANOTHER)
-
-
-def _check_redundancy(wanted: PlannedLinks) -> Iterator[Finding]:
-    if len(wanted.links) == 1:
-        yield Finding(Severity.NOTE, ONE_LINK, ONE_LINK_FIX)
-
-
-def check_mtus(wanted: PlannedLinks, addresses: PerNode[Addresses]) -> Iterator[Finding]:
-    ends = {link: {wanted.node: ip} for link, ip in sorted(wanted.links.items())}
-    for peer, theirs in sorted(wanted.peers.items()):
-        for link in sorted(wanted.links):
-            if link in theirs:
-                ends[link][peer] = theirs[link]
-            elif peer in addresses.by_node:
-                yield Finding(Severity.WARNING, NOT_IN_SUBNET.format(node=peer, link=link), NOT_IN_SUBNET_FIX)
-    for link, by_node in ends.items():
-        found = {node: find_interface(addresses, node, ip) for node, ip in by_node.items()}
-        mtus = {node: end.mtu for node, end in found.items() if end}
-        if len(set(mtus.values())) > 1:
-            listed = " · ".join(f"{node}: {mtu}" for node, mtu in mtus.items())
-            yield Finding(Severity.WARNING, MTU.format(link=link, mtus=listed), MTU_FIX)
-
-
-def check_routes(ways: Sequence[LinkRoute], addresses: PerNode[Addresses], paths: PerNode[Paths]) -> Iterator[Finding]:
-    sources = {way.source for way in ways}
-    blind = sorted(node for node, own in paths.by_node.items() if not own.echoes and node in sources)
-    for node in blind:
-        yield Finding(Severity.UNKNOWN, NO_PING.format(node=node), NO_PING_FIX.format(node=node))
-    for node, why in sorted(paths.silent.items()):
-        yield Finding(Severity.UNKNOWN, REACHABILITY_UNKNOWN.format(node=node, why=why))
-    for way in ways:
-        if way.source in paths.by_node and way.source not in blind:
-            yield from _check_route(way, paths.by_node[way.source], max_payload(way, addresses))
-
-
-def _check_route(way: LinkRoute, own: Paths, size: int) -> Iterator[Finding]:
-    small, large = own.echoes.get(Ping(way.to)), own.echoes.get(Ping(way.to, size))
-    if _is_lost(small) and _is_lost(large):
-        yield Finding(
-            Severity.WARNING,
-            _format_route(way, NO_ANSWER).format(ip=way.to),
-            CHECK_ROUTE.format(port=FIRST_UDP_PORT + way.link),
-        )
-    elif _is_lost(large):
-        yield Finding(Severity.WARNING, _format_route(way, FRAGMENTS).format(size=size), FRAGMENTS_FIX)
-    latency = own.latency_ms(way.to)
-    if latency is not None and latency > TOO_SLOW_MS:
-        yield Finding(Severity.BAD, _format_route(way, TOO_SLOW).format(ms=latency), SLOW_FIX)
-    elif latency is not None and latency >= SLOW_MS:
-        yield Finding(Severity.WARNING, _format_route(way, SLOW).format(ms=latency), SLOW_FIX)
-
-
-def _is_lost(echo: PingResult | None) -> bool:
-    return echo is not None and echo.received == 0
-
-
-def _check_ports(wanted: PlannedLinks, paths: PerNode[Paths]) -> Iterator[Finding]:
-    names = {ip: node for node, ip in wanted.contacts.items()}
-    for source, to in tcp_targets(wanted):
-        own = paths.by_node.get(source)
-        for port in TCP_PORTS:
-            door = own.port_state(to, port) if own else None
-            if door is not None and door is not PortState.OPEN:
-                said = PORT.format(node=source, port=port, target=names[to], ip=to, door=PORT_STATE_LABELS[door])
-                yield Finding(Severity.WARNING, said, PORT_FIX)
-
-
-def note_udp_untested(wanted: PlannedLinks) -> Iterator[Finding]:
-    ports = ", ".join(str(FIRST_UDP_PORT + link) for link in sorted(wanted.links))
-    yield Finding(Severity.NOTE, UDP.format(ports=ports), UDP_FIX)
-
-
-def _format_route(way: LinkRoute, text: Text) -> Text:
-    return text.format(link=way.link, node=way.source, target=way.target)

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a running corosync knows of each link to each other node: connected, latency, mtu, how often it went down.
-
-Each link between each two nodes, put together from what both ends see.
-"""
+"""The state of each link between each pair of nodes, combined from the knet statistics of both ends."""
 
 from __future__ import annotations
 
@@ -22,12 +17,19 @@ from bot.core.names import NodeName
 
 _KEY = re.compile(r"stats\.knet\.node(\d{1,10})\.link(\d{1,9})\.(\w+)")
 
+SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
+TOO_SLOW_US = 10_000
+MIN_MTU_V4, MIN_MTU_V6 = 576, 1280  # knet starts just below these until discovery ends (libknet 1.31, links.c)
+_FIRST_DOWN = 1  # observed: a link counts one "down" before it first comes up
+
 
 @dataclass(frozen=True)
 class LinkStat:
-    """One link to one peer, seen from one node. Latencies in microseconds; *samples* 0: never measured.
+    """One node's statistics for one link to one peer.
 
-    *down_count* counts from the start of corosync and includes the first moment before a link comes up.
+    Attributes:
+        samples: The number of latency measurements; 0 if there was none.
+        down_count: Counted since corosync started, including the initial down state.
     """
 
     connected: bool
@@ -42,7 +44,7 @@ class LinkStat:
 
 @dataclass(frozen=True)
 class LinkStats:
-    """By the id of the peer and the link number, the node itself included; None: corosync does not run there."""
+    """Statistics by peer ID and link number, including the node itself; None if corosync is not running."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("corosync-cmapctl", "-m", "stats", "stats.knet")
 
@@ -79,12 +81,6 @@ def _parse_stat(at: tuple[int, int], values: Mapping[str, int]) -> LinkStat:
         raise ParseError(f"stats.knet.node{at[0]}.link{at[1]} has no {missing}") from missing
 
 
-SLOW_US = 5000  # pvecm.adoc: below 5 ms between all nodes; above 10 ms it hardly works with more than three
-TOO_SLOW_US = 10_000
-MIN_MTU_V4, MIN_MTU_V6 = 576, 1280  # knet starts just below these until discovery ends (libknet 1.31, links.c)
-_FIRST_DOWN = 1  # seen: a link counts one "down" before it first comes up
-
-
 @dataclass(frozen=True)
 class LinkFacts:
     conf: PerNode[CorosyncConf]
@@ -95,10 +91,13 @@ class LinkFacts:
 
 @dataclass(frozen=True)
 class LinkPair:
-    """One link between two nodes; an end that could not be asked is None. *turned_us*: when it last came up or went down.
+    """One link between two nodes.
 
-    *orderly_downs*: how many of `downs` a link test, or a shutdown or restart of either node, explains.
-    *interface_mtu*: the larger MTU of the two interfaces, or `knet_mtu` if that is set; None if unknown.
+    Attributes:
+        from_a, from_b: Each end's statistics; None if unavailable.
+        turned_us: When the link last went up or down.
+        orderly_downs: How many of `downs` a link test, shutdown or restart explains.
+        interface_mtu: The larger MTU of the two interfaces, or `knet_mtu` if set; None if unknown.
     """
 
     link: int
@@ -117,7 +116,7 @@ class LinkPair:
 
     @property
     def connected(self) -> bool | None:
-        """Whether every end that answered says so; None if none answered."""
+        """Whether all responding ends report a connection; None if neither responded."""
         return all(end.connected for end in self.ends) if self.ends else None
 
     @property
@@ -126,7 +125,7 @@ class LinkPair:
 
     @property
     def latency_us(self) -> int | None:
-        """The worse average of the two ends; None if never measured, or not connected: a dead link keeps the one it had."""
+        """The higher average of both ends. None if unmeasured or down, since a dead link keeps its last value."""
         return max((end.latency_us for end in self._measured), default=None)
 
     @property
@@ -139,12 +138,12 @@ class LinkPair:
 
     @property
     def mtu(self) -> int | None:
-        """The smaller one; None unless connected, for a dead link keeps the mtu it had."""
+        """The smaller MTU of both ends. None if down, since a dead link keeps its last value."""
         return min((end.mtu for end in self.ends if end.connected), default=None)
 
     @property
     def downs(self) -> int:
-        """How often it went down since corosync started, by the end that saw it more often."""
+        """The number of times the link went down since corosync started, using the higher count of both ends."""
         return max((max(0, end.down_count - _FIRST_DOWN) for end in self.ends), default=0)
 
     @property
@@ -153,9 +152,9 @@ class LinkPair:
 
 
 def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:
-    """Every link of every two nodes of *conf*, whether or not anybody could be asked about it."""
+    """Return a pair for each link and each two nodes in `conf`, even without statistics."""
     facts = replace(facts, log=replace(facts.log, by_node=mark_link_tests(facts.log.by_node)))
-    names, turned = sorted(conf.nodes), _last_event_times(facts)
+    names, event_times = sorted(conf.nodes), _last_event_times(facts)
     ips = {(name, link): link_ip(facts, conf, name, link) for name in names for link in conf.links}
     mtus = {(name, link): _interface_mtu(facts, conf, name, ip) for (name, link), ip in ips.items()}
     return tuple(
@@ -165,7 +164,8 @@ def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:
             b,
             _find_stat(facts, conf, a, b, link),
             _find_stat(facts, conf, b, a, link),
-            max(turned.get((a, conf.nodes[b].id, link), 0), turned.get((b, conf.nodes[a].id, link), 0)) or None,
+            max(event_times.get((a, conf.nodes[b].id, link), 0), event_times.get((b, conf.nodes[a].id, link), 0))
+            or None,
             orderly_downs=_orderly_downs(facts, conf, a, b, link),
             interface_mtu=max(mtus[a, link], mtus[b, link]) or None,
             is_ipv6=":" in ips[a, link],
@@ -187,7 +187,7 @@ def link_ip(facts: LinkFacts, conf: CorosyncConf, node: NodeName, link: int) -> 
 
 
 def isolated_nodes(found: tuple[LinkPair, ...], facts: LinkFacts) -> tuple[NodeName, ...]:
-    """The nodes that no other one reaches over any link. If all who answered are apart, none of them is the one to blame."""
+    """Return the nodes that no link reaches. If all running nodes are cut off, blame none of them."""
     names = sorted({name for pair in found for name in (pair.a, pair.b)})
     lost = [name for name in names if _is_lost([pair for pair in found if name in (pair.a, pair.b)])]
     running = [name for name in names if _is_running(facts, name)]
@@ -200,7 +200,7 @@ def stopped_nodes(facts: LinkFacts) -> tuple[NodeName, ...]:
 
 
 def most_common_mtus(found: tuple[LinkPair, ...]) -> Mapping[int, int]:
-    """The mtu that most pairs of each link have; of equals the greater."""
+    """Return the most common MTU of each link, preferring the larger on a tie."""
     by_link: dict[int, list[int]] = {}
     for pair in found:
         if pair.mtu is not None:
@@ -256,10 +256,10 @@ def _orderly_downs(facts: LinkFacts, conf: CorosyncConf, a: NodeName, b: NodeNam
 
 
 def _last_event_times(facts: LinkFacts) -> Mapping[tuple[NodeName, int, int], int]:
-    """When the log of each node last said that its link to a peer came up or went down; read once, for a log may be long."""
+    """Index the last up or down event by node, peer ID and link, in one pass because logs can be long."""
     found: dict[tuple[NodeName, int, int], int] = {}
     for node, log in facts.log.by_node.items():
-        for turn in log.link_events:
-            at = node, turn.peer_id, turn.link
-            found[at] = max(turn.at_us, found.get(at, 0))
+        for event in log.link_events:
+            at = node, event.peer_id, event.link
+            found[at] = max(event.at_us, found.get(at, 0))
     return found

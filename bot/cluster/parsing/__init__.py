@@ -1,0 +1,1 @@
+"""Parsers for generic output formats, and helpers for per-node results."""

@@ -1,4 +1,4 @@
-"""The lines of a node's journal as `journalctl --output=json` prints them."""
+"""A parser for `journalctl --output=json`."""
 
 from __future__ import annotations
 
@@ -8,25 +8,25 @@ from dataclasses import dataclass
 from bot.cluster.parsing.json_output import read_json
 from bot.core.action import ParseError
 
-_MAX_TIMESTAMP_US = 10**16  # in the year 2286; far beyond, no calendar has the day
+_MAX_TIMESTAMP_US = 10**16  # the year 2286; much larger values overflow datetime
 
 
 @dataclass(frozen=True)
 class LogLine:
-    """One entry; *at_us* is the node's own clock, Unix time in microseconds."""
+    """A journal entry. `at_us` is in Unix microseconds, by the node's clock."""
 
     at_us: int
     text: str
 
 
 def parse_journal(text: str) -> tuple[LogLine, ...]:
-    """As they stand there. Raise `Unreadable`, naming the line, for what is no entry."""
+    """Parse the entries in order. Raise `ParseError` with the number of an invalid line."""
     numbered = enumerate(text.split("\n"), start=1)
     return tuple(_parse_entry(number, raw) for number, raw in numbered if raw.strip())
 
 
 def lines_after(entries: tuple[LogLine, ...], marker: re.Pattern[str]) -> tuple[LogLine, ...]:
-    """Return the entries after the last one that matches *marker*, or all if none does."""
+    """Return the entries after the last one that matches `marker`, or all if none does."""
     return entries[max((number for number, line in enumerate(entries, 1) if marker.search(line.text)), default=0) :]
 
 
@@ -46,7 +46,7 @@ def _parse_timestamp(value: str) -> int:
 
 
 def _parse_message(value: object) -> str:
-    """A list of bytes when it is not UTF-8, null when it is too long (journalctl(1), JSON)."""
+    """Decode MESSAGE, which is a byte list if not UTF-8 and null if too long (journalctl(1))."""
     if isinstance(value, list):
         return bytes(value).decode(errors="replace").strip()
     return value.strip() if isinstance(value, str) else "…"

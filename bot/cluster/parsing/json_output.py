@@ -1,4 +1,4 @@
-"""A node's answer in JSON."""
+"""JSON decoding of command output."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.core.action import ParseError
 
 
 def read_json(text: str, where: str = "", first_line: int = 1) -> Any:
-    """Raise `Unreadable` naming the line, also for what Python's own reader gives up on. *where*: of which file."""
+    """Decode `text`. On any failure, raise `ParseError` naming the line and the source `where`."""
     of = f" of {where}" if where else ""
     try:
         return json.loads(text)

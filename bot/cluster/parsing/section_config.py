@@ -1,4 +1,4 @@
-"""The form of Proxmox VE's own configuration files (SectionConfig.pm): `type: id`, then indented `key value` lines. Pure."""
+"""A parser for Proxmox VE's SectionConfig.pm format: `type: id`, then indented `key value` lines."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _ABSENT = "No such file or directory"
 
 @dataclass(frozen=True)
 class ConfigSection:
-    """One section. *line*: where it begins. A key without a value has the value "1"."""
+    """One section, starting at `line`. A key without a value is stored as "1"."""
 
     type: str
     id: str
@@ -27,11 +27,11 @@ class ConfigSection:
     keys: Mapping[str, str] = field(default_factory=dict)
 
     def get_list(self, key: str) -> tuple[str, ...]:
-        """A list as these files have them: divided by commas, semicolons or spaces."""
+        """Split a value at commas, semicolons and spaces."""
         return tuple(re.split(r"[,;\s]+", self.keys[key])) if self.keys.get(key) else ()
 
     def nodes(self) -> tuple[NodeName, ...]:
-        """Those under `nodes`. Raise `Unreadable` if one is no node's name."""
+        """Return the `nodes` list. Raise `ParseError` for an invalid name."""
         return tuple(parse_node_name(word, self.line) for word in self.get_list("nodes"))
 
     def get_bool(self, key: str) -> bool:
@@ -39,7 +39,7 @@ class ConfigSection:
 
 
 def parse_node_name(word: str, line: int) -> NodeName:
-    """Raise `Unreadable`, naming the line, for what is none."""
+    """Validate a node name. Raise `ParseError` naming `line` if it is invalid."""
     try:
         return NodeName(word)
     except UserError as refused:
@@ -47,7 +47,7 @@ def parse_node_name(word: str, line: int) -> NodeName:
 
 
 def parse_sections(text: str) -> tuple[ConfigSection, ...]:
-    """Raise `Unreadable`, naming the line, for one that is neither a head nor a key."""
+    """Parse a file. Raise `ParseError` for a line that is neither a header nor a key."""
     found: list[ConfigSection] = []
     for number, line in enumerate(text.splitlines(), 1):
         if not line.strip() or line.lstrip().startswith("#"):  # pve-common, SectionConfig.pm: parse_config
@@ -63,7 +63,7 @@ def parse_sections(text: str) -> tuple[ConfigSection, ...]:
 
 
 def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
-    """Of an answer to `cat`; none where there is no such file."""
+    """Parse the output of `cat`. A missing file has no sections."""
     if output.exit != 0 and _ABSENT in output.stderr:
         return ()
     if output.exit != 0 or output.truncated:
@@ -72,7 +72,7 @@ def parse_config_output(output: CommandResult) -> tuple[ConfigSection, ...]:
 
 
 def split_head_output(output: CommandResult, paths: tuple[str, ...]) -> dict[str, str]:
-    """The texts of an answer to `head -v -c LIMIT`, by path; "" for what is not there. Raise `Unreadable` if one was cut."""
+    """Split `head -v` output by path, with "" for missing files. Raise `ParseError` if one is truncated."""
     before, *parts = _FILE.split(output.stdout)
     found = dict(zip(parts[::2], parts[1::2], strict=True))
     if before or not found.keys() <= set(paths):

@@ -1,0 +1,1 @@
+"""Facts from /etc/pve and the Proxmox VE API: members, guests, storage, replication and migration."""

@@ -1,4 +1,4 @@
-"""What a node's API says of its cluster: `GET /cluster/status`, asked directly over the network, without SSH."""
+"""The cluster status from `GET /cluster/status`, read through the API instead of SSH."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.core.action import CommandResult, ParseError
 
 @dataclass(frozen=True)
 class ApiStatus:
-    """*quorate* None: the host is in no cluster. *online*: the nodes that it sees."""
+    """The quorum state and online nodes that one host reports. `quorate` is None on a standalone host."""
 
     PATH: ClassVar[str] = "/cluster/status"
 
@@ -24,8 +24,8 @@ class ApiStatus:
         if not isinstance(entries, list):
             raise ParseError(f"line 1: not a list: {output.stdout[:80]!r}")
         try:
-            quorate = next((bool(int(one["quorate"])) for one in entries if one["type"] == "cluster"), None)
-            online = frozenset(str(one["name"]) for one in entries if one["type"] == "node" and int(one["online"]))
+            quorate = next((bool(int(item["quorate"])) for item in entries if item["type"] == "cluster"), None)
+            online = frozenset(str(item["name"]) for item in entries if item["type"] == "node" and int(item["online"]))
         except (KeyError, TypeError, ValueError, AttributeError) as error:
             raise ParseError(f"line 1: not a cluster's status: {error}") from error
         return cls(quorate, online)

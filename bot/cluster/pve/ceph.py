@@ -1,4 +1,4 @@
-"""Which of Ceph's daemons are on which node, where Proxmox VE runs it: `ceph node ls`."""
+"""The placement of Ceph daemons, from `ceph node ls`."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from bot.core.action import CommandResult, ParseError
 
 KINDS = ("mon", "mgr", "mds", "osd")
 _REQUIRED = ("mon", "osd")
-_NOT_SET_UP = "error calling conf_read_file"  # its tools come with every Proxmox VE, its configuration does not
+_NOT_SET_UP = "error calling conf_read_file"  # the Ceph tools are always installed, even if unconfigured
 _NOT_FOUND = 127
 
 
 @dataclass(frozen=True)
 class Ceph:
-    """*by_node*: `osd.3`, `mon.pve01`. Empty where Ceph is not set up."""
+    """Daemon names such as `osd.3` or `mon.pve01` by node; empty if Ceph is not set up."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("ceph", "--connect-timeout", "5", "node", "ls", "--format", "json")
 

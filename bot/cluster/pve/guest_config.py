@@ -1,9 +1,4 @@
-"""MERGED
-
-The guests as files in one node's copy of /etc/pve: what is there also where corosync and pvestatd say nothing.
-
-What a guest's own file says of where its disks are and who holds it: `/etc/pve/nodes/NODE/qemu-server|lxc/ID.conf`.
-"""
+"""Guest configuration files in /etc/pve/nodes, which are readable without corosync or pvestatd."""
 
 from __future__ import annotations
 
@@ -18,10 +13,21 @@ NODES_DIR = "/etc/pve/nodes"
 _FILE = re.compile(rf"{NODES_DIR}/([^/]+)/(qemu-server|lxc)/(\d{{1,9}})\.conf")
 _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
 
+_KEYS = "lock|template|rootfs|mp[0-9]+|(ide|sata|scsi|virtio)[0-9]+|efidisk0|tpmstate0|(hostpci|usb|dev)[0-9]+"
+# Read only these keys, because the file may hold passwords. Skip snapshot sections.
+SCRIPT = f"""set -eu
+for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
+  [ -e "$file" ] || continue
+  echo "file $file"
+  sed '/^\\[/,$d' "$file" | grep -E '^({_KEYS}):' || true
+done
+"""
+_DEVICE = re.compile(r"(hostpci|usb|dev)\d+")
+
 
 @dataclass(frozen=True)
 class LocalGuests:
-    """*by_node*: the numbers of the guests. *mounted* False: there is no /etc/pve to look into, so nobody knows."""
+    """Guest IDs by node. If `mounted` is False, /etc/pve is unavailable and the guests are unknown."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "3", "-maxdepth", "3", "-name", "*.conf")
 
@@ -47,23 +53,16 @@ class LocalGuests:
         return self.by_node.get(node, ())
 
 
-_KEYS = "lock|template|rootfs|mp[0-9]+|(ide|sata|scsi|virtio)[0-9]+|efidisk0|tpmstate0|(hostpci|usb|dev)[0-9]+"
-# Nothing else is read, for a guest's file may hold passwords; nor what stands under a snapshot's name.
-SCRIPT = f"""set -eu
-for file in {NODES_DIR}/*/qemu-server/"$1".conf {NODES_DIR}/*/lxc/"$1".conf; do
-  [ -e "$file" ] || continue
-  echo "file $file"
-  sed '/^\\[/,$d' "$file" | grep -E '^({_KEYS}):' || true
-done
-"""
-_DEVICE = re.compile(r"(hostpci|usb|dev)\d+")
-
-
 @dataclass(frozen=True)
 class GuestFile:
-    """*storages*: of its disks, CD-ROMs left out. *devices*: what of its node it uses. *lock*: "" for none.
+    """The settings that tie a guest to a node.
 
-    *exists* False: no node has such a guest. A template never runs.
+    Attributes:
+        exists: False if no node has this guest.
+        storages: The storages of its disks, excluding CD-ROMs.
+        devices: The host devices that it uses.
+        lock: The lock type, or "".
+        is_template: Whether it is a template, which never runs.
     """
 
     exists: bool = False
@@ -74,7 +73,7 @@ class GuestFile:
 
     @staticmethod
     def argv(id_: int) -> tuple[str, ...]:
-        """Any node of the ring can be asked."""
+        """Build the command, which can run on any member."""
         return ("sh", "-c", SCRIPT, "guest-file", str(id_))
 
     @classmethod
@@ -103,6 +102,6 @@ def _parse_line(number: int, line: str) -> tuple[str, str]:
 
 
 def _storage_id(value: str) -> str:
-    """`local-lvm` of `local-lvm:vm-101-disk-0,size=32G`; "" of a CD-ROM, an empty drive, or a directory of the node."""
+    """Return the storage of a disk such as `local-lvm:vm-101-disk-0`; "" for a CD-ROM, empty drive or host path."""
     volume, _, options = value.partition(",")
     return "" if "media=cdrom" in options or volume.startswith("/") else volume.partition(":")[0].replace("none", "")

@@ -1,7 +1,7 @@
-"""The virtual machines and containers of the cluster, as the cluster file system of one node knows them.
+"""Guest counts from pmxcfs's .vmlist and .rrd.
 
-The two files are what `pvesh get /cluster/resources` itself reads (API2Tools.pm), without the start of Perl; both answer
-without quorum.
+`pvesh get /cluster/resources` uses the same files (API2Tools.pm). Reading them directly avoids Perl's startup cost
+and works without quorum.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _STATUS = re.compile(
 
 @dataclass(frozen=True)
 class GuestCount:
-    """Templates are counted apart: they never run. *unknown*: the node of these guests says nothing."""
+    """One node's guests. Templates are not part of `total`; `unknown` guests have no published status."""
 
     running: int = 0
     total: int = 0
@@ -42,9 +42,9 @@ class _Status:
 
 @dataclass(frozen=True)
 class Guests:
-    """A node that vanished keeps its guests' last states for five minutes (status.c), then they are unknown."""
+    """Guest counts by node. An offline node's last states expire after five minutes (status.c)."""
 
-    # head and not cat: it names each file before its content.
+    # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(_LIMIT), *_FILES)
 
     by_node: Mapping[str, GuestCount]
@@ -72,7 +72,7 @@ def _split_files(output: CommandResult) -> tuple[str, str]:
 
 
 def _parse_vmlist(listed: str) -> dict[str, list[int]]:
-    """The ids of the guests of each node."""
+    """Return the guest IDs by node."""
     found: dict[str, list[int]] = {}
     document = read_json(listed, ".vmlist")
     try:
@@ -84,9 +84,11 @@ def _parse_vmlist(listed: str) -> dict[str, list[int]]:
 
 
 def _parse_rrd(rrd: str) -> dict[int, _Status]:
-    """By guest; of two words on one guest, as in a cluster that is being upgraded, the later."""
-    said = [(int(id_), _Status(state, template == "1", int(at))) for id_, state, template, at in _STATUS.findall(rrd)]
-    return dict(sorted(said, key=lambda each: each[1].at_s))
+    """Return the newest status of each guest. During an upgrade, a guest can have two entries."""
+    statuses = [
+        (int(id_), _Status(state, template == "1", int(at))) for id_, state, template, at in _STATUS.findall(rrd)
+    ]
+    return dict(sorted(statuses, key=lambda each: each[1].at_s))
 
 
 def _count(guests: list[_Status | None]) -> GuestCount:

@@ -1,4 +1,4 @@
-"""The cluster's own lists of keys, in which a removed node's stay: `/etc/pve/priv/authorized_keys` and `known_hosts`."""
+"""The shared authorized_keys and known_hosts in /etc/pve/priv, which keep the keys of removed nodes."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ _HOST_NAME = re.compile(r"[A-Za-z0-9@.-]+")
 
 @dataclass(frozen=True)
 class KeyLists:
-    """The lines of both, but for comments. *bot*: the line with which the bot itself logs in, "" if it is not there."""
+    """The lines of both files, without comments. `bot` is the line with the bot's key, or ""."""
 
-    # head and not cat: it names each file before its content.
+    # Unlike cat, `head -v` labels each file.
     ARGV: ClassVar[tuple[str, ...]] = ("head", "-v", "-c", str(MAX_FILE_BYTES), LOGINS, HOSTS)
 
     logins: tuple[str, ...] = ()
@@ -36,12 +36,12 @@ class KeyLists:
         return cls(logins, _lines(found[HOSTS]), bot)
 
     def logins_of(self, node: str) -> tuple[str, ...]:
-        """The lines of *node*'s own key: ssh-keygen puts `root@` and the host's name behind it."""
+        """Return the lines with the key of `node`, identified by ssh-keygen's `root@HOST` comment."""
         name = f"root@{node}"
         return tuple(line for line in self.logins if (last := _words(line)[-1]) == name or last.startswith(f"{name}."))
 
     def names_of(self, node: str, taken: Collection[str] = ()) -> tuple[str, ...]:
-        """By what *node* is known: its name, and the addresses at which its key stands; *taken* are others' addresses."""
+        """Return the names of `node` and the addresses with its host key, except those `taken` by other nodes."""
         named = [line for line in self.hosts if any(_is_named(name, node) for name in _names(line))]
         keys = {key for line in named for key in _words(line)[2:3]}  # names, type, key
         same_key = [line for line in self.hosts if keys.intersection(_words(line)[2:3])]
@@ -49,12 +49,12 @@ class KeyLists:
         return tuple(sorted(n for n in names if _is_named(n, node) or (is_ip(n) and n not in taken)))
 
     def hosts_of(self, names: Collection[str]) -> tuple[str, ...]:
-        """The lines that tell the host key of one of *names*."""
+        """Return the known_hosts lines for any of `names`."""
         return tuple(line for line in self.hosts if set(_names(line)) & set(names))
 
 
 def _lines(text: str) -> tuple[str, ...]:
-    """Divided as awk does it, which takes these lines out; Python knows more ends of lines, and more blanks."""
+    """Split like awk, which later removes these lines. Python recognizes more line endings and whitespace."""
     return tuple(line for line in text.split("\n") if _words(line) and not line.startswith("#"))
 
 
@@ -67,6 +67,6 @@ def _names(line: str) -> list[str]:
 
 
 def _is_named(word: str, name: str) -> bool:
-    """Whole, or with its domain behind it, in whatever letters: Proxmox VE writes small ones, as ssh compares."""
+    """Return whether `word` is `name`, with or without a domain. Ignore case: Proxmox VE and ssh use lowercase."""
     rest = word.lower().removeprefix(name.lower())
     return rest != word.lower() and (not rest or (rest.startswith(".") and _HOST_NAME.fullmatch(word) is not None))

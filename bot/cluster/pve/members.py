@@ -1,4 +1,4 @@
-"""What the cluster file system on one node says of the members: `/etc/pve/.members`."""
+"""Cluster membership according to pmxcfs, from /etc/pve/.members."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _NOT_MOUNTED = ("No such file or directory", "Transport endpoint is not connecte
 
 @dataclass(frozen=True)
 class MemberEntry:
-    """A node of the cluster's node list. *address* is "" for one that never was online."""
+    """One node list entry. `address` is "" for a node that was never online."""
 
     id: int
     online: bool
@@ -27,9 +27,12 @@ class MemberEntry:
 
 @dataclass(frozen=True)
 class Members:
-    """*mounted* is False where pmxcfs does not run, *cluster* is "" on a host that is in no cluster.
+    """One node's /etc/pve/.members.
 
-    *quorate* is also whether /etc/pve can be written on this node.
+    Attributes:
+        mounted: False if pmxcfs is not running.
+        cluster: The cluster name; "" on a standalone host.
+        quorate: Whether the node has quorum, and so whether /etc/pve is writable.
     """
 
     ARGV: ClassVar = ("cat", "/etc/pve/.members")

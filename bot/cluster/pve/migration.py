@@ -1,4 +1,4 @@
-"""What stands in the way of each guest of one node when it is to go to another: Proxmox VE's own answer, and its file."""
+"""Migration preconditions of a node's guests, from the API and their configuration files."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ BATCH_SIZE = 2 * CONCURRENCY
 PER_GUEST_S = 5  # a pvesh start costs about 1.4 s of CPU, and the node may have less than one core to spare
 _END_OF_IDS = 10**9
 _KEYS = "^(\\[|lock:|rootfs:|mp[0-9]+:|dev[0-9]+:)"  # nothing else: a guest's file may hold passwords
-# pvesh takes a second of Perl each, so a few run side by side; each writes a file of its own, so nothing is mixed.
+# Each pvesh call takes about a second, so several run in parallel, each writing to its own file.
 SCRIPT = f"""\
 set -eu
 node=$1
@@ -67,14 +67,17 @@ _BASE = re.compile(r"([^:]+:(?:\d+/)?base-\d+-[^/]+)/(?:\d+/)?[^/]+")
 _SIZE = re.compile(r"(?:^|,)size=(\d{1,15}(?:\.\d+)?)([KMGT]?)(?:,|$)")
 _UNALLOCATED = re.compile(r"[^:]+:[\d.]+")  # a pending mount point such as local-lvm:8
 _FACTORS = {"": 1, "K": 1024, "M": 1024**2, "G": 1024**3, "T": 1024**4}
-_NO_ENDPOINT = "No 'get' handler defined"  # of containers only since Proxmox VE 9
+_NO_ENDPOINT = "No 'get' handler defined"  # containers have this endpoint only since Proxmox VE 9
 
 
 @dataclass(frozen=True)
 class Disk:
-    """*volume*: as `local-lvm:vm-101-disk-0`. *size*: in bytes, 0 where nobody says.
+    """One guest volume.
 
-    *cdrom_snapshots*: for a CD image, the snapshots in which it is inserted.
+    Attributes:
+        volume: A volume ID such as `local-lvm:vm-101-disk-0`.
+        size: In bytes; 0 if unknown.
+        cdrom_snapshots: For a CD image, the snapshots in which it is inserted.
     """
 
     volume: str
@@ -91,26 +94,31 @@ class Disk:
 
     @property
     def is_linked(self) -> bool:
-        """A clone that shares its base with others (`base-…/vm-…`)."""
+        """Whether it is a linked clone (`base-…/vm-…`)."""
         return _BASE.fullmatch(self.volume) is not None
 
     @property
     def base(self) -> str:
-        """The volume that it is a clone of. Raise `ValueError` if it is none."""
-        found = _BASE.fullmatch(self.volume)
-        if found is None:
+        """The base volume of a linked clone. Other volumes raise `ValueError`."""
+        match = _BASE.fullmatch(self.volume)
+        if match is None:
             raise ValueError(f"{self.volume} is no clone")
-        return found[1]
+        return match[1]
 
 
 @dataclass(frozen=True)
 class GuestConditions:
-    """Of one guest. *said*: why Proxmox VE does not answer for it, "" where it does. *lock*: who holds it.
+    """The migration preconditions of one guest.
 
-    *allowed*: where it may go, None where Proxmox VE leaves that open. *forbidden*: where not, and why. *disks*: those on
-    no shared storage; of a container all of them, since only the storages say which are. *devices*: what of this node it
-    uses. *mounts*: directories and devices of this node that are mounted in a container, and are not on the others too.
-    *wants*: devices that a container is handed, and without which it does not start; Proxmox VE moves it all the same.
+    Attributes:
+        said: The API's error, or "".
+        lock: The guest's lock type, or "".
+        allowed: The permitted targets; None if the API does not restrict them.
+        forbidden: The reason for each excluded target.
+        disks: A VM's local disks, or all of a container's, since only storage.cfg shows which are shared.
+        devices: The host devices that it uses.
+        mounts: A container's bind and device mounts that are not shared.
+        wants: Passed-through devices that a container needs to start. Proxmox VE migrates it regardless.
     """
 
     id: int
@@ -137,7 +145,7 @@ class MoveConditions:
 
     @staticmethod
     def argv(node: NodeName) -> tuple[str, ...]:
-        """To be asked of *node* itself."""
+        """Build the command, which must run on `node` itself."""
         return ("sh", "-c", SCRIPT, "move-conditions", node)
 
     @classmethod
@@ -154,28 +162,28 @@ class MoveConditions:
 
     @classmethod
     def merge(cls, parts: Sequence[Self]) -> Self:
-        return cls({id_: one for part in parts for id_, one in part.by_id.items()})
+        return cls({id_: item for part in parts for id_, item in part.by_id.items()})
 
     @classmethod
     def parse(cls, output: CommandResult) -> Self:
         lines = output.stdout.splitlines()
         if output.exit != 0 or output.truncated:
             raise ParseError(f"exit {output.exit}: {(output.stderr or output.stdout).strip()[-200:]!r}")
-        found = {one.id: one for one in map(_parse_guest, _split_guests(lines[:-1]))}
+        found = {item.id: item for item in map(_parse_guest, _split_guests(lines[:-1]))}
         if lines[-1:] != [f"all {len(found)}"]:
             raise ParseError(f"line {len(lines)}: {lines[-1][:80] if lines else ''!r} is not all {len(found)}")
         return cls(found)
 
 
 def _split_guests(lines: Sequence[str]) -> Iterator[list[str]]:
-    begun: list[str] = []
+    block: list[str] = []
     for line in lines:
-        if line.startswith("guest ") and begun:
-            yield begun
-            begun = []
-        begun.append(line)
-    if begun:
-        yield begun
+        if line.startswith("guest ") and block:
+            yield block
+            block = []
+        block.append(line)
+    if block:
+        yield block
 
 
 def _parse_guest(lines: list[str]) -> GuestConditions:
@@ -183,32 +191,32 @@ def _parse_guest(lines: list[str]) -> GuestConditions:
     if head is None:
         raise ParseError(f"line 1: {lines[0][:80]!r}")
     kind, id_, code = head.groups()
-    said = "\n".join(line[1:] for line in lines[1:] if line.startswith("+")).strip()
+    response = "\n".join(line[1:] for line in lines[1:] if line.startswith("+")).strip()
     own = [line[1:] for line in lines[1:] if line.startswith("|")]
-    begun = _with_config(GuestConditions(int(id_), kind), own)
+    guest = _with_config(GuestConditions(int(id_), kind), own)
     if code == "0":
-        return _with_api_response(begun, read_json(said, f"guest {id_}"))
-    return begun if kind == LXC and _NO_ENDPOINT in said else replace(begun, said=said[:200] or f"exit {code}")
+        return _with_api_response(guest, read_json(response, f"guest {id_}"))
+    return guest if kind == LXC and _NO_ENDPOINT in response else replace(guest, said=response[:200] or f"exit {code}")
 
 
-def _with_config(begun: GuestConditions, lines: Sequence[str]) -> GuestConditions:
-    """What only the file says: who has locked it, and what a container mounts."""
+def _with_config(guest: GuestConditions, lines: Sequence[str]) -> GuestConditions:
+    """Add the lock and a container's mounts, which only the configuration file shows."""
     sections = [number for number, line in enumerate(lines) if line.startswith("[")]
     now = lines[: sections[0]] if sections else lines
     lock = next((line.partition(":")[2].strip() for line in now if line.startswith("lock:")), "")
-    if begun.kind != LXC:
-        return replace(begun, lock=lock)
+    if guest.kind != LXC:
+        return replace(guest, lock=lock)
     used = [mount for line in now if (mount := _MOUNT.fullmatch(line))]
     local = tuple(
         f"{mount[1]} ({_volume(mount[2])})" for mount in used if _is_host_path(mount) and not _is_shared(mount)
     )
-    handed = [_volume(device[1]) for line in now if (device := _DEVICE.fullmatch(line))]
-    wants = tuple(path for path in handed if path not in _UNIVERSAL_DEVICES)
-    return replace(begun, lock=lock, disks=_container_disks(lines), mounts=local, wants=wants)
+    passed_through = [_volume(device[1]) for line in now if (device := _DEVICE.fullmatch(line))]
+    wants = tuple(path for path in passed_through if path not in _UNIVERSAL_DEVICES)
+    return replace(guest, lock=lock, disks=_container_disks(lines), mounts=local, wants=wants)
 
 
 def _container_disks(lines: Sequence[str]) -> tuple[Disk, ...]:
-    """Volumes that only a snapshot or a pending change names migrate too (pve-container 6.1.10, LXC/Migrate.pm)."""
+    """Collect volumes, including snapshot and pending ones, which migrate too (pve-container 6.1.10, LXC/Migrate.pm)."""
     disks: dict[str, Disk] = {}
     is_snapshot = False
     for line in lines:
@@ -238,25 +246,25 @@ def _disk(value: str) -> Disk:
     return Disk(_volume(value), size_bytes, replicate="replicate=0" not in value.split(","))
 
 
-def _with_api_response(begun: GuestConditions, answer: Any) -> GuestConditions:
-    """Containers are answered with hyphens, virtual machines with underscores (API2/LXC.pm, API2/Qemu.pm)."""
+def _with_api_response(guest: GuestConditions, answer: Any) -> GuestConditions:
+    """Add the API's answer. Keys use hyphens for containers and underscores for VMs (API2/LXC.pm, API2/Qemu.pm)."""
     try:
         known = {key.replace("-", "_"): value for key, value in answer.items()}
         allowed = known.get("allowed_nodes")
         return replace(
-            begun,
+            guest,
             runs=bool(int(known.get("running") or 0)),
             allowed=None if allowed is None else frozenset(map(NodeName, allowed)),
             forbidden=_forbidden(known.get("not_allowed_nodes") or {}),
-            disks=tuple(map(_local_disk, known["local_disks"])) if begun.kind == QEMU else begun.disks,
+            disks=tuple(map(_local_disk, known["local_disks"])) if guest.kind == QEMU else guest.disks,
             devices=_devices(known),
         )
     except (KeyError, TypeError, AttributeError, ValueError, UserError) as error:
-        raise ParseError(f"line 1: not the conditions of guest {begun.id}: {error}") from error
+        raise ParseError(f"line 1: not the conditions of guest {guest.id}: {error}") from error
 
 
 def _local_disk(row: Mapping[str, Any]) -> Disk:
-    """Cloud-init images and saved VM states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm)."""
+    """Parse a disk. Cloud-init images and saved states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm)."""
     is_cloudinit = bool(re.search(r"vm-\d+-cloudinit", str(row["volid"])))
     is_cdrom = bool(int(row.get("cdrom") or 0)) and not is_cloudinit
     snapshots = tuple(sorted(row.get("referenced_in_snapshot") or ()))
@@ -272,25 +280,25 @@ def _local_disk(row: Mapping[str, Any]) -> Disk:
 
 
 def _devices(known: Mapping[str, Any]) -> tuple[str, ...]:
-    """A mapped device goes along where it can be moved while it is in use; where not, it is as good as one of this node."""
-    # Until Proxmox VE 8.3 only their names, and none of them can be moved while it is in use.
+    """Return the local devices, and for a running guest the mapped ones that cannot migrate live."""
+    # Until Proxmox VE 8.3, the API lists only names, and no mapped device can migrate live.
     mapped = known.get("mapped_resource_info") or dict.fromkeys(known.get("mapped_resources") or ())
-    live = {name for name, one in mapped.items() if int((one or {}).get("live-migration") or 0)}
+    live = {name for name, item in mapped.items() if int((item or {}).get("live-migration") or 0)}
     stuck = set(mapped) - live if int(known.get("running") or 0) else set()
     own = [name for name in known.get("local_resources") or () if name not in mapped]
     return tuple(sorted({*own, *stuck}))
 
 
 def _forbidden(by_node: Mapping[str, Any]) -> dict[NodeName, str]:
-    """A VM's answer has an entry for every other node; an empty one is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
+    """Return the excluded targets. An empty entry is no objection (qemu-server 9.2.6, API2/Qemu.pm)."""
     return {
         NodeName(name): _format_reasons(reasons) for name, reasons in by_node.items() if any((reasons or {}).values())
     }
 
 
-def _format_reasons(told: Mapping[str, Any] | None) -> str:
-    """The names alone: of storages, mapped devices, HA resources."""
-    names = [name for values in (told or {}).values() for name in (_name(value) for value in values)]
+def _format_reasons(reasons: Mapping[str, Any] | None) -> str:
+    """List the names of the blocking storages, mapped devices and HA resources."""
+    names = [name for values in (reasons or {}).values() for name in (_name(value) for value in values)]
     return ", ".join(names) or "?"
 
 

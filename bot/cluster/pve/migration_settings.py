@@ -29,9 +29,13 @@ _GUEST_KEY = re.compile(r"(?:qemu-server|lxc)/(\d{1,9})\.conf (\w+):\s*(\S*)\s*"
 
 @dataclass(frozen=True)
 class MigrationSettings:
-    """Limits are in bytes per second, 0 for none: *bwlimit* of the datacenter, *speeds* of single VMs (`migrate_speed`).
+    """Settings that affect a migration's duration. Limits are in bytes per second, 0 for none.
 
-    *unused*: detached volumes by guest. *synced*: each guest and target with a completed replication; None if unknown.
+    Attributes:
+        bwlimit: The datacenter's limit.
+        speeds: Each VM's `migrate_speed`.
+        unused: Detached volumes by guest.
+        synced: Each guest and target with a completed replication; None if unknown.
     """
 
     bwlimit: int = 0
@@ -41,7 +45,7 @@ class MigrationSettings:
 
     @staticmethod
     def argv(node: NodeName) -> tuple[str, ...]:
-        """Run this on *node* itself: the replication state is a local file."""
+        """Run this on `node` itself: the replication state is a local file."""
         return ("sh", "-c", SCRIPT, NAME, node)
 
     @classmethod
@@ -56,8 +60,8 @@ class MigrationSettings:
                 synced = _synced(line.partition(" ")[2])
             elif line.startswith("/etc/pve/datacenter.cfg bwlimit:"):
                 bwlimit = migration_limit(line.partition(":")[2])
-            elif found := _GUEST_KEY.fullmatch(line):
-                id_, key, value = int(found[1]), found[2], found[3]
+            elif match := _GUEST_KEY.fullmatch(line):
+                id_, key, value = int(match[1]), match[2], match[3]
                 if key.startswith("unused"):
                     unused[id_] = (*unused.get(id_, ()), value.removeprefix("volume="))
                 elif key == "migrate_speed" and value.isdecimal():
@@ -68,7 +72,7 @@ class MigrationSettings:
 
 
 def _synced(text: str) -> frozenset[tuple[int, str]]:
-    """The state is keyed by guest, then by `local/TARGET` (pve-guest-common 1aa4d84, ReplicationState.pm)."""
+    """Parse the state, keyed by guest and then `local/TARGET` (pve-guest-common 1aa4d84, ReplicationState.pm)."""
     try:
         return frozenset(
             (int(guest), target.removeprefix("local/"))

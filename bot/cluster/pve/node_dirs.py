@@ -1,9 +1,4 @@
-"""MERGED
-
-When `pvecm updatecerts` last wrote a node's files: the file that it writes anew each time, as its last act but one.
-
-The directories of nodes in /etc/pve: a removed node's stays.
-"""
+"""The per-node directories in /etc/pve/nodes."""
 
 from __future__ import annotations
 
@@ -21,7 +16,10 @@ _TIME = re.compile(r"(\d{1,12})\.(\d{6})\d{3}\n")
 
 @dataclass(frozen=True)
 class NodeFiles:
-    """*written_us*: Unix time in microseconds by the cluster's clock; None: it was never written."""
+    """When `pvecm updatecerts` last ran, judged by the file that it rewrites in its next-to-last step.
+
+    `written_us` is in Unix microseconds by the cluster's clock, or None if the file was never written.
+    """
 
     ARGV: ClassVar[tuple[str, ...]] = ("stat", "-c", "%.9Y", _KNOWN_HOSTS)
 
@@ -31,15 +29,15 @@ class NodeFiles:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and "No such file or directory" in output.stderr:
             return cls(None)
-        found = _TIME.fullmatch(output.stdout)
-        if output.exit != 0 or found is None:
+        match = _TIME.fullmatch(output.stdout)
+        if output.exit != 0 or match is None:
             raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or output.stdout).strip()[:200]!r}")
-        return cls(int(found[1] + found[2]))
+        return cls(int(match[1] + match[2]))
 
 
 @dataclass(frozen=True)
 class NodeFolders:
-    """*by_node*: the names of what lies in each, of files and of directories."""
+    """The entries of each node's directory. Removing a node leaves its directory behind."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("find", NODES_DIR, "-mindepth", "1", "-maxdepth", "2")
 

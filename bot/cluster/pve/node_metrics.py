@@ -16,7 +16,7 @@ _NODE = re.compile(r"^(?:pve2-node|pve-node-[\d.]+)/([^:\n]+):[^:\n]*:[^:\n]*:(\
 
 @dataclass(frozen=True)
 class NodeMetrics:
-    """*updated_s* uses each node's own clock. An entry expires after 5 minutes (pve-cluster 9.1.6, status.c)."""
+    """`updated_s` uses each node's own clock. An entry expires after 5 minutes (pve-cluster 9.1.6, status.c)."""
 
     ARGV: ClassVar[tuple[str, ...]] = Guests.ARGV
 

@@ -15,7 +15,7 @@ _ID = re.compile(r"(\d{1,9})-\d{1,9}")
 
 @dataclass(frozen=True)
 class ReplicationJob:
-    """*source*: where the guest was when the job last ran, "" if it never did; the guest's own node is the true one."""
+    """One job. `source` is the node of its last run, or ""; the guest may have moved since."""
 
     id: str
     guest: int
@@ -40,12 +40,12 @@ class Replication:
 
 
 def _parse_job(entry: ConfigSection) -> ReplicationJob:
-    found = _ID.fullmatch(entry.id)
-    if found is None or "target" not in entry.keys:
+    match = _ID.fullmatch(entry.id)
+    if match is None or "target" not in entry.keys:
         raise ParseError(f"line {entry.line}: not a replication job: {entry.id!r}")
     return ReplicationJob(
         entry.id,
-        int(found[1]),
+        int(match[1]),
         parse_node_name(entry.keys["target"], entry.line),
         entry.keys.get("source", ""),
         is_enabled=not entry.get_bool("disable"),

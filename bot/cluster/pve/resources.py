@@ -1,4 +1,4 @@
-"""What the cluster's API says of its guests, nodes and storages at once: how much there is, and how much of it is in use."""
+"""Capacity and usage of guests, nodes and storages, from /cluster/resources."""
 
 from __future__ import annotations
 
@@ -16,8 +16,13 @@ QEMU, LXC = "qemu", "lxc"
 
 @dataclass(frozen=True)
 class Resource:
-    """A guest, or a template. *kind*: "qemu" or "lxc". *status*: "running", "stopped", "paused" and the like, "unknown" where
-    its node says nothing. *memory*: what it may take, in bytes. *cpus*: how many it was given.
+    """A guest or template.
+
+    Attributes:
+        kind: "qemu" or "lxc".
+        status: For example "running", "stopped" or "paused"; "unknown" if its node reports nothing.
+        memory: The configured maximum, in bytes.
+        cpus: The number of assigned CPUs.
     """
 
     id: int
@@ -30,13 +35,13 @@ class Resource:
 
     @property
     def is_running(self) -> bool:
-        """It takes memory: also one that is paused."""
+        """Whether the guest occupies memory, which includes being paused."""
         return self.status not in {"stopped", "unknown"}
 
 
 @dataclass(frozen=True)
 class Capacity:
-    """A node's memory in bytes, and what of it is in use now; its processors."""
+    """A node's total and used memory in bytes, and its CPU count."""
 
     memory: int
     used: int
@@ -45,7 +50,7 @@ class Capacity:
 
 @dataclass(frozen=True)
 class StorageUsage:
-    """A storage on one node, in bytes. *is_there*: it can be used there now."""
+    """A storage's size and usage on one node, in bytes. `is_there` means that it is available."""
 
     size: int
     used: int
@@ -59,7 +64,7 @@ class StorageUsage:
 
 @dataclass(frozen=True)
 class Resources:
-    """*nodes*: only those that are online. *rooms*: by node and storage."""
+    """The guests, the online nodes, and in `rooms` the storage usage by node and storage ID."""
 
     ARGV: ClassVar[tuple[str, ...]] = ("pvesh", "get", "/cluster/resources", "--output-format", "json")
 
@@ -78,7 +83,7 @@ class Resources:
             raise ParseError(f"line 1: not a list of resources: {error}") from error
 
     def on(self, node: str) -> tuple[Resource, ...]:
-        """The guests of *node*, by their numbers."""
+        """Return the guests on `node`, ordered by ID."""
         return tuple(self.guests[id_] for id_ in sorted(self.guests) if self.guests[id_].node == node)
 
 
@@ -104,7 +109,7 @@ def _parse_nodes(rows: Sequence[Mapping[str, Any]]) -> dict[NodeName, Capacity]:
     return {
         NodeName(row["node"]): Capacity(int(row["maxmem"]), int(row.get("mem", 0)), float(row.get("maxcpu", 0)))
         for row in online
-        if "maxmem" in row  # of one that has just come its daemon has said nothing yet
+        if "maxmem" in row  # missing until a new node's pvestatd has reported
     }
 
 

@@ -17,9 +17,12 @@ _SHARED_TYPES = frozenset({"cephfs", "cifs", "drbd", "glusterfs", "iscsi", "iscs
 
 @dataclass(frozen=True)
 class Storage:
-    """*nodes* empty: it may be used on every node. *bwlimit*: for migrations, in bytes per second; 0 for none.
+    """One storage definition.
 
-    *has_snapshot_chains*: snapshots are volumes of their own (`snapshot-as-volume-chain`).
+    Attributes:
+        nodes: The nodes that may use it; empty for all.
+        has_snapshot_chains: Whether snapshots are separate volumes (`snapshot-as-volume-chain`).
+        bwlimit: The migration limit in bytes per second; 0 for none.
     """
 
     type: str
@@ -42,7 +45,7 @@ class Storages:
         return cls({entry.id: _parse_storage(entry) for entry in parse_config_output(output)})
 
     def remaining_nodes(self, node: str) -> dict[str, tuple[NodeName, ...]]:
-        """The storages that name *node*, and which nodes would be left."""
+        """Return the other nodes of each storage whose node list includes `node`."""
         return {
             id_: tuple(name for name in storage.nodes if name != node)
             for id_, storage in self.by_id.items()

@@ -1,4 +1,4 @@
-"""Whether root@pam has a second factor, which `pvecm add` can ask for only at a terminal. The factors stay where they are."""
+"""Detection of two-factor authentication, for which `pvecm add` needs a terminal. No secrets are read."""
 
 from __future__ import annotations
 
@@ -15,9 +15,9 @@ _COUNT = re.compile(r"[0-9]{1,9}")
 
 @dataclass(frozen=True)
 class Tfa:
-    """*root*: root@pam has one."""
+    """Whether root@pam has a second factor."""
 
-    # Counted on the node: the file holds secrets. -w: of another user whose name ends so it says nothing.
+    # Count on the node, because the file holds secrets. -w excludes user names that merely end in root@pam.
     ARGV: ClassVar[tuple[str, ...]] = ("grep", "-c", "-w", "-F", _ROOT, FILE)
 
     root: bool
@@ -26,8 +26,8 @@ class Tfa:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 2 and "No such file or directory" in output.stderr:
             return cls(root=False)
-        said = output.stdout.strip()
-        # 1: no line, which is an answer (grep(1)).
-        if output.exit not in {0, 1} or not _COUNT.fullmatch(said):
-            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or said).strip()[:200]!r}")
-        return cls(root=int(said) > 0)
+        count = output.stdout.strip()
+        # Exit 1: no match (grep(1)).
+        if output.exit not in {0, 1} or not _COUNT.fullmatch(count):
+            raise ParseError(f"exit {output.exit}, line 1: {(output.stderr or count).strip()[:200]!r}")
+        return cls(root=int(count) > 0)

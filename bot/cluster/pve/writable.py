@@ -1,4 +1,4 @@
-"""Whether a node's /etc/pve takes writes."""
+"""A read-only probe of whether /etc/pve is writable."""
 
 from __future__ import annotations
 
@@ -13,9 +13,9 @@ _ABSENT = ("No such file or directory", "Transport endpoint is not connected")
 
 @dataclass(frozen=True)
 class Writable:
-    """*writable*: False also where it is not mounted. That its disk is full cannot be seen."""
+    """Whether /etc/pve is mounted and writable. A full disk is not detected."""
 
-    # pmxcfs takes the write bits away without quorum (cfs-plug-memdb.c), which root would not notice by trying.
+    # Without quorum pmxcfs clears the write bits (cfs-plug-memdb.c), which an access test as root would miss.
     ARGV: ClassVar[tuple[str, ...]] = ("find", _PROBE_DIR, "-maxdepth", "0", "-perm", "-u=w", "-writable")
 
     writable: bool

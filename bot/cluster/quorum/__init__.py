@@ -1,0 +1,1 @@
+"""Quorum status, vote arithmetic and the QDevice."""

@@ -1,4 +1,4 @@
-"""What the votes of a cluster mean: no quorum, no margin, who is missing, a QDevice without a vote. Pure."""
+"""Checks for lost quorum, lack of failure margin, offline nodes and a QDevice that is not voting."""
 
 from __future__ import annotations
 
@@ -36,16 +36,16 @@ def check_wait_for_all(view: QuorumView) -> list[Finding]:
 
 
 def _margin_fix(views: ClusterViews) -> Text:
-    """What gives it a margin: where all are there, only another vote does."""
+    """Suggest how to gain a margin. If all nodes are online, only an extra vote helps."""
     is_even = len(views.ids) % 2 == 0
     is_alone = views.file is not None and views.file.device is None
     return ONE_MORE_VOTE if is_alone and is_even and not views.missing() else BRING_BACK
 
 
 def check_offline_nodes(views: ClusterViews) -> list[Finding]:
-    # One whose corosync answered is in another partition or stopped: that is said already, with its own fix.
-    dark = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
-    return [Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node)) for node in dark]
+    # A node that responded is stopped or in another partition, which is reported separately.
+    unreachable = [node for node in views.offline_nodes() if node not in views.quorum.by_node]
+    return [Finding(Severity.WARNING, OFFLINE.format(node=node), POWER.format(node=node)) for node in unreachable]
 
 
 def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:
@@ -59,15 +59,18 @@ def check_qdevice_vote(views: ClusterViews, view: QuorumView) -> list[Finding]:
 
 
 def check_qdevice_blocking(view: QuorumView) -> list[Finding]:
-    """That no number of expected votes brings the quorum back. *view* has the QDevice that is expected (`Views.counted`)."""
+    """Report that no expected-votes value restores quorum.
+
+    `view` must come from `ClusterViews.with_configured_qdevice`.
+    """
     if view.quorate or not view.total or suggest_expected(view):
         return []
-    told = qdevice_votes.BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
-    return [Finding(Severity.BAD, told, qdevice_votes.FORCE_QUORUM.format(n=view.total))]
+    text = qdevice_votes.BLOCKS_QUORUM.format(needed=votes_needed(min_expected_votes(view)), votes=view.total)
+    return [Finding(Severity.BAD, text, qdevice_votes.FORCE_QUORUM.format(n=view.total))]
 
 
 def describe_sides(views: ClusterViews) -> dict[str, str]:
-    """Who was heard, and where there may be quorum for all that was seen."""
+    """Return message values listing the nodes whose state is known and those that may still have quorum."""
     return {"heard": ", ".join(views.known_nodes), "unheard": ", ".join(views.unknown_nodes)}
 
 

@@ -1,11 +1,4 @@
-"""MERGED
-
-What the QDevice daemon of one node says: the answer of `corosync-qdevice-tool -s`.
-
-The QDevice column of `pvecm status` in words: `A,V,NMW` and its relatives.
-
-What `pvecm qdevice setup` puts on a node before corosync.conf knows of a device: certificates, and files on their way.
-"""
+"""The node side of a QDevice: its daemon, its status flags and its setup files."""
 
 from __future__ import annotations
 
@@ -18,12 +11,20 @@ from bot.core.i18n import Text
 _NOT_RUNNING = "Can't connect to QDevice socket"
 _NOT_INSTALLED = 127
 
+NSS_DB = "/etc/corosync/qdevice/net/nssdb"
+# Setup distributes these files through /etc/pve and leaves them behind if it aborts.
+TRANSFER_FILES = ("/etc/pve/qnetd-cacert.crt", "/etc/pve/qdevice-net-node.p12")
+SETUP_PATHS = (NSS_DB, *TRANSFER_FILES)
+_ABSENT = "No such file or directory"
+
 
 @dataclass(frozen=True)
 class QdeviceDaemon:
-    """*running* is False where the daemon does not run (also where its package is not installed).
+    """The output of `corosync-qdevice-tool -s`.
 
-    *state* is `Connected`, `Connecting`, `Connect failed` or `Disconnected`.
+    Attributes:
+        running: Also False if the package is not installed.
+        state: "Connected", "Connecting", "Connect failed" or "Disconnected".
     """
 
     ARGV: ClassVar = ("corosync-qdevice-tool", "-s")
@@ -58,7 +59,7 @@ class QdeviceDaemon:
 
 
 def _parse_fields(text: str) -> dict[str, str]:
-    """Every `key: value` line. Newer daemons print more of them, so an unknown line is no mistake."""
+    """Parse every `key: value` line. Unknown keys are accepted because newer daemons print more."""
     fields = {}
     for number, line in enumerate(text.splitlines(), start=1):
         key, colon, value = line.partition(":")
@@ -67,6 +68,36 @@ def _parse_fields(text: str) -> dict[str, str]:
         elif line.strip(" -") and not line.endswith("information") and "Node ID =" not in line:
             raise ParseError(f"line {number}: {line[:200]!r}")
     return fields
+
+
+def describe_qdevice_flags(cell: str) -> Text:
+    """Explain a value of the Qdevice column of `pvecm status`, such as `A,V,NMW`, `NR` or ""."""
+    if not cell:
+        return NO_FLAGS
+    if cell == "NR":
+        return SINGLE_FLAG.format(cell=cell, words=NOT_REGISTERED)
+    alive, vote, wins = cell.split(",")
+    return ALL_FLAGS.format(cell=cell, alive=REGISTERED[alive], vote=VOTE[vote], wins=MASTER_WINS[wins])
+
+
+@dataclass(frozen=True)
+class QdeviceStore:
+    """The files of `pvecm qdevice setup` that exist. Without a configured device, they indicate an aborted setup."""
+
+    ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *SETUP_PATHS)
+
+    paths: tuple[str, ...] = ()
+
+    @classmethod
+    def parse(cls, output: CommandResult) -> Self:
+        found = tuple(output.stdout.splitlines())
+        unexpected = [line for line in output.stderr.splitlines() if _ABSENT not in line] + [
+            item for item in found if item not in SETUP_PATHS
+        ]
+        # Exit 2: a file is missing (ls(1)).
+        if output.exit not in {0, 2} or unexpected:
+            raise ParseError(f"exit {output.exit}, line 1: {(unexpected or [''])[0][:200]!r}")
+        return cls(found)
 
 
 REGISTERED = {
@@ -90,40 +121,3 @@ NOT_REGISTERED = Text(
 NO_FLAGS = Text(en="nothing is said of a QDevice there", fr="rien n'y est dit d'un QDevice")
 ALL_FLAGS = Text(en="{cell}: {alive}, {vote}, {wins}", fr="{cell} : {alive}, {vote}, {wins}")
 SINGLE_FLAG = Text(en="{cell}: {words}", fr="{cell} : {words}")
-
-
-def describe_qdevice_flags(cell: str) -> Text:
-    """*cell* is one that `Quorum` read, or ""."""
-    if not cell:
-        return NO_FLAGS
-    if cell == "NR":
-        return SINGLE_FLAG.format(cell=cell, words=NOT_REGISTERED)
-    alive, vote, wins = cell.split(",")
-    return ALL_FLAGS.format(cell=cell, alive=REGISTERED[alive], vote=VOTE[vote], wins=MASTER_WINS[wins])
-
-
-NSS_DB = "/etc/corosync/qdevice/net/nssdb"
-# In /etc/pve while it runs, so that all nodes find them; one that broke off leaves them there.
-TRANSFER_FILES = ("/etc/pve/qnetd-cacert.crt", "/etc/pve/qdevice-net-node.p12")
-SETUP_PATHS = (NSS_DB, *TRANSFER_FILES)
-_ABSENT = "No such file or directory"
-
-
-@dataclass(frozen=True)
-class QdeviceStore:
-    """*paths*: those of them that are there. Without a device in corosync.conf they are left of a setup that broke off."""
-
-    ARGV: ClassVar[tuple[str, ...]] = ("ls", "-d", *SETUP_PATHS)
-
-    paths: tuple[str, ...] = ()
-
-    @classmethod
-    def parse(cls, output: CommandResult) -> Self:
-        found = tuple(output.stdout.splitlines())
-        odd = [line for line in output.stderr.splitlines() if _ABSENT not in line] + [
-            one for one in found if one not in SETUP_PATHS
-        ]
-        # 2: at least one of them is not there (ls(1)).
-        if output.exit not in {0, 2} or odd:
-            raise ParseError(f"exit {output.exit}, line 1: {(odd or [''])[0][:200]!r}")
-        return cls(found)

@@ -1,4 +1,4 @@
-"""What is wrong with the QDevice: its daemon on each node, its host, and the number of nodes. Pure."""
+"""Checks of the QDevice daemons, the qnetd host and the node count."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: 
     found = daemon_findings(views, daemons)
     known = errors_by_node(views.quorum, views.members)
     found += [
-        Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=why))
+        Finding(Severity.WARNING, DAEMON_UNKNOWN.format(node=node, why=reason))
         for node, reasons in errors_by_node(daemons).items()
         if node not in known
-        for why in reasons
+        for reason in reasons
     ]
     inside = (
         [name for name, node in views.file.nodes.items() if device.host in node.addresses.values()]
@@ -41,7 +41,7 @@ def check_qdevice(views: ClusterViews, daemons: PerNode[QdeviceDaemon], device: 
 def daemon_findings(views: ClusterViews, daemons: PerNode[QdeviceDaemon]) -> list[Finding]:
     """Report each daemon's state. Starting a stopped daemon is not enough while its votes are suspended."""
     summary, pending = qdevice_votes.restore_findings(views), qdevice_votes.nodes_to_restore(views)
-    can_restore = not qdevice_votes.restore_refusals(views) and all(one.installed for one in daemons.by_node.values())
+    can_restore = not qdevice_votes.restore_refusals(views) and all(item.installed for item in daemons.by_node.values())
     found = list(summary)
     for node in views.ids:
         for finding in _check_daemon(node, daemons.by_node.get(node)):

@@ -41,17 +41,20 @@ def restore_argv(votes: int) -> tuple[str, ...]:
 
 
 def blocks_quorum(view: QuorumView) -> bool:
-    """Whether the device's missing votes defeat every `pvecm expected`. *view* comes from `Views.counted`."""
+    """Return whether the device's missing votes defeat every `pvecm expected`.
+
+    `view` must come from `ClusterViews.with_configured_qdevice`.
+    """
     return not view.quorate and view.total > 0 and suggest_expected(view) is None
 
 
 def suspended(view: QuorumView) -> QuorumView:
-    """Return *view* with the device worth no votes."""
+    """Return `view` with the device worth no votes."""
     return replace(view, qdevice=QdeviceVotes(0, 0), total=sum(member.votes for member in view.members))
 
 
 def restored(view: QuorumView, conf: CorosyncConf) -> QuorumView:
-    """Predict *view* right after the restore. A daemon that has yet to start is not counted on for a vote."""
+    """Predict `view` right after the restore. A daemon that has yet to start is not counted on for a vote."""
     worth = conf.device.votes if conf.device else 0
     cast = worth if is_voting(view) else 0
     after = replace(view, qdevice=QdeviceVotes(cast, worth), total=suspended(view).total + cast)

@@ -1,4 +1,4 @@
-"""What the other end of a QDevice says, on its own host: `corosync-qnetd-tool -l`, and whose certificates it has signed."""
+"""Facts from the qnetd host: connected clusters and signed certificates."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _NOT_INSTALLED = 127
 
 @dataclass(frozen=True)
 class Qnetd:
-    """*clusters*: those of which a node is connected now. *running* is also False where it is not *installed*."""
+    """The daemon's state and the clusters with a connected node. `running` is also False if it is not installed."""
 
     running: bool
     installed: bool = True
@@ -44,7 +44,7 @@ class Qnetd:
 
 @dataclass(frozen=True)
 class QnetdCertificates:
-    """*clusters*: all that were ever set up with it, connected or not."""
+    """The clusters that were ever set up with this qnetd, connected or not."""
 
     clusters: tuple[str, ...] = ()
 
@@ -68,14 +68,14 @@ class QnetdCertificates:
 
 
 def _parse_cluster_line(number: int, line: str) -> str:
-    found = _CLUSTER.fullmatch(line.rstrip())
-    if found is None:
+    match = _CLUSTER.fullmatch(line.rstrip())
+    if match is None:
         raise ParseError(f"line {number}: {line[:200]!r}")
-    return found[1]
+    return match[1]
 
 
 def _parse_certificate_path(number: int, line: str) -> str:
-    found = _CERTIFICATE.fullmatch(line)
-    if found is None:
+    match = _CERTIFICATE.fullmatch(line)
+    if match is None:
         raise ParseError(f"line {number}: {line[:200]!r}")
-    return found[1]
+    return match[1]

@@ -1,4 +1,4 @@
-"""What corosync on one node says of the quorum: the answer of `corosync-quorumtool -siH`."""
+"""A parser for `corosync-quorumtool -siH`."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ _TRUNCATED = "the answer was cut off"
 
 @dataclass(frozen=True)
 class Member:
-    """A node in the ring. *cell* is its QDevice column (`A,V,NMW`, `NR`), or "" without a QDevice."""
+    """A node in the ring. `cell` holds its QDevice flags (`A,V,NMW`, `NR`), or "" without a QDevice."""
 
     id: int
     votes: int
@@ -29,7 +29,7 @@ class Member:
 
 @dataclass(frozen=True)
 class QdeviceVotes:
-    """*cast*: the votes it gives now, as this node counts them; *worth*: what it is worth when it works."""
+    """The votes that the QDevice now gives this node (`cast`) and would give when working (`worth`)."""
 
     cast: int
     worth: int
@@ -57,7 +57,7 @@ class QuorumView:
 
 @dataclass(frozen=True)
 class Quorum:
-    """*view* is None where corosync does not run."""
+    """One node's quorum status. `view` is None if corosync is not running."""
 
     ARGV: ClassVar = ("corosync-quorumtool", "-siH")
 
@@ -67,7 +67,7 @@ class Quorum:
     def parse(cls, output: CommandResult) -> Self:
         if output.exit == 1 and _NO_COROSYNC in output.stderr:
             return cls(None)
-        # 2: not quorate, which is an answer (quorumtool(8)).
+        # Exit 2: not quorate, with valid output (quorumtool(8)).
         if output.exit not in {0, 2}:
             raise ParseError(f"exit {output.exit}: {_first_line(output.stderr or output.stdout)!r}")
         if output.truncated:
@@ -84,13 +84,13 @@ def _parse_view(text: str) -> QuorumView:
     members: list[Member] = []
     qdevice: QdeviceVotes | None = None
     for number, line in enumerate(text.splitlines(), start=1):
-        if found := _QDEVICE.fullmatch(line):
-            qdevice = QdeviceVotes(int(found[1]), int(found[2] or found[1]))
-        elif found := _MEMBER.fullmatch(line):
-            id_, votes, cell, address, local = found.groups()
+        if match := _QDEVICE.fullmatch(line):
+            qdevice = QdeviceVotes(int(match[1]), int(match[2] or match[1]))
+        elif match := _MEMBER.fullmatch(line):
+            id_, votes, cell, address, local = match.groups()
             members.append(Member(int(id_, 16), int(votes), address, cell or "", bool(local)))
-        elif found := _FIELD.fullmatch(line):
-            fields[found[1]] = found[2]
+        elif match := _FIELD.fullmatch(line):
+            fields[match[1]] = match[2]
         elif not _is_decoration(line):
             raise ParseError(f"line {number}: {line[:200]!r}")
     return _build_view(fields, tuple(members), qdevice)

@@ -1,4 +1,4 @@
-"""What all nodes together say of their cluster, and where they do not say the same."""
+"""The cluster state combined from all nodes, and checks for disagreements between them."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class ClusterViews:
-    """The three things every node is asked about its cluster."""
+    """Each node's quorum status, pmxcfs member list and corosync.conf."""
 
     quorum: PerNode[Quorum]
     members: PerNode[Members]
@@ -29,18 +29,18 @@ class ClusterViews:
 
     @property
     def best(self) -> QuorumView | None:
-        """The view of the partition that counts: the quorate one, else the one with the most votes."""
+        """The view of the main partition: the quorate one, or else the one with the most votes."""
         return max(self.by_node.values(), key=lambda v: (v.quorate, v.total, len(v.members)), default=None)
 
     @property
     def ring(self) -> dict[NodeName, QuorumView]:
-        """The views of the nodes in it that answer, of the ring that counts; nothing where no node has a view."""
+        """The views of the responding nodes in the main partition; empty if no node has a view."""
         best = self.best
         return {node: view for node, view in self.by_node.items() if view.node_id in best.member_ids} if best else {}
 
     @property
     def lowest_node(self) -> NodeName:
-        """Of that ring, the node with the lowest id that answers. Raise `ValueError` where there is none."""
+        """The node in `ring` with the lowest ID. An empty ring raises `ValueError`."""
         ring = self.ring
         return min(ring, key=lambda node: ring[node].node_id)
 
@@ -50,7 +50,10 @@ class ClusterViews:
         return newest_conf(self.conf)
 
     def with_configured_qdevice(self, view: QuorumView) -> QuorumView:
-        """*view* with the QDevice of the file: corosync expects its votes also where its daemon runs nowhere and no row shows it."""
+        """Add the configured QDevice to `view`.
+
+        Corosync expects its votes even if no daemon runs and quorumtool shows no row for it.
+        """
         device = self.file.device if self.file else None
         return replace(view, qdevice=QdeviceVotes(0, device.votes)) if device and not view.qdevice else view
 
@@ -66,7 +69,7 @@ class ClusterViews:
         return bool(lists) and not self.by_node and not self.file and all(m.mounted and not m.cluster for m in lists)
 
     def is_unjoined(self, node: NodeName) -> bool:
-        """Whether *node* is a standalone host that the cluster does not list."""
+        """Whether `node` is a standalone host that the cluster does not list."""
         members = self.members.by_node.get(node)
         is_clustered = node in self.ids or node in self.by_node or node in self.conf.by_node
         return members is not None and members.mounted and not members.cluster and not is_clustered
@@ -77,21 +80,21 @@ class ClusterViews:
 
     @property
     def ids(self) -> dict[NodeName, int]:
-        """The nodes of the cluster, offline ones included, and their numbers."""
+        """The ID of every cluster node, including offline ones."""
         if self.file:
             return {name: node.id for name, node in self.file.nodes.items()}
         listed = (m.nodes for m in self.members.by_node.values())
         return {name: node.id for nodes in listed for name, node in nodes.items()}
 
     def online(self, node: NodeName) -> bool | None:
-        """Whether *node* is in the ring; None if nobody could say: not its own corosync, nor that of a quorate side."""
+        """Return whether `node` is in the main partition; None if neither it nor a quorate node responded."""
         if self.best is None or node in self.unknown_nodes:
             return None
         return self.ids.get(node) in self.best.member_ids
 
     @property
     def unknown_nodes(self) -> tuple[NodeName, ...]:
-        """Where there may be quorum for all that was seen: nodes that said nothing, while nobody that did has quorum."""
+        """The unreachable nodes that may have quorum, given that no responding node has it."""
         best = self.best
         if best is None or best.quorate:
             return ()
@@ -100,11 +103,11 @@ class ClusterViews:
 
     @property
     def known_nodes(self) -> tuple[NodeName, ...]:
-        """The nodes that spoke of the quorum, and those that are in the ring with them."""
+        """The nodes that reported a quorum status, and the other members of the main partition."""
         return tuple(dict.fromkeys([*self.by_node, *(node for node in self.ids if self.online(node))]))
 
     def qdevice_flags(self, node: NodeName) -> str | None:
-        """The QDevice column as the node's own corosync has it, else as another one has; None: it is in no ring."""
+        """Return the QDevice flags of `node`, preferably from its own view; None if it is in no ring."""
         view = self.by_node.get(node) or self.best
         return next((m.cell for m in view.members if m.id == self.ids.get(node)), None) if view else None
 
@@ -115,12 +118,12 @@ class ClusterViews:
         return tuple(node for node in self.ids if self.online(node) is False)
 
     def missing(self) -> tuple[NodeName, ...]:
-        """The dead, and those of which nobody could say."""
+        """Return the nodes that are offline or in an unknown state."""
         return tuple(node for node in self.ids if not self.online(node))
 
 
 def check_views(views: ClusterViews) -> tuple[Finding, ...]:
-    """Everything about these views that a person should know, the worst first."""
+    """Return the reachability, membership and consistency findings, worst first."""
     found = [
         *_check_unreachable(views),
         *_check_stopped(views),
@@ -133,23 +136,23 @@ def check_views(views: ClusterViews) -> tuple[Finding, ...]:
 
 
 def errors_by_node(*asked: PerNode[Any]) -> dict[NodeName, tuple[Text, ...]]:
-    """Why each node gave no answer to something, every reason once."""
+    """Return the distinct read errors of each node."""
     found: dict[NodeName, dict[str, Text]] = {}
     for each in asked:
-        for node, why in each.silent.items():
-            found.setdefault(node, {})[why.render("en")] = why
+        for node, reason in each.silent.items():
+            found.setdefault(node, {})[reason.render("en")] = reason
     return {node: tuple(reasons.values()) for node, reasons in found.items()}
 
 
 def _check_unreachable(views: ClusterViews) -> list[Finding]:
-    # A node without a corosync.conf is no riddle where its file system says why.
+    # A missing corosync.conf is expected on a standalone host or without pmxcfs.
     explained = {n for n, m in views.members.by_node.items() if not m.mounted or not m.cluster}
-    conf = PerNode(views.conf.by_node, {n: why for n, why in views.conf.silent.items() if n not in explained})
+    conf = PerNode(views.conf.by_node, {n: reason for n, reason in views.conf.silent.items() if n not in explained})
     outages = pmxcfs_outages(views)
     return [
-        _unreachable_finding(views, node, why)
+        _unreachable_finding(views, node, reason)
         for node, reasons in errors_by_node(views.quorum, views.members, conf).items()
-        for why in reasons
+        for reason in reasons
         if node not in outages
     ]
 
@@ -180,12 +183,14 @@ def _is_connected(node: NodeName, members: Members) -> bool:
     return members.quorate and node in members.nodes and members.nodes[node].online
 
 
-def _unreachable_finding(views: ClusterViews, node: NodeName, why: Text) -> Finding:
-    """Others can speak for it only where one of them sees the ring, and has not heard otherwise from the node itself."""
+def _unreachable_finding(views: ClusterViews, node: NodeName, reason: Text) -> Finding:
+    """Report a failed read, noting if the node's state is known only from its peers."""
     is_member = views.online(node)
-    spoken_for = is_member is not None and node not in views.quorum.by_node
-    text = MEMBER_UNREACHABLE if is_member and spoken_for else UNREACHABLE
-    return Finding(Severity.WARNING, text.format(node=node, why=why), REPORTED_BY_PEERS if spoken_for else None)
+    known_from_peers = is_member is not None and node not in views.quorum.by_node
+    text = MEMBER_UNREACHABLE if is_member and known_from_peers else UNREACHABLE
+    return Finding(
+        Severity.WARNING, text.format(node=node, why=reason), REPORTED_BY_PEERS if known_from_peers else None
+    )
 
 
 def _check_stopped(views: ClusterViews) -> list[Finding]:
@@ -231,14 +236,14 @@ def _check_agreement(views: ClusterViews) -> list[Finding]:
         (VERSION, {n: conf.version for n, conf in views.conf.by_node.items()}, OLD_VERSION),
     ]
     return [
-        Finding(Severity.WARNING, DISAGREE.format(what=what, views=format_by_value(said)), fix)
-        for what, said, fix in compared
-        if len(set(said.values())) > 1
+        Finding(Severity.WARNING, DISAGREE.format(what=what, views=format_by_value(values)), fix)
+        for what, values, fix in compared
+        if len(set(values.values())) > 1
     ]
 
 
 def format_by_value(said: Mapping[NodeName, object]) -> str:
-    """`pve01, pve02: 3 · pve03: 2`, the most common value first."""
+    """Format values as `pve01, pve02: 3 · pve03: 2`, most common first."""
     by_value: dict[str, list[str]] = {}
     for node, value in said.items():
         by_value.setdefault(str(value), []).append(node)

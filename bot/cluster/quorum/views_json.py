@@ -1,4 +1,4 @@
-"""The views of a cluster in the shape that programs read (`do --json`)."""
+"""The JSON form of the cluster state, for `do --json`."""
 
 from __future__ import annotations
 
@@ -18,13 +18,13 @@ def views_to_json(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
         **votes_to_json(views, view),
         "nodes": [_node_to_json(views, node) for node in views.ids],
         "qdevice": _qdevice_to_json(views, view),
-        "silent": {node: why.render("en") for node, why in views.quorum.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in views.quorum.silent.items()},
         "views": {node: _view_to_json(seen) for node, seen in views.by_node.items()},
     }
 
 
 def votes_to_json(views: ClusterViews, view: QuorumView) -> dict[str, Json]:
-    """*quorate* is the cluster's, so it is null where only a side without quorum was heard."""
+    """Serialize the votes. `quorate` is null if unreachable nodes may have quorum."""
     return {
         "quorate": None if views.unknown_nodes else view.quorate,
         "votes": view.total,

@@ -1,9 +1,4 @@
-"""MERGED
-
-The arithmetic of votes, as corosync's votequorum does it. Pure.
-
-What the votes of a ring would be without one of its nodes. Pure.
-"""
+"""Vote arithmetic that follows corosync's votequorum."""
 
 from __future__ import annotations
 
@@ -16,12 +11,12 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import Votes
 from bot.core.names import NodeName
 
-_MAX_DISTANCE = 200  # a vote can count up to 2 ** 32
+_MAX_DISTANCE = 200  # bounds the predictions, since vote counts can reach 2 ** 32
 
 
 @dataclass(frozen=True)
 class ExpectedOutcome:
-    """What `expected N` would do. *needed* and *quorate* are what they would be; unchanged if it is refused."""
+    """The predicted result of `pvecm expected N`. If it is rejected, the values are the current ones."""
 
     n: int
     accepted: bool
@@ -31,18 +26,18 @@ class ExpectedOutcome:
 
 
 def votes_needed(expected: int) -> int:
-    """More than half, the QDevice's votes included."""
+    """Return a majority of `expected`, which includes the QDevice's votes."""
     return expected // 2 + 1
 
 
 def voters(view: QuorumView) -> tuple[int, ...]:
-    """The votes of everybody who votes now, the QDevice being one of them."""
+    """Return the votes of each current voter, including the QDevice."""
     cast = view.qdevice.cast if view.qdevice else 0
     return tuple(votes for votes in (*(member.votes for member in view.members), cast) if votes)
 
 
 def count_tolerated_failures(votes: Iterable[int], needed: int) -> int:
-    """How many more voters may fail, whichever they are: the heaviest are taken first."""
+    """Count the voters that can fail in the worst case, losing those with the most votes first."""
     left = sorted(votes)
     count = -1
     while sum(left) >= needed:
@@ -58,12 +53,12 @@ def failure_tolerance(view: QuorumView) -> int:
 
 
 def min_expected_votes(view: QuorumView) -> int:
-    """The fewest votes that corosync expects, whatever is set: the members' and the QDevice's, given or not (votequorum.c)."""
+    """Return the floor for expected votes: the members' plus the QDevice's, cast or not (votequorum.c)."""
     return sum(member.votes for member in view.members) + (view.qdevice.worth if view.qdevice else 0)
 
 
 def predict_reload(view: QuorumView, conf: CorosyncConf) -> QuorumView:
-    """Once corosync has loaded *conf*: it expects what the nodes listed there are worth, or, if that is more, `least`."""
+    """Predict `view` after loading `conf`: corosync expects the listed votes, or `min_expected_votes` if higher."""
     cast, worth = view.qdevice.cast if view.qdevice else 0, conf.device.votes if conf.device else 0
     listed = conf.votes
     if conf.device and conf.root.last("quorum", "device", "votes") is None:
@@ -78,7 +73,7 @@ def predict_reload(view: QuorumView, conf: CorosyncConf) -> QuorumView:
 
 
 def predict_expected(view: QuorumView, n: int) -> ExpectedOutcome:
-    """Corosync refuses N below the votes present, and on a quorate cluster an N that would end the quorum."""
+    """Predict `pvecm expected N`. Corosync rejects an N below the votes present, or one that would lose quorum."""
     if n < max(view.total, 1) or (view.quorate and votes_needed(n) > view.total):
         return ExpectedOutcome(
             n, accepted=False, needed=view.needed, quorate=view.quorate, survives=failure_tolerance(view)
@@ -91,14 +86,17 @@ def predict_expected(view: QuorumView, n: int) -> ExpectedOutcome:
 
 
 def predict_expected_range(view: QuorumView) -> tuple[ExpectedOutcome, ...]:
-    """Every N worth looking at: from 1 to the first too large one, and to what is expected now; of very many the nearest."""
+    """Predict each N from 1 to the first that is too large, or to the current value if that is higher.
+
+    A very long range is limited to values near the votes present.
+    """
     first = max(1, view.total - _MAX_DISTANCE)
     most = min(max(2 * view.total, view.highest, view.expected, first), first + 2 * _MAX_DISTANCE)
     return tuple(predict_expected(view, n) for n in range(first, most + 1))
 
 
 def suggest_expected(view: QuorumView) -> int | None:
-    """The N that brings the quorum back: the votes present. None while there is quorum, or where no N does."""
+    """Return the votes present if expecting that many would restore a lost quorum, or else None."""
     return None if view.quorate or not predict_expected(view, view.total).quorate else view.total
 
 
@@ -107,20 +105,20 @@ def as_votes(view: QuorumView) -> Votes:
 
 
 def weakest_peer_view(views: ClusterViews, node: NodeName) -> QuorumView | None:
-    """The ring, *node* still in it, as that one of the others sees it that would have the fewest votes without it.
+    """Return the current view of the other member that counts the fewest votes.
 
-    A QDevice's vote counts only for the nodes it serves: for one that says nothing it is not there.
+    A QDevice vote counts only on the nodes it serves, so an unreachable member is assumed to lack it.
     """
     best, ring = views.best, views.ring
     if best is None:
         return None
     bare = replace(best, total=sum(member.votes for member in best.members), qdevice=None)
-    others = (ring.get(one, bare) for one, id_ in views.ids.items() if one != node and id_ in best.member_ids)
+    others = (ring.get(item, bare) for item, id_ in views.ids.items() if item != node and id_ in best.member_ids)
     return min(others, key=lambda view: view.total, default=bare)
 
 
 def node_votes(views: ClusterViews, node: NodeName) -> int:
-    """As the ring counts them, or the file where it is in none."""
+    """Return the votes of `node` in the ring, or in corosync.conf if it is not a member."""
     best, file = views.best, views.file
     counted = {member.id: member.votes for member in best.members} if best else {}
     listed = file.nodes[node].votes if file and node in file.nodes else 0
@@ -128,13 +126,13 @@ def node_votes(views: ClusterViews, node: NodeName) -> int:
 
 
 def votes_left(views: ClusterViews, node: NodeName) -> int:
-    """To the others, without it."""
+    """Return the votes that remain without `node`."""
     view = weakest_peer_view(views, node)
     return view.total - node_votes(views, node) if view else 0
 
 
 def votes_without(views: ClusterViews, node: NodeName) -> Votes | None:
-    """What it would be if *node*, which is in the ring, went off; None where nobody has a view."""
+    """Predict the votes if the member `node` went offline; None if no node has a view."""
     view = weakest_peer_view(views, node)
     if view is None:
         return None

@@ -1,4 +1,4 @@
-"""A folder in the place of a host whose corosync.conf is changed or loaded: what stands for corosync, HA and /etc/pve is there."""
+"""A temporary directory with fake corosync and HA tools, for running the swap and reload scripts."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from pathlib import Path
 from bot.cluster.changes.conf_swap import SwapScript
 
 OLD, NEW, BACK = (f"totem {{\n  config_version: {number}\n}}\n" for number in (3, 4, 5))
-# Each says what a healthy corosync would; a file of that name in the folder says otherwise.
+# The fake tools report a healthy cluster unless a control file in the directory overrides that.
 TOOLS = {
     "corosync-cmapctl": """v=$(sed -n 's/.*config_version: //p' pve/corosync.conf)
 [ -e deaf ] && grep -qx "$v" deaf && exit 1
@@ -33,7 +33,7 @@ CONNECTED = "LINK: 0 udp (10.0.0.1->10.0.0.2) enabled connected mtu: 1397\n" * 2
 
 @dataclass(frozen=True)
 class FakeHost:
-    """A folder in the place of / for the paths that the script has."""
+    """A directory that replaces / in the paths of a script."""
 
     root: Path
 
@@ -43,7 +43,7 @@ class FakeHost:
 
     @property
     def asked(self) -> list[str]:
-        """Of HA, but for its status."""
+        """The ha-manager commands that ran, except `status`."""
         path = self.root / "asked"
         return [line for line in path.read_text().splitlines() if line != "status"] if path.exists() else []
 
@@ -54,12 +54,12 @@ class FakeHost:
 
     @property
     def up_s(self) -> int:
-        """Which only those that sleep let pass, and those that call `later`."""
+        """The fake uptime, which only the `sleep` and `later` tools advance."""
         return int((self.root / "uptime").read_text().partition(".")[0])
 
     @property
     def is_clean(self) -> bool:
-        """Nobody's lock and nobody's preparation are left."""
+        """Whether no lock or staging file is left."""
         return not list(self.root.glob("pve/corosync.conf.new")) and not list(self.root.glob("pve/priv/lock/*"))
 
     @property
@@ -105,7 +105,7 @@ class FakeHost:
 
 
 def make_host(tmp_path: Path) -> FakeHost:
-    """Where all is well."""
+    """Create a healthy host in `tmp_path`."""
     for folder in ("bin", "kept", "pve/priv/lock"):
         (tmp_path / folder).mkdir(parents=True)
     for name, script in TOOLS.items():

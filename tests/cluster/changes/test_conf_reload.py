@@ -1,4 +1,4 @@
-"""The script that has every node load its corosync.conf, in a real shell. Real corosync and systemd: tests/lab."""
+"""The reload script in a real shell. tests/lab runs it against real corosync and systemd."""
 
 from __future__ import annotations
 

@@ -1,7 +1,4 @@
-"""The script that puts another corosync.conf in its place, in a real shell.
-
-Real corosync and systemd: tests/lab/test_corosync_set.py.
-"""
+"""The swap script in a real shell. tests/lab runs it against real corosync and systemd."""
 
 from __future__ import annotations
 

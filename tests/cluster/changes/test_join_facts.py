@@ -1,4 +1,4 @@
-"""What a node that joins, and a member, are asked besides what every look asks: keys, certificates, names, a second factor."""
+"""The extra facts that a join needs: keys, certificates, host names and two-factor authentication."""
 
 from __future__ import annotations
 

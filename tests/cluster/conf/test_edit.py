@@ -1,4 +1,4 @@
-"""A link more, a link less, another priority: those lines of the file change, and no other."""
+"""Adding, removing or reprioritizing a link changes only the relevant lines."""
 
 from __future__ import annotations
 

@@ -1,3 +1,5 @@
+"""The corosync.conf lint rules."""
+
 import json
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""A whole file as one word: it arrives as it was, or is refused."""
+"""A packed corosync.conf either round-trips exactly or is rejected."""
 
 from __future__ import annotations
 

@@ -1,3 +1,5 @@
+"""Lossless parsing and editing of corosync.conf."""
+
 import json
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What corosync says of a file that it is shown: recorded from 3.1.9, and its exit codes from 3.1.7."""
+"""Parsing of `corosync -t`, with output from 3.1.9 and exit codes from 3.1.7."""
 
 from __future__ import annotations
 

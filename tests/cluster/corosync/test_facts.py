@@ -1,4 +1,4 @@
-"""What is read from a running corosync, from its log and from certificate files, and what is refused."""
+"""Parsing of corosync's runtime state, its log and certificate files."""
 
 import json
 from datetime import UTC, datetime, timedelta

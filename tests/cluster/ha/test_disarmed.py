@@ -1,4 +1,4 @@
-"""Whether HA can be disarmed, and whether somebody did."""
+"""Detection of disarm support and of the disarmed state."""
 
 from __future__ import annotations
 

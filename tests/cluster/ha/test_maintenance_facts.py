@@ -1,4 +1,4 @@
-"""What HA says of nodes in maintenance: its manager, each node's own part of it, its journal, its package."""
+"""Maintenance state in the HA manager status, LRM status, journal and package version."""
 
 from __future__ import annotations
 

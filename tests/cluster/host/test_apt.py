@@ -1,4 +1,4 @@
-"""What apt would do: read from what apt-get 2.6.1 and dpkg 1.21.22 print."""
+"""Parsing of apt dry runs, with output from apt-get 2.6.1 and dpkg 1.21.22."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a node says of its networks, of its own name, and of what is left of a cluster.
+"""Parsing of interfaces, host name resolution and leftover cluster files.
 
 Recorded with iproute2 6.1.0 in a network namespace.
 """

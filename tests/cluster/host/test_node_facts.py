@@ -1,4 +1,4 @@
-"""What one node says of itself: who it is, what is mounted, which guests' files and login keys it has."""
+"""Parsing of a node's identity, mounts, guest files and authorized keys."""
 
 from __future__ import annotations
 

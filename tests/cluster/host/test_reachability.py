@@ -1,4 +1,4 @@
-"""What a node says of the way to others.
+"""Parsing of ping and TCP probes.
 
 Recorded with iputils 20221126 and bash 5.2 in a network namespace.
 """

@@ -1,4 +1,4 @@
-"""What a host says of the brief logins in its list."""
+"""Parsing of temporary authorized_keys entries."""
 
 from __future__ import annotations
 

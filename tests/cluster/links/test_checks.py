@@ -1,4 +1,4 @@
-"""What is wrong with the links of fifty nodes is told once for each cause, and not once for each of 1,225 connections."""
+"""Link problems among fifty nodes are reported once per cause, not for each of 1,225 pairs."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ def conf(nodes: Iterable[NodeName]) -> CorosyncConf:
 
 
 def pairs(seen: Seen, nodes: tuple[NodeName, ...] = FIFTY) -> tuple[LinkPair, ...]:
-    """Two links between all, as *seen* from both ends."""
+    """Two links between all, as `seen` from both ends."""
     return tuple(
         LinkPair(link, a, b, seen(link, a, b), seen(link, a, b), None)
         for link in (0, 1)

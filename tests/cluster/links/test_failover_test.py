@@ -1,4 +1,4 @@
-"""What cuts a link: its table matches corosync's own packets on that link and no others; what is asked about it is read strictly."""
+"""The failover test's rules match only corosync's traffic on one link, and its facts parse strictly."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is wrong with the networks of links that are to be: each wrong thing is said, once, and what is right is not."""
+"""Checks of planned links report each problem once, with no false alarms."""
 
 from __future__ import annotations
 

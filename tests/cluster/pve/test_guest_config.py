@@ -1,4 +1,4 @@
-"""A guest's own file: where its disks are, what of its node it uses, who holds it; nothing else of it is read."""
+"""Only the disks, devices and lock are read from a guest's configuration."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ CT = "hostname: dns\nrootfs: zfs:subvol-101-disk-0,size=8G\nmp0: /mnt/data,mp=/d
 
 
 def ran(folder: Path, id_: str) -> GuestFile:
-    """What the script itself finds in *folder* in place of the nodes' one."""
+    """What the script itself finds in `folder` in place of the nodes' one."""
     script = SCRIPT.replace(NODES_DIR, str(folder))
     done = subprocess.run(["sh", "-c", script, "guest-file", id_], capture_output=True, text=True, check=False)
     return parse(done.stdout.replace(str(folder), NODES_DIR), exit_=done.returncode, stderr=done.stderr)

@@ -1,4 +1,4 @@
-"""`/etc/pve/.members`, `manager_status` and the other small answers of a node."""
+"""Parsing of /etc/pve/.members, manager_status and other small facts."""
 
 import contextlib
 import json

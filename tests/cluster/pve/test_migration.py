@@ -1,4 +1,4 @@
-"""What a node says of guests that are to leave: how much there is, what stands in their way, what HA was told."""
+"""Parsing of resources, migration preconditions and HA configuration."""
 
 from __future__ import annotations
 

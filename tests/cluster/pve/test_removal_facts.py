@@ -1,4 +1,4 @@
-"""What the cluster has of a node that goes: storages, HA's rules, replication, Ceph, its directory, its keys, a lock."""
+"""The facts that a node removal needs: storages, HA rules, replication, Ceph, directories, keys and locks."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What nodes and the QDevice's host say of certificates, logins and clusters."""
+"""Parsing of QDevice certificates, SSH trust and qnetd's cluster list."""
 
 from __future__ import annotations
 

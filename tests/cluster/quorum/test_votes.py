@@ -1,4 +1,4 @@
-"""The vote arithmetic, held against what real corosync accepted and refused."""
+"""Vote arithmetic compared with what real corosync accepted and rejected."""
 
 from dataclasses import replace
 

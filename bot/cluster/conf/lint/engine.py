@@ -1,4 +1,4 @@
-"""What is wrong with a corosync.conf: `corosync -t` accepts far too much, so the bot looks for itself."""
+"""The linter's entry point. It exists because `corosync -t` accepts many broken files."""
 
 from __future__ import annotations
 
@@ -23,22 +23,22 @@ _ORDER = (Severity.BAD, Severity.UNKNOWN, Severity.WARNING, Severity.NOTE, Sever
 
 
 def lint(text: str, local: NodeName | None = None) -> tuple[LintIssue, ...]:
-    """Every flaw of *text*, the worst first, then by line; *local*: the node on which the file lies."""
+    """Return the issues in `text`, by severity and then line. `local` is the node that holds the file."""
     if text.startswith("\ufeff"):
         return (LintIssue("byte-order-mark", 1, Severity.BAD, BOM, BOM_FIX), *lint(text.lstrip("\ufeff"), local))
     try:
-        root, flaws = _run_rules(text)
+        root, issues = _run_rules(text)
     except ConfSyntaxError as bad:
         return (LintIssue("syntax", bad.line, Severity.BAD, bad.why.with_code("conf.syntax-error"), SYNTAX_FIX),)
-    found = [*flaws, *(_check_local_node(root, local) if local else ())]
-    return tuple(sorted(found, key=lambda flaw: (_ORDER.index(flaw.level), flaw.line)))
+    found = [*issues, *(_check_local_node(root, local) if local else ())]
+    return tuple(sorted(found, key=lambda issue: (_ORDER.index(issue.level), issue.line)))
 
 
 @lru_cache(maxsize=8)
 def _run_rules(text: str) -> tuple[Section, tuple[LintIssue, ...]]:
-    """What is wrong with it wherever it lies. The nodes of a cluster have the same, so it is kept for the next of them."""
+    """Run the node-independent rules. The result is cached because nodes usually share one file."""
     root = parse(text)
-    return root, tuple(flaw for rule in RULES for flaw in rule(root))
+    return root, tuple(issue for rule in RULES for issue in rule(root))
 
 
 def worst_issue_severity(flaws: tuple[LintIssue, ...]) -> Severity:

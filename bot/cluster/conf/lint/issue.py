@@ -1,4 +1,4 @@
-"""What the lint says of one line of a corosync.conf, and what a rule is."""
+"""Types for lint rules and their results."""
 
 from __future__ import annotations
 
@@ -13,9 +13,11 @@ from bot.core.i18n import Text
 
 @dataclass(frozen=True)
 class LintIssue:
-    """One rule broken. *line* 0: something is missing that no line stands for.
+    """One violation of a lint rule.
 
-    *runs*: corosync starts with it all the same, and the nodes have their votes.
+    Attributes:
+        line: The line number; 0 for an omission that belongs to no line.
+        runs: Corosync still starts, and the nodes keep their votes.
     """
 
     rule: str
@@ -27,12 +29,12 @@ class LintIssue:
 
     @property
     def prevents_start(self) -> bool:
-        """Whether no corosync may be started with it."""
+        """Whether corosync must not be started with this issue."""
         return self.level is Severity.BAD and not self.runs
 
 
 def line_of(root: Section, setting: Setting | None, section: str) -> int:
-    """Where *setting* is, or else where its section begins."""
+    """Return the line of `setting`, or of its section if the setting is missing."""
     return setting.line if setting else next((each.line for each in root.sections(section)), 0)
 
 

@@ -1,4 +1,4 @@
-"""Rules for the links of a corosync.conf: every node has every link, and every link its interface section."""
+"""Lint rules for links: every node needs every link, and every link needs an interface section."""
 
 from __future__ import annotations
 
@@ -67,11 +67,15 @@ def no_linknumber(root: Section) -> Iterator[LintIssue]:
 
 
 def ringnumber(root: Section) -> Iterator[LintIssue]:
-    """Corosync 3 ignores `ringnumber` and applies the section's options to link 0 (3.1.9, exec/coroparse.c)."""
-    old = [one for one in _interfaces(root) if one.setting("ringnumber") and not one.setting("linknumber")]
+    """Flag `ringnumber`, which corosync 3 ignores, applying the options to link 0 (3.1.9, exec/coroparse.c)."""
+    old = [
+        interface
+        for interface in _interfaces(root)
+        if interface.setting("ringnumber") and not interface.setting("linknumber")
+    ]
     if old:
         yield LintIssue("ringnumber", old[0].line, Severity.NOTE, RINGNUMBER, RINGNUMBER_FIX)
-    for section in (one for one in old if interface_link(one) != "0"):
+    for section in (interface for interface in old if interface_link(interface) != "0"):
         for setting in section.settings:
             if setting.key.startswith("knet_") or setting.key == "mcastport":
                 what = WRONG_LINK.format(key=truncate(setting.key), link=truncate(interface_link(section)))

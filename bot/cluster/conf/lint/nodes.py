@@ -1,4 +1,4 @@
-"""Rules for the node list of a corosync.conf: who is in it, and under which name, number and address."""
+"""Lint rules for the node list: names, IDs, addresses and votes."""
 
 from __future__ import annotations
 
@@ -64,7 +64,7 @@ def address(root: Section) -> Iterator[LintIssue]:
             continue
         if value and not is_ip(value):
             what = NOT_IP.format(value=truncate(value), link=link)
-            is_name = any(map(str.isalpha, value))  # `corosync -t` says on each node whether it can be resolved there
+            is_name = any(map(str.isalpha, value))  # `corosync -t` checks resolution on each node
             yield LintIssue("address", _line(node, link), Severity.BAD, what, IP_FIX, runs=is_name)
         elif value and _is_unroutable(value):
             yield LintIssue("address", _line(node, link), Severity.BAD, UNUSABLE.format(value=value), OWN_ADDRESS)

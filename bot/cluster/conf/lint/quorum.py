@@ -1,4 +1,4 @@
-"""Rules for the quorum section of a corosync.conf: the provider, special modes, the QDevice."""
+"""Lint rules for the quorum section: the provider, special modes and the QDevice."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.core.action import Severity
 from bot.core.i18n import Text, pluralize
 from bot.core.names import truncate
 
-# With one of these corosync does not start beside a device (votequorum.c); wait_for_all goes with one.
+# Corosync does not start with a QDevice and any of these (votequorum.c). wait_for_all is compatible.
 QDEVICE_CONFLICTS = ("two_node", "last_man_standing", "auto_tie_breaker", "allow_downscale")
 _UNSUPPORTED_MODES = ("last_man_standing", "auto_tie_breaker", "allow_downscale", "wait_for_all")
 
@@ -37,6 +37,7 @@ def two_node(root: Section) -> Iterator[LintIssue]:
 
 
 def foreign_mode(root: Section) -> Iterator[LintIssue]:
+    """Flag votequorum modes that Proxmox VE does not use."""
     for key in _UNSUPPORTED_MODES:
         setting = root.last("quorum", key)
         if setting is not None and _is_enabled(setting):

@@ -1,4 +1,4 @@
-"""What `corosync lint` tells: the flaws of the file that the nodes have."""
+"""The report of `corosync lint`."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ class LintFacts:
 def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
     copies = ConfCopies(facts.shared, facts.local)
     by_digest = {name: _lint_copy(copies, name, text) for name, text in copies.texts.items()}
-    found = (*check_copies(copies), *(no_answer_finding(node, why) for node, why in facts.shared.silent.items()))
-    flaws = tuple(flaw for each in by_digest.values() for flaw in each)
+    found = (*check_copies(copies), *(no_answer_finding(node, reason) for node, reason in facts.shared.silent.items()))
+    issues = tuple(issue for each in by_digest.values() for issue in each)
     return Report(
-        level=_level(copies, flaws, found),
-        headline=_headline(copies, flaws),
+        level=_level(copies, issues, found),
+        headline=_headline(copies, issues),
         findings=found,
         tables=tuple(issue_table(each, _title(copies, name)) for name, each in by_digest.items() if each),
         next=(verbatim("/pve-cluster corosync show"),) if copies.texts else (),
@@ -39,14 +39,14 @@ def report(_args: NoArgs, facts: LintFacts, _after: LintFacts) -> Report:
                 }
                 for name, each in by_digest.items()
             ],
-            "silent": {node: why.render("en") for node, why in facts.shared.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.shared.silent.items()},
         },
     )
 
 
 def issue_table(flaws: Sequence[LintIssue], title: Text | None = None) -> Table:
-    """One row for each flaw; also what `conf lint` prints."""
-    rows = tuple((LEVELS[flaw.level], str(flaw.line or "–"), flaw.rule, flaw.what, flaw.fix) for flaw in flaws)
+    """Build a table with one row per issue. `conf lint` prints it too."""
+    rows = tuple((LEVELS[issue.level], str(issue.line or "–"), issue.rule, issue.what, issue.fix) for issue in flaws)
     return Table((LEVEL, LINE, RULE, WHY, FIX), rows, title)
 
 
@@ -62,11 +62,11 @@ def issue_to_json(flaw: LintIssue) -> dict[str, Json]:
 
 
 def summarize_issues(flaws: Sequence[LintIssue]) -> Text:
-    bad = sum(flaw.level is Severity.BAD for flaw in flaws)
-    warnings = sum(flaw.level is Severity.WARNING for flaw in flaws)
+    bad = sum(issue.level is Severity.BAD for issue in flaws)
+    warnings = sum(issue.level is Severity.WARNING for issue in flaws)
     if bad:
         errors = pluralize(bad, en=("error", "errors"), fr=("erreur", "erreurs"))
-        text = BROKEN if any(flaw.prevents_start for flaw in flaws) else RUNS
+        text = BROKEN if any(issue.prevents_start for issue in flaws) else RUNS
         return text.format(bad=errors, warnings=_warnings(warnings))
     return WARNED.format(warnings=_warnings(warnings)) if warnings else NOTED if flaws else CLEAN
 
@@ -76,22 +76,22 @@ def _warnings(n: int) -> Text:
 
 
 def _lint_copy(copies: ConfCopies, name: str, text: str) -> tuple[LintIssue, ...]:
-    """Every flaw of one text; being unlisted is a flaw of each node that has it."""
-    found = [flaw for node in copies.nodes_with(name) for flaw in lint(text, node)]
-    unique = {(flaw.rule, flaw.line, flaw.what.render("en")): flaw for flaw in found}
+    """Lint one distinct file for each node that has it, since any of them may be missing from its node list."""
+    found = [issue for node in copies.nodes_with(name) for issue in lint(text, node)]
+    unique = {(issue.rule, issue.line, issue.what.render("en")): issue for issue in found}
     return tuple(unique.values())
 
 
-def _headline(copies: ConfCopies, flaws: tuple[LintIssue, ...]) -> Text:
+def _headline(copies: ConfCopies, issues: tuple[LintIssue, ...]) -> Text:
     if not copies.answering:
         return NO_RESPONSE
-    return summarize_issues(flaws) if copies.texts else NO_FILE
+    return summarize_issues(issues) if copies.texts else NO_FILE
 
 
-def _level(copies: ConfCopies, flaws: tuple[LintIssue, ...], found: tuple[Finding, ...]) -> Severity:
+def _level(copies: ConfCopies, issues: tuple[LintIssue, ...], found: tuple[Finding, ...]) -> Severity:
     if copies.answering and not copies.texts:
         return Severity.NOTE
-    levels = [*(flaw.level for flaw in flaws), *(finding.level for finding in found)]
+    levels = [*(issue.level for issue in issues), *(finding.level for finding in found)]
     return worst_severity(levels, answered=bool(copies.answering))
 
 

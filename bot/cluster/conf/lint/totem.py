@@ -1,4 +1,4 @@
-"""Rules for the totem section of a corosync.conf: its version, its protection, its timeouts."""
+"""Lint rules for the totem section: versions, security and timeouts."""
 
 from __future__ import annotations
 
@@ -106,6 +106,7 @@ def watchdog(root: Section) -> Iterator[LintIssue]:
 
 
 def cargo(root: Section) -> Iterator[LintIssue]:
+    """Flag needless tuning that is commonly copied from old examples."""
     for key, default in _TUNING_DEFAULTS.items():
         setting = root.last("totem", key)
         if setting is not None and setting.int_value is not None and _ms(setting) != default:
@@ -114,7 +115,7 @@ def cargo(root: Section) -> Iterator[LintIssue]:
 
 
 def too_many_retransmits(root: Section) -> Iterator[LintIssue]:
-    """Corosync divides the token by the retransmits and refuses less than 30 ms each (totemconfig.c)."""
+    """Flag a count that leaves under 30 ms of the token timeout per retransmit (totemconfig.c)."""
     setting = root.last("totem", "token_retransmits_before_loss_const")
     if setting is None or setting.int_value is None or root.last("totem", "token_retransmit"):
         return

@@ -1,4 +1,4 @@
-"""Rules for single lines of a corosync.conf: a key that exists, with a value that it can have."""
+"""Lint rules for individual keys and values."""
 
 from __future__ import annotations
 
