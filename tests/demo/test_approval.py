@@ -58,7 +58,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 @pytest.fixture
 def card(demo: Demo) -> Iterator[Card]:
-    """Alice has asked on a cluster that has no quorum. Afterwards nothing of hers waits: the same is not asked twice."""
+    """Submit a request on a cluster without quorum, and close it afterwards: duplicates are refused."""
     lose_quorum(demo)
     asked = submit_request(demo)
     yield asked
@@ -76,7 +76,7 @@ def cooling_down(folder: Path) -> Iterator[Demo]:
 
 
 def cooled_down(demo: Demo) -> None:
-    """As if that minute had passed: requests live by a clock that is never behind the ledger."""
+    """Skip the delay. Requests use a clock that is never behind the ledger."""
     engine = open_engine(f"sqlite:///{demo.folder}/bot.db")
     SqlLedger(engine, lambda: now_us() + MINUTE_US).record(Event(EventType.AUDIT_READ, "os/root"))
     engine.dispose()

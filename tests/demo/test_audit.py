@@ -33,7 +33,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 @pytest.fixture(scope="module")
 def done(demo: Demo) -> str:
-    """The number of a request that alice made and bob approved."""
+    """Return the ID of a request made by Alice and approved by Bob."""
     lose_quorum(demo)
     card: Card = submit_request(demo)
     card.approve("U0BOB")

@@ -32,7 +32,7 @@ def approved(demo: Demo) -> Card:
 
 
 def says(demo: Demo, line: str, words: str) -> None:
-    """What else comes into the channel at that moment is not the answer."""
+    """Return the reply, ignoring unrelated messages in the channel."""
     until(lambda: words in demo.types(line, channel=NEW) or None)
 
 

@@ -20,7 +20,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 
 def picture(demo: Demo, name: str, thread: str | None = None) -> dict[str, Any]:
-    """As soon as it was shared."""
+    """Wait for the shared image."""
 
     def shared() -> dict[str, Any] | None:
         files = [file for one in messages(demo) if one.get("thread_ts") == thread for file in one.get("files", [])]

@@ -53,12 +53,12 @@ CASES = {
 
 
 def normal(text: str) -> str:
-    """Without what differs from run to run: dates and ring numbers."""
+    """Remove dates and ring IDs, which vary between runs."""
     return re.sub(r"(Date:|Ring ID:) .*", r"\1 …", text)
 
 
 def rows() -> Iterator[object]:
-    """What was recorded on nodes that were on."""
+    """Return the recordings of powered-on nodes."""
     for case, situation in CASES.items():
         for row in RECORDED[case]:
             if situation.power_of(row["node"]) is Power.ON:

@@ -27,7 +27,7 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 
 @pytest.fixture
 def all_on(demo: Demo) -> Iterator[Demo]:
-    """The first screen again, whatever a test did."""
+    """Restore the demo's initial state."""
     yield demo
     for host in ("pve01", "pve02", "pve03", "qnetd"):
         demo.sim("node", node=host, power="on")

@@ -77,7 +77,7 @@ def seen(hosts: Hosts) -> Facts:
 
 
 def guarded(hosts: Hosts, script: str) -> str:
-    """What it objects to on pve01, "" for nothing."""
+    """Return the guard's objection on pve01, or an empty string."""
     said = hosts.cluster._run_guard("pve01", script, 10.0)
     return said.stderr if said.exit else ""
 

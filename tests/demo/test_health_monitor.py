@@ -29,7 +29,7 @@ def told(demo: Demo) -> list[str]:
 
 
 def becomes(demo: Demo, number: int, words: str) -> str:
-    """The message of that number, as soon as it says so."""
+    """Wait until the given message contains the text."""
     end = time.monotonic() + WITHIN_S
     while len(told(demo)) <= number or words not in told(demo)[number]:
         assert time.monotonic() < end, told(demo)

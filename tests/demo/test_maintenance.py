@@ -88,7 +88,7 @@ def test_the_plan_runs_and_its_guards_hold(hosts: Hosts) -> None:
 
 
 def guarded(hosts: Hosts, script: str) -> str:
-    """What it objects to on pve01, "" for nothing."""
+    """Return the guard's objection on pve01, or an empty string."""
     said = hosts.cluster._run_guard("pve01", script, 10.0)
     return said.stderr if said.exit else ""
 

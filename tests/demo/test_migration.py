@@ -14,7 +14,7 @@ NOON_S = 1_800_014_400.0
 
 
 def done(now: ClusterState, *argv: str) -> tuple[str, ClusterState]:
-    """On the first node: what it printed, and what is then."""
+    """Run a command on the first node and return its output and the new state."""
     said = ""
     for stage in resolve_program(argv).stages:
         printed, now = stage.effect(now, "pve01", NOON_S)

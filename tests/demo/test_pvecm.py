@@ -28,7 +28,7 @@ MEMBER = "10.88.1.11"
 
 
 def situation(*members: str, full: frozenset[str] = frozenset()) -> ClusterState:
-    """`members` are a cluster, by hand; `full`: who has guests."""
+    """Build a state in which `members` form a cluster and the hosts in `full` have guests."""
     layout = replace(HOSTS, empty=HOSTS.empty - full)
     now = ClusterState(layout)
     listed = [ConfMember(node, layout.number(node), _links(layout, node)) for node in members]
@@ -54,7 +54,7 @@ def trusted(now: ClusterState, node: str) -> ClusterState:
 
 
 def listed_only(now: ClusterState, node: str) -> ClusterState:
-    """The cluster has it in its list; it never came."""
+    """List a node that never joined."""
     conf = now.member_conf("pve01").with_member(ConfMember(node, HOSTS.number(node), _links(HOSTS, node)))
     return pmxcfs.write(now, "pve01", conf=conf)
 
@@ -96,7 +96,7 @@ def hosts(request: pytest.FixtureRequest) -> Iterator[Hosts]:
 
 
 def normal(text: str) -> str:
-    """Without the second of a backup; the recorded hosts had their names on the network of the first link."""
+    """Remove backup timestamps. The recorded hostnames resolved to the first link's network."""
     return re.sub(r"config-\d+\.sql", "config-….sql", text).replace("10.88.0.", "10.88.1.")
 
 

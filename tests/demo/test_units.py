@@ -28,7 +28,7 @@ SLEEP = replace(EXPECTED_1, id="r-1", argv=("sleep", "60"))
 
 @pytest.fixture
 def alone() -> Iterator[SimulatedCluster]:
-    """pve01 is left of five."""
+    """Leave pve01 as the only survivor of five."""
     cluster = SimulatedCluster(_alone())
     yield cluster
     cluster.close()

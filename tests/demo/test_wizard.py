@@ -29,7 +29,7 @@ def opened(demo: Site, callback: str, line: str = "wizard") -> View:
 
 
 def page(demo: Site, callback: str) -> View:
-    """What stands in alice's window once it is that page."""
+    """Wait for the given page in Alice's dialog."""
     return until(
         lambda: next((one for one in windows(demo) if one.get("callback_id") == callback), None),
         lambda: str(windows(demo)),
@@ -46,7 +46,7 @@ def sends(demo: Site, view: View, **values: Any) -> dict[str, Any]:
 
 
 def approved(demo: Demo) -> Card:
-    """The newest card, by bob."""
+    """Approve the newest card as Bob."""
     hung = until(lambda: cards(demo, NEW) or None)
     card = Card(demo, hung[-1]["ts"], NEW)
     assert card.send(card.open_form("U0BOB"), "U0BOB", "", "")["errors"] == {}
@@ -96,7 +96,7 @@ def _offers(message: dict[str, Any], card: Card) -> bool:
 
 
 def _may_ask(demo: Demo) -> bool:
-    """As soon as the page is drawn again."""
+    """Wait for the page to be redrawn."""
     callbacks = until(lambda: [one["callback_id"] for one in windows(demo) if one.get("callback_id")] or None)
     return ASK in callbacks
 

@@ -14,7 +14,7 @@ from tests.lab.transitions import Change
 
 @dataclass(frozen=True)
 class Broken:
-    """`everywhere`: what each answer says, whatever was asked; `says`: by what was asked."""
+    """A fault. `everywhere` is expected in every answer, and `says` per command."""
 
     enter: Change
     leave: Change
@@ -84,7 +84,7 @@ CASES = {
 
 @pytest.fixture(scope="module", params=CASES)
 def broken(request: pytest.FixtureRequest, bench: LabReader) -> Iterator[tuple[Broken, LabReader]]:
-    """Broken once for all questions, with connections that were open before."""
+    """Apply the fault once for all commands, with connections already open."""
     case = CASES[request.param]
     bench.ask("status")
     case.enter(bench.lab)

@@ -24,7 +24,7 @@ ALL_STEPS = 5
 
 @pytest.fixture
 def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[ChangeDriver]:
-    """Each test finds three hosts that stand alone, with a certificate as every host has from its installation on."""
+    """Start each test with three standalone hosts, each with its installation certificate."""
     for host in HOSTS:
         create_cases.separate(booted, host)
         create_cases.run(booted, host, "pvecm updatecerts --silent")

@@ -147,7 +147,7 @@ def archives(lab: Lab) -> list[str]:
 
 
 def of_the_new_ca(lab: Lab) -> list[str]:
-    """The nodes whose certificate the CA that is there has signed."""
+    """Return the nodes whose certificate is signed by the current CA."""
     verify = "openssl verify -CAfile {ca} /etc/pve/nodes/{node}/pve-ssl.pem >/dev/null && echo {node} || true"
     return [node for node in lab.members if run(lab, NODE, verify.format(ca=certs_cases.CA, node=node)).strip()]
 

@@ -30,7 +30,7 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 @pytest.fixture
 def lab(booted: Lab, bot: ChangeDriver) -> Lab:
-    """All is well, and connections stand, as they do in a bot that runs."""
+    """Provide a healthy lab with the bot's connections open."""
     wait_settled(booted)
     until(lambda: not bot.ask(f"{LINE} --dry-run").blocked, within_s=90)
     return booted

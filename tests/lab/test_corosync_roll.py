@@ -36,7 +36,7 @@ def two(tmp_path_factory: pytest.TempPathFactory) -> Iterator[tuple[Lab, ChangeD
 
 @pytest.fixture
 def lab(two: tuple[Lab, ChangeDriver]) -> Lab:
-    """Both count the vote of the QDevice, and connections stand."""
+    """Provide two nodes that count the QDevice's vote, with the bot's connections open."""
     whole(two[0])
     two[1].ask("status")
     return two[0]

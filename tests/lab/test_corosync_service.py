@@ -49,14 +49,14 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 @pytest.fixture
 def lab(booted: Lab, bot: ChangeDriver) -> Lab:
-    """All is well, and connections stand, as they do in a bot that runs."""
+    """Provide a healthy lab with the bot's connections open."""
     wait_settled(booted)
     until(lambda: not bot.ask(f"{RESTART} --dry-run").blocked, within_s=90)
     return booted
 
 
 def starts(lab: Lab) -> list[str]:
-    """Which start of corosync runs on each node."""
+    """Identify the current corosync invocation on each node."""
     shown = ("systemctl", "show", "--property=InvocationID", "--value", "corosync")
     return [lab.exec(node, *shown, check=True).stdout for node in lab.members]
 

@@ -56,7 +56,7 @@ PING = "runtime.config.totem.interface.0.knet_ping_timeout"
 
 
 def timers(lab: Lab) -> list[str]:
-    """After how long each node takes a link for down."""
+    """Return each node's link-down timeout."""
     return [lab.exec(node, "corosync-cmapctl", "-g", PING, check=True).stdout for node in lab.members]
 
 
@@ -166,7 +166,7 @@ def shrink(lab: Lab) -> None:
 
 
 def amid(bot: ChangeDriver, lab: Lab, happens: Callable[[], object]) -> ChangeDriver:
-    """As soon as the new file is in its place on another node."""
+    """Run a hook once the new file has reached another node."""
     is_there = f"grep -q 'config_version: {version(lab) + 1}$' {CONF}"
     return mid_step.with_mid_step_hook(bot, lab, OTHER, is_there, lambda _request: happens())
 

@@ -101,7 +101,7 @@ def test_a_slow_network_is_warned_of_from_5_ms_on(empty: Empty) -> None:
 
 
 def _is_a_little_slow(told: list[str]) -> bool:
-    """Link 1, for both of its ends, and no other."""
+    """Check that only link 1 is reported as slow, from both ends."""
     found = [text for text in told if "ms away" in text]
     return len(found) == 2 and all(
         text.startswith("warning: On link 1, ") and "5 is the limit" in text for text in found

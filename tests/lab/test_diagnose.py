@@ -38,7 +38,7 @@ def diagnosed(bench: LabReader, line: str = "diagnose") -> Report:
 
 
 def first(bench: LabReader, line: str = "diagnose") -> Finding:
-    """But for the time that packets take, which is this machine's."""
+    """Return the first finding, ignoring latency, which depends on this machine."""
     return next(one for one in diagnosed(bench, line).findings if SLOW not in said(one))
 
 
@@ -52,7 +52,7 @@ def test_a_healthy_cluster_has_nothing_bad_and_nothing_unknown(bench: LabReader,
 
 
 def wrong(bench: LabReader, line: str) -> list[str]:
-    """All but the time that packets take must be well at once."""
+    """Return the problems found. Everything except latency must be healthy immediately."""
     found = [said(one) for one in diagnosed(bench, line).findings if one.level in {Severity.BAD, Severity.UNKNOWN}]
     assert not [text for text in found if SLOW not in text]
     return found
@@ -111,7 +111,7 @@ def test_a_name_that_is_debians_loopback(bench: LabReader) -> None:
 
 
 def expired(node: str) -> str:
-    """A certificate of `node` that was over long ago."""
+    """Give `node` an expired certificate."""
     key, name = ec.generate_private_key(ec.SECP256R1()), x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, node)])
     built = x509.CertificateBuilder().subject_name(name).issuer_name(name).public_key(key.public_key()).serial_number(7)
     built = built.not_valid_before(datetime(2024, 1, 1, tzinfo=UTC)).not_valid_after(datetime(2024, 2, 1, tzinfo=UTC))

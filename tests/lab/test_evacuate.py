@@ -51,7 +51,7 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 @pytest.fixture
 def lab(booted: Lab, bot: ChangeDriver) -> Lab:
-    """The usual guests are where they were, and connections stand, as they do in a bot that runs."""
+    """Provide a lab with the default guests and the bot's connections open."""
     wait_settled(booted)
     reset_guests(booted)
     until(lambda: not bot.ask(f"{LINE} --dry-run").blocked, within_s=90)

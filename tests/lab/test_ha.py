@@ -33,7 +33,7 @@ def bot(booted: Lab, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chang
 
 @pytest.fixture
 def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
-    """vm:300 and ct:302 of THIRD are in HA, vm:301 is not; connections stand, as they do in a bot that runs."""
+    """Put vm:300 and ct:302, but not vm:301, under HA on `THIRD`, and open the bot's connections."""
     wait_settled(booted)
     with with_services(booted):
         until(lambda: not bot.ask(f"{ADD} --dry-run").blocked, within_s=90)
@@ -41,7 +41,7 @@ def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
 
 
 def needed(line: str, lab: Lab) -> AbstractContextManager[object]:
-    """What `line` takes to be allowed."""
+    """Set up the preconditions of `line`."""
     return disarmed(lab) if line == ARM else nullcontext()
 
 

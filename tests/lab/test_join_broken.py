@@ -23,7 +23,7 @@ KNOWN, KEYS = "/root/.ssh/known_hosts", "/root/.ssh/authorized_keys"
 
 @dataclass(frozen=True)
 class Break:
-    """`node` and the tool that fails there; `state`: what is told to be left; `keeps`: whether the trust is still there."""
+    """A tool that fails on `node`. `state` is the reported outcome; `keeps` is whether SSH trust remains."""
 
     node: str
     tool: str

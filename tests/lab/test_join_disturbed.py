@@ -32,7 +32,7 @@ exec {CMAPCTL}.real "$@"
 
 @contextmanager
 def once(lab: Lab, node: str, holds: str, *happens: Callable[[], object]) -> Iterator[None]:
-    """Beside what is done within: as soon as something `holds` on `node`, all of that, in order."""
+    """In the background, wait until `holds` succeeds on `node`, then run the actions in order."""
 
     def beside() -> None:
         lab.wait_for(node, command=holds, timeout=60)

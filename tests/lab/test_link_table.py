@@ -54,7 +54,7 @@ def placed(lab: Lab, cut: FailoverTest) -> Iterator[None]:
 
 @contextmanager
 def on_ipv6(lab: Lab) -> Iterator[dict[str, str]]:
-    """The networks of link 1 with an IPv6 address more."""
+    """Add IPv6 addresses to link 1."""
     own = {node: f"fd00::{number}" for number, node in enumerate(lab.members, start=11)}
     for node, address in own.items():
         lab.exec(node, "ip", "addr", "add", f"{address}/64", "dev", "eth2", "nodad", check=True)

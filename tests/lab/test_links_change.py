@@ -43,7 +43,7 @@ def conf(lab: Lab, node: str = EXECUTOR) -> str:
 
 
 def rings(lab: Lab) -> list[str]:
-    """What each node calls the ring it is in: another one after every change of who is in it."""
+    """Return each node's ring ID, which changes with membership."""
     told = (lab.exec(node, "corosync-quorumtool", "-s").stdout for node in NODES)
     return [line for text in told for line in text.splitlines() if line.startswith("Ring ID")]
 
@@ -55,13 +55,13 @@ def formed(lab: Lab) -> list[int]:
 
 
 def connected(lab: Lab, link: int) -> list[int]:
-    """Over that link, by the running corosync of each node: how many peers."""
+    """Return each node's number of connected peers on the link."""
     told = (lab.exec(node, "corosync-cfgtool", "-n").stdout for node in NODES)
     return [sum(f"LINK: {link} " in line and " connected " in line for line in text.splitlines()) for text in told]
 
 
 def is_whole(lab: Lab) -> None:
-    """One file, in force everywhere, and nobody's lock or preparation is left."""
+    """Assert that all nodes run the same file, with no lock or staged copy left."""
     (text, *others) = [conf(lab, node) for node in NODES]
     assert others == [text] * 2
     number = text.partition("config_version: ")[2].splitlines()[0]
@@ -70,7 +70,7 @@ def is_whole(lab: Lab) -> None:
 
 
 def calm(bot: ChangeDriver) -> None:
-    """Until nothing but the lack of a change would forbid one."""
+    """Wait until a no-op change is refused only for being a no-op."""
     until(lambda: matrix.blocking_codes(bot.ask("links priority 0=1")) == {"conf.edit-no-change"}, within_s=90)
 
 

@@ -107,7 +107,7 @@ def test_on_a_member_that_the_bot_was_not_told_of_nothing_is_cut(lab: Lab, tmp_p
 
 
 def amid(bot: ChangeDriver, lab: Lab, happens: Callable[[Request], object], link: int = 0) -> ChangeDriver:
-    """As soon as the node itself has seen the link go down."""
+    """Run a hook once the node has seen the link go down."""
     return mid_step.with_mid_step_hook(bot, lab, NODE, f"{THERE} && {DOWN.format(link=link)}", happens)
 
 
@@ -163,7 +163,7 @@ def test_with_a_mode_in_which_several_links_carry_no_time_of_a_switch_is_claimed
 
 
 def restarted(lab: Lab) -> None:
-    """The mode of the links is taken only at the start (seen)."""
+    """Restart corosync, which reads the link mode only at startup (observed)."""
     for node in lab.members:
         lab.exec(node, "systemctl", "restart", "corosync", check=True)
     wait_settled(lab)

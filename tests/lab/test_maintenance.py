@@ -66,7 +66,7 @@ def bot(booted: Lab, config: Config) -> Iterator[ChangeDriver]:
 
 @pytest.fixture
 def lab(booted: Lab, bot: ChangeDriver) -> Iterator[Lab]:
-    """All is well, with services of HA on THIRD; connections stand, as they do in a bot that runs."""
+    """Provide a healthy lab with HA services on `THIRD` and the bot's connections open."""
     wait_settled(booted)
     with with_services(booted):
         until(lambda: not bot.ask(f"{ENTER} --dry-run").blocked, within_s=90)

@@ -92,7 +92,7 @@ def test_the_dead_node_of_a_pair_is_not_a_dead_end(lab: Lab, bot: ChangeDriver) 
 
 
 def other_bot(lab: Lab, folder: Path, old: str, new: str) -> AbstractContextManager[ChangeDriver]:
-    """One whose configuration says `new` where this one's says `old`."""
+    """Provide a bot with `old` replaced by `new` in its configuration."""
     path = config_file(lab, folder)
     text = path.read_text()
     assert old in text
@@ -207,7 +207,7 @@ def stages(text: str) -> list[str]:
 
 
 def replayed(lab: Lab, name: str) -> None:
-    """Its stages, what it says at its end, and whether it exits with 0; ssh's own words are another version's."""
+    """Use only the stages, final message and success; ssh's messages vary by version."""
     recorded = RECORDED[name]
     done = lab.exec(NODE, *recorded["command"].replace("10.88.1.20", qdevice_cases.ADDRESS).split())
     assert stages(done.stdout) == stages(recorded["stdout"]), name

@@ -33,12 +33,12 @@ def created(lab: Lab) -> None:
 
 
 def knows_pve01(node: str) -> Situation:
-    """Its host key."""
+    """Trust pve01's host key."""
     return lambda lab: lab.exec(node, "sh", "-c", "cat >/root/.ssh/known_hosts", input=lab.known_hosts(), check=True)
 
 
 def may_log_in(node: str) -> Situation:
-    """On pve01, by hand."""
+    """Authorize a login on pve01."""
 
     def admit(lab: Lab) -> None:
         key = lab.exec(node, "cat", "/root/.ssh/id_rsa.pub", check=True).stdout
@@ -103,7 +103,7 @@ killall pmxcfs; while pgrep -x pmxcfs; do sleep 0.1; done; systemctl start pve-c
 
 @dataclass(frozen=True)
 class History:
-    """Situations, and after each the recordings that were made in it; a tuple of several where one answer is all of theirs."""
+    """A sequence of states, each followed by its recordings. A tuple groups recordings with the same answer."""
 
     steps: tuple[Situation | str | tuple[str, ...], ...]
     lab: dict[str, Any] = field(default_factory=dict)

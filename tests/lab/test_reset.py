@@ -234,7 +234,7 @@ def test_a_node_that_was_removed_while_it_ran_is_separated_and_joins_again(stuck
 
 
 def join(lab: Lab) -> None:
-    """By hand, on the node itself."""
+    """Join by running pvecm on the node."""
     links = f"--link0 {lab.address(NODE, 'link0')} --link1 {lab.address(NODE, 'link1')}"
     lab.exec(NODE, "sh", "-c", "cat > /root/.ssh/known_hosts", input=lab.known_hosts(), check=True)
     joined = lab.ssh(NODE, f"pvecm add {lab.address('pve01')} --use_ssh {links}")
@@ -261,7 +261,7 @@ chmod 755 /usr/bin/findmnt"""
 
 
 def put_back(lab: Lab) -> None:
-    """As the plan says how to undo it."""
+    """Follow the plan's undo instructions."""
     undo = (
         f"backup=$(ls -d {BACKUP} | tail -n 1); systemctl stop pve-cluster; cp -a $backup/etc-corosync/. /etc/corosync/; "
         "rm -rf /var/lib/pve-cluster; cp -a $backup/var-lib-pve-cluster /var/lib/pve-cluster; "

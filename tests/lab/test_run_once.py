@@ -62,7 +62,7 @@ def test_a_program_that_cannot_be_executed_fails(node: Node) -> None:
 
 
 def test_a_step_outlives_that_systemd_reads_its_units_again(node: Node) -> None:
-    """Also with words that systemd writes otherwise than it reads them: `systemctl mask`, or any installation, does it."""
+    """Include arguments that systemd serializes lossily. `systemctl mask` or any installation triggers this."""
     script = 'first="$1"; until test -e /root/reloaded; do sleep 0.05; done\necho "$first; \\$HOME"; exit 3'
     ticket = node.ticket("sh", "-c", script, "sh", "é %h")
     node.nodes.start(ticket)

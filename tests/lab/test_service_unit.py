@@ -72,7 +72,7 @@ TYPED = json.dumps({"user": "U0ALICE", "channel": "C0OPS", "text": "status --pic
 
 @pytest.fixture(scope="module")
 def host() -> Iterator[Lab]:
-    """A machine beside the clusters. It sees /var/tmp: its disk lies over this machine's."""
+    """Provide a host outside the cluster. Its overlay disk exposes this machine's /var/tmp."""
     with (
         tempfile.TemporaryDirectory(prefix="pve-cluster-bot-", dir="/var/tmp") as name,
         Lab(f"unit-{os.getpid()}") as lab,
@@ -92,7 +92,7 @@ def host() -> Iterator[Lab]:
 
 
 def _copy(source: Path, target: Path) -> None:
-    """By links, where both are on one disk."""
+    """Copy with hard links where both paths are on one filesystem."""
     if subprocess.run(["cp", "-al", source, target], capture_output=True, check=False).returncode:
         shutil.rmtree(target, ignore_errors=True)
         shutil.copytree(source, target)

@@ -68,7 +68,7 @@ def site(booted: Lab, tmp_path: Path) -> Iterator[Site]:
 
 
 def comes_back(site: Site) -> None:
-    """The removed node, as it was: that is told, once."""
+    """Boot the removed node unchanged, and check that this is reported once."""
     site.watch()
     reported = len(site.bot.reports)
     power_on_as_it_was(site.lab)

@@ -65,7 +65,7 @@ def is_healthy(site: Site) -> None:
 
 
 def is_in_the_ledger(site: Site, chapters: list[CompletedRequest]) -> None:
-    """From the first question to the last success, each in its turn, and nothing that did not go well."""
+    """Assert that the ledger has every request in order, and no failure."""
     events: list[dict[str, Any]] = site.ask("audit", "list", "--json", "--limit", "10000")["events"]
     kinds = {event["kind"] for event in events}
     assert not kinds & {"run.failed", "run.aborted", "run.indeterminate", "command.failed"}, kinds
@@ -82,7 +82,7 @@ def is_in_the_ledger(site: Site, chapters: list[CompletedRequest]) -> None:
 
 
 def is_whole(told: list[dict[str, Any]]) -> None:
-    """Asked for by one, approved by another, each step begun and ended well, done."""
+    """Assert that a second person approved the request and every step succeeded."""
     steps = [event for event in told if event["kind"] == "run.finished"]
     assert [(event["kind"], event["actor"]) for event in told] == DECIDED + STEP * len(steps) + ENDED
     assert [event["detail"]["exit"] for event in steps] == [0] * len(steps)
