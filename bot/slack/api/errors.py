@@ -10,6 +10,7 @@ from http import HTTPStatus
 import aiohttp
 from slack_sdk.errors import SlackApiError, SlackClientError
 
+from bot.core.backoff import backoff_s
 from bot.core.errors import BotError
 
 ERROR_CODE = re.compile(r"[a-z][a-z0-9_]*")  # the synchronous client gives a proxy's whole page as the error
@@ -131,7 +132,7 @@ def retry_delay_s(attempts: int, retry_after_s: float | None = None) -> float:
     """Follow Retry-After, or back off exponentially. A lasting failure is retried once a minute at most."""
     if attempts >= PROMPT_ATTEMPTS:
         return max(retry_after_s or 0, BACKOFF_MAX_S)
-    return retry_after_s or min(2.0**attempts, BACKOFF_MAX_S)
+    return retry_after_s or backoff_s(attempts, first_s=1, max_s=BACKOFF_MAX_S)
 
 
 def _is_permanent(code: str) -> bool:
