@@ -91,6 +91,10 @@ PERMANENT_PREFIXES = ("restricted_action", "file_upload", "file_type", "slack_co
 TOKEN_ERRORS = frozenset(
     {"invalid_auth", "not_authed", "token_revoked", "token_expired", "account_inactive", "not_allowed_token_type"}
 )
+# These failures do not depend on the message. Status 0 means that there was no response.
+OUTAGE_ERRORS = TOKEN_ERRORS | {"ratelimited", "rate_limited", "service_unavailable", "org_login_required"}
+OUTAGE_STATUSES = frozenset({0, 407, 408, 429, 502, 503, 504})
+SET_ASIDE_AFTER = 3  # attempts, which take 3 s
 SHARED = "shared with another organisation"
 CALL_ERRORS = (SlackClientError, aiohttp.ClientError, OSError)
 BACKOFF_MAX_S = 60
@@ -98,11 +102,18 @@ PROMPT_ATTEMPTS = 10
 
 
 class RetryableError(BotError):
-    """A temporary failure. `after_s` is Slack's Retry-After, if it sent one."""
+    """A temporary failure.
 
-    def __init__(self, why: str, after_s: float | None = None) -> None:
+    Attributes:
+        after_s: Slack's Retry-After, if it sent one.
+        set_aside_after: The number of failed attempts after which later messages may overtake this one.
+            None keeps the order, for failures that would stop those messages too.
+    """
+
+    def __init__(self, why: str, after_s: float | None = None, *, set_aside_after: int | None = None) -> None:
         super().__init__(why)
         self.after_s = after_s
+        self.set_aside_after = set_aside_after
 
 
 class PermanentError(BotError):
@@ -112,11 +123,7 @@ class PermanentError(BotError):
 def classify_error(error: Exception) -> RetryableError | PermanentError:
     """Classify a Web API failure. Only errors about the message or its channel are permanent."""
     failure = parse_failure(error)
-    return (
-        PermanentError(failure.reason)
-        if _is_permanent(failure.reason)
-        else RetryableError(failure.reason, failure.retry_after_s)
-    )
+    return PermanentError(failure.reason) if _is_permanent(failure.reason) else _retryable(failure)
 
 
 def classify_status(what: str, status: int, retry_after: str | None, said: str = "") -> RetryableError | PermanentError:
@@ -125,7 +132,12 @@ def classify_status(what: str, status: int, retry_after: str | None, said: str =
         return PermanentError(said)
     if status == HTTPStatus.REQUEST_ENTITY_TOO_LARGE:
         return PermanentError(f"{what}: {status}")
-    return RetryableError(f"{what}: {status}", parse_retry_after(retry_after))
+    return _retryable(CallFailure(f"{what}: {status}", status, parse_retry_after(retry_after)))
+
+
+def _retryable(failure: CallFailure) -> RetryableError:
+    is_outage = failure.reason in OUTAGE_ERRORS or failure.status in OUTAGE_STATUSES
+    return RetryableError(failure.reason, failure.retry_after_s, set_aside_after=None if is_outage else SET_ASIDE_AFTER)
 
 
 def retry_delay_s(attempts: int, retry_after_s: float | None = None) -> float:

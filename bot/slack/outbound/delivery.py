@@ -13,7 +13,7 @@ import aiohttp
 import structlog
 from slack_sdk.web.async_client import AsyncWebClient
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import SET_ASIDE, OutboundMessage
 from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.units import SECOND_US
@@ -22,6 +22,7 @@ from bot.slack.api.client import proxy_for
 from bot.slack.api.errors import (
     BAD_BLOCKS,
     CHANNEL_ERRORS,
+    SET_ASIDE_AFTER,
     SHARED,
     PermanentError,
     RetryableError,
@@ -132,7 +133,7 @@ class OutboxSender:
             await self._schedule_retry(message, error)
         except Exception as error:
             log.exception("letter not sent", **message.names)
-            await self._schedule_retry(message, RetryableError(type(error).__name__))
+            await self._schedule_retry(message, RetryableError(type(error).__name__, set_aside_after=SET_ASIDE_AFTER))
         else:
             await asyncio.to_thread(self.outbox.sent, message, now_us=self.now_us())
 
@@ -142,7 +143,10 @@ class OutboxSender:
             return
         after_s = retry_delay_s(message.attempts, error.after_s)
         due_us = self.now_us() + round(after_s * SECOND_US)
-        await asyncio.to_thread(self.outbox.later, message, due_us=due_us, why=str(error))
+        why = str(error)
+        if error.set_aside_after is not None and message.attempts + 1 >= error.set_aside_after:
+            why += SET_ASIDE
+        await asyncio.to_thread(self.outbox.later, message, due_us=due_us, why=why)
 
     async def _give_up(self, message: OutboundMessage, why: str) -> None:
         log.warning("letter given up", **message.names, why=why)

@@ -9,7 +9,7 @@ from typing import Any
 
 from sqlalchemy import ColumnElement, Engine, Row, delete, exists, insert, or_, select, update
 
-from bot.approvals.messages import OutboundMessage
+from bot.approvals.messages import SET_ASIDE, OutboundMessage
 from bot.store.db.engine import read_tx, write_tx
 from bot.store.db.tables import outbox
 
@@ -59,10 +59,13 @@ class SqlOutbox:
     def delivery_error(self, channel: str) -> str | None:
         """Return why the newest message to a channel or its threads was abandoned or keeps failing, or None."""
         there = (outbox.c.to == channel) | outbox.c.to.startswith(f"{channel}#", autoescape=True)
-        tried = outbox.c.done_us.is_not(None) | (outbox.c.attempts >= FAILING_ATTEMPTS)
+        tried = (
+            outbox.c.done_us.is_not(None) | (outbox.c.attempts >= FAILING_ATTEMPTS) | outbox.c.why.endswith(SET_ASIDE)
+        )
         ended = select(outbox.c.why).where(there, tried).order_by(outbox.c.id.desc())
         with read_tx(self.engine) as connection:
-            return connection.execute(ended.limit(1)).scalar_one_or_none()
+            why: str | None = connection.execute(ended.limit(1)).scalar_one_or_none()
+        return why and why.removesuffix(SET_ASIDE)
 
     def _update(self, letter: OutboundMessage, **values: int | str | None) -> None:
         still_open = (outbox.c.id == letter.id) & outbox.c.done_us.is_(None)
@@ -71,11 +74,12 @@ class SqlOutbox:
 
 
 def _has_older_pending() -> ColumnElement[bool]:
-    elder = outbox.alias()
-    same_reader = (elder.c.to == outbox.c.to) & elder.c.done_us.is_(None)
+    older = outbox.alias()
+    same_recipient = (older.c.to == outbox.c.to) & older.c.done_us.is_(None)
     # Uploads go to another host, which a proxy may block while messages get through.
-    stuck_upload = (elder.c.way == "file") & (elder.c.attempts >= FAILING_ATTEMPTS)
-    return exists().where(same_reader, ~stuck_upload, elder.c.id < outbox.c.id)
+    stuck_upload = (older.c.way == "file") & (older.c.attempts >= FAILING_ATTEMPTS)
+    set_aside = older.c.why.is_not(None) & older.c.why.endswith(SET_ASIDE)
+    return exists().where(same_recipient, ~stuck_upload, ~set_aside, older.c.id < outbox.c.id)
 
 
 def encode_message(letter: OutboundMessage) -> dict[str, object]:

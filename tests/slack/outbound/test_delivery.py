@@ -323,3 +323,28 @@ async def test_a_response_url_known_to_be_too_old_is_not_tried(post: OutboxHarne
         post.passes(HALF_AN_HOUR_S)
         await sender_for(post, url).send_due()
     assert paths == ["/api/chat.postEphemeral"]
+
+
+@pytest.mark.parametrize(
+    ("status", "error", "order"),
+    [
+        (200, "a_future_error", ["second", "third", "first"]),
+        (200, "internal_error", ["second", "third", "first"]),
+        (403, "", ["second", "third", "first"]),
+        (503, "", ["first", "second", "third"]),
+        (200, "token_revoked", ["first", "second", "third"]),
+    ],
+)
+async def test_failing_message_is_overtaken_except_in_an_outage(
+    post: OutboxHarness, status: int, error: str, order: list[str]
+) -> None:
+    post.put(OutboundMessage("message", "C0OPS", {"text": "first"}, NOON_US))
+    async with stub_server(lambda: web.json_response({"ok": False, "error": error}, status=status)) as (url, _):
+        for _ in range(3):
+            post.passes(2)
+            await sender_for(post, url).send_due()
+    post.put(*(OutboundMessage("message", "C0OPS", {"text": text}, NOON_US) for text in ("second", "third")))
+    await post.delivery().send_due()
+    post.passes(60)
+    await post.delivery().send_due()
+    assert (post.seen, post.left) == (order, [])
