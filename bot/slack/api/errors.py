@@ -65,6 +65,17 @@ CHANNEL_ERRORS = frozenset(
         "restricted_action_thread_only_channel",
     }
 )
+# The channel errors that an invitation, unarchiving or a permission change resolves.
+ACCESS_ERRORS = frozenset(
+    {
+        "channel_not_found",
+        "not_in_channel",
+        "is_archived",
+        "posting_to_general_channel_denied",
+        "restricted_action",
+        "restricted_action_read_only_channel",
+    }
+)
 BAD_BLOCKS = frozenset(
     {"invalid_blocks", "invalid_blocks_format", "msg_blocks_too_long", "msg_too_long", "block_mismatch"}
 )

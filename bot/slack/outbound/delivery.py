@@ -20,6 +20,7 @@ from bot.core.units import SECOND_US
 from bot.services.inbox_worker import Outbox
 from bot.slack.api.client import proxy_for
 from bot.slack.api.errors import (
+    ACCESS_ERRORS,
     BAD_BLOCKS,
     CHANNEL_ERRORS,
     SET_ASIDE_AFTER,
@@ -32,6 +33,7 @@ from bot.slack.api.errors import (
 from bot.slack.api.rate_limit import RateLimits
 from bot.slack.api.shared_channels import SharedChannelGuard
 from bot.slack.outbound.uploads import FileGenerator, FileUploader, no_files
+from bot.slack.views.block_kit import ALARM_KEY
 from bot.slack.views.notification import with_short_text
 
 log = structlog.get_logger()
@@ -205,7 +207,10 @@ class OutboxSender:
             task.cancel()
 
     async def _post(self, message: OutboundMessage) -> None:
-        """Post to a channel. If it is externally shared or closed to the bot, fall back to the address's user."""
+        """Post to a channel. If it is externally shared or closed to the bot, fall back to the address's user.
+
+        An alarm instead waits until the bot is let into the channel.
+        """
         place, _, user = message.to.partition("/")
         channel, _, request_id = place.partition("#")
         try:
@@ -213,6 +218,8 @@ class OutboxSender:
                 await self._sharing.require_internal(channel)
             await self._call("chat.postMessage", message=message, **await self._thread_args(channel, request_id))
         except PermanentError as error:
+            if message.payload.get(ALARM_KEY) and str(error) in ACCESS_ERRORS:
+                raise RetryableError(str(error), set_aside_after=1) from error
             if not user or str(error) not in CHANNEL_ERRORS | {SHARED}:
                 raise
             await self._call("chat.postMessage", channel=user, message=message)
@@ -256,6 +263,7 @@ class OutboxSender:
     async def _call(self, method: str, *, message: OutboundMessage, **where: str) -> None:
         # An ephemeral answer needs no notification, so it keeps its whole text for screen readers.
         payload = message.payload if method == "chat.postEphemeral" else with_short_text(message.payload)
+        payload = {key: value for key, value in payload.items() if key != ALARM_KEY}
         with self._limits.calling(method, where["channel"]):
             await self.client.api_call(method, json={**where, **payload})
 

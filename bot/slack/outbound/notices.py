@@ -93,10 +93,10 @@ class RequestNotices:
         notice = block_kit.finding(Finding(Severity.BAD, text), self.language)
         here = block_kit.build_message(_thread_address(request), notice, self.now_us())
         if self.alarm_channel == request.channel:  # a thread reply alone notifies nobody
-            return (replace(here, payload={**here.payload, "reply_broadcast": True}),)
+            return (block_kit.as_alarm(replace(here, payload={**here.payload, "reply_broadcast": True})),)
         # No fallback to the requester, who is the one using break-glass.
-        there = f"{self.alarm_channel}#{request.id}"
-        return (here, block_kit.build_message(there, notice, self.now_us())) if self.alarm_channel else (here,)
+        there = block_kit.build_message(f"{self.alarm_channel}#{request.id}", notice, self.now_us())
+        return (here, block_kit.as_alarm(there)) if self.alarm_channel else (here,)
 
     def _direct_messages(self, persons: Sequence[str], notice: Finding) -> list[OutboundMessage]:
         return [self._build_message(user, notice, self._language_of(user)) for user in dict.fromkeys(persons)]

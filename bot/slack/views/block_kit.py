@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import chain
 
 from bot.approvals.labels import with_severity
@@ -55,6 +55,7 @@ COMMAND_ACTION_ID, FORM_ACTION_ID = "ask", "fill"
 PAGE_ACTION_IDS = re.compile(r"\Aturn/\d\Z")
 COMMAND_LABEL = Text(en="Ask: {line}", fr="Demander : {line}")
 TEXT_MAX = 2_900  # of one element; Slack documents 3,000 for a section and nothing for rich text
+ALARM_KEY = "is_alarm"  # stored in the outbox payload, and removed before sending
 COLUMN_WIDTH_MAX = 60
 ROWS_MAX, COLUMNS_MAX, CELLS_MAX = 100, 20, 9_000
 EMPTY = "–"  # Slack refuses an element or a cell without text
@@ -94,6 +95,11 @@ def build_message(to: str, drawn: list[Block], at_us: int) -> OutboundMessage:
     """Build one outbox message from blocks."""
     text = escape("\n".join(part.text for part in drawn))
     return OutboundMessage("message", to, {"text": text, "blocks": [part.block for part in drawn]}, at_us)
+
+
+def as_alarm(message: OutboundMessage) -> OutboundMessage:
+    """Mark a message to be retried, not dropped or redirected, while its channel is closed to the bot."""
+    return replace(message, payload={**message.payload, ALARM_KEY: True})
 
 
 def headline(level: Severity, text: Text, language: Language) -> list[Block]:

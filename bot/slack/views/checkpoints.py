@@ -36,7 +36,7 @@ class CheckpointNotices:
         return self._to_channel([*self._render(Severity.NOTE, text), *block_kit.preformatted(signed.line)])
 
     def broken(self, why: Text) -> tuple[OutboundMessage, ...]:
-        return self._to_channel(self._render(Severity.BAD, why))
+        return tuple(map(block_kit.as_alarm, self._to_channel(self._render(Severity.BAD, why))))
 
     def receipt(self, request: Request, receipt: Receipt) -> tuple[OutboundMessage, ...]:
         """Build a receipt for the request's thread. `verify_audit.py` needs nothing else to verify it."""

@@ -1,6 +1,7 @@
 """Cards and alarms survive Slack's errors and limits, and the requester learns why a card is missing."""
 
 import asyncio
+from dataclasses import replace
 
 import aiohttp
 import pytest
@@ -15,6 +16,7 @@ from bot.slack.api.client import sync_client
 from bot.slack.api.rate_limit import COPY_MAX
 from bot.slack.api.token_probe import INTERVAL_US, TokenProbe
 from bot.slack.outbound import card_sync
+from bot.slack.views.checkpoints import CheckpointNotices
 from bot.slack.views.request_card import RenderedCard
 from tests.demo.slack.helpers import until
 from tests.slack.bot_helpers import config_file
@@ -179,3 +181,21 @@ async def test_revoked_token_makes_the_bot_not_ready(tmp_path, local_slack):
     finally:
         bot.cancel()
         await asyncio.gather(bot, return_exceptions=True)
+
+
+@pytest.mark.parametrize(("channel", "is_private"), [("C0GENERAL", False), ("C0GENERAL", True), (OPS, False)])
+async def test_alarms_follow_the_invitation(office, channel, is_private):
+    await file_without_cards(office)
+    members, outbox = office.slack.workspace.channels[channel].members, office.delivery.outbox
+    office.channel(channel, members=frozenset({"U0ALICE"}), is_private=is_private)
+    outbox.put(replace(office.notices, alarm_channel=channel).alarm(office.request(), verbatim("alone")))
+    outbox.put(
+        CheckpointNotices(office.now_us, channel=channel).broken(verbatim("tampered").with_code("test.tampered"))
+    )
+    await wait(office, times=4)
+    assert outbox.delivery_error(channel) == ("channel_not_found" if is_private else "not_in_channel")
+    office.channel(channel, members=members)
+    await wait(office, times=2)
+    assert [sum(word in text for text in public(office, channel)) for word in ("BREAK-GLASS", "tampered")] == [1, 1]
+    assert outbox.delivery_error(channel) is None
+    assert not any("is_alarm" in args for _, args in office.slack.web_api.calls)
