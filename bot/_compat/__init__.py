@@ -129,7 +129,7 @@ class _Finder:
         loader: Any
         if name in RENAMED:
             loader = _MovedModuleLoader()
-            return ModuleSpec(name, loader, is_package=name in self._old_packages)
+            return ModuleSpec(name, loader, origin=RENAMED[name], is_package=name in self._old_packages)
         if name in self._methods and (spec := PathFinder.find_spec(name, path)):
             loader = _AliasingLoader(spec.loader, self._methods[name])
             spec.loader = loader

@@ -61,5 +61,7 @@ def test_only_documented_errors_are_returned():
 def _errors_in_the_code() -> set[str]:
     folder = Path(str(bot.demo.slack.__file__)).parent
     calls = [node for file in folder.rglob("*.py") for node in ast.walk(ast.parse(file.read_text()))]
-    named = [one for one in calls if isinstance(one, ast.Call) and getattr(one.func, "id", "") == "MethodError" and one.args]
+    named = [
+        one for one in calls if isinstance(one, ast.Call) and getattr(one.func, "id", "") == "MethodError" and one.args
+    ]
     return {str(one.args[0].value) for one in named if isinstance(one.args[0], ast.Constant)}
