@@ -9,9 +9,11 @@ What was told stands in the ledger, so a restart of the bot forgets nothing and 
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from functools import partial
+from typing import ClassVar
 
 import structlog
 
@@ -28,12 +30,52 @@ log = structlog.get_logger()
 INTERVAL_S = 300.0
 MAX_WATCHED = 2_000  # of the newest
 HOUR_US, DAY_US = 3600 * SECOND_US, 24 * 3600 * SECOND_US
-ENDED = (State.SUCCEEDED, State.FAILED, State.RECONCILED)  # what failed may be done all the same: what is seen tells
+MAX_REMINDED = 10_000
+ENDED = (State.SUCCEEDED, State.FAILED, State.RECONCILED)  # A failed run may still have taken effect.
+REMINDED_STATES = (*ENDED, State.ABORTED)  # A run may be stopped after its first step.
+
+_UpdateBuilder = Callable[[Request], RequestUpdate]
+
+
+class _PostRunCheck(ABC):
+    """The loop that inspects finished requests and records each observation once."""
+
+    _FAILURE_LOG: ClassVar[str]
+    docket: RequestRepository
+    sleep: Callable[[float], object]
+
+    def check_all(self) -> None:
+        """Check every request that is due. One whose cluster cannot be queried is retried on the next call."""
+        for request in filter(self._is_due, self._candidates()):
+            self.sleep(0)  # Raises ShutdownRequestedError during shutdown.
+            try:
+                if build_update := self._inspect(request):
+                    self.docket.change(request.id, partial(self._update_if_due, build_update))
+            except UserError as error:
+                log.info(self._FAILURE_LOG, request=request.id, why=str(error))
+
+    def _update_if_due(self, build_update: _UpdateBuilder, request: Request, _at_us: int) -> RequestUpdate | None:
+        """Check again under the request's lock, because another replica may have reported it meanwhile."""
+        return build_update(request) if self._is_due(request) else None
+
+    @abstractmethod
+    def _candidates(self) -> Iterator[Request]:
+        """Yield the finished requests that this check applies to."""
+
+    @abstractmethod
+    def _is_due(self, request: Request) -> bool:
+        """Return whether a report is outstanding, according to the ledger."""
+
+    @abstractmethod
+    def _inspect(self, request: Request) -> _UpdateBuilder | None:
+        """Query the cluster outside any lock. Return None if there is nothing to record."""
 
 
 @dataclass(frozen=True)
-class DriftCheck:
-    """*tell*: the messages that bring what was seen. *sleep* raises `Leaving` when the bot ends."""
+class DriftCheck(_PostRunCheck):
+    """A check that a change still holds, e.g. that a removed node stays away. `tell` renders its one alert."""
+
+    _FAILURE_LOG = "what was done cannot be watched"
 
     docket: RequestRepository
     workflow: CommandProcessor
@@ -41,44 +83,27 @@ class DriftCheck:
     now_us: Callable[[], int]
     sleep: Callable[[float], object] = lambda _s: None
 
-    def check_all(self) -> None:
-        """At everything that is still watched. What cannot be seen now is looked at next time."""
+    def _candidates(self) -> Iterator[Request]:
         for request in self.docket.find(ENDED, limit=MAX_WATCHED):
-            if self._is_watched(request):
-                self.sleep(0)
-                try:
-                    self._check(request)
-                except UserError as reason:
-                    log.info("what was done cannot be watched", request=request.id, why=str(reason))
+            passed_us = self.now_us() - (request.ended_us or 0)
+            if _is_check_due(passed_us) and passed_us < self.workflow.watch_s(request.plan) * SECOND_US:
+                yield request
 
-    def _is_watched(self, request: Request) -> bool:
-        passed_us = self.now_us() - (request.ended_us or 0)
-        is_its_time = _is_check_due(passed_us) and passed_us < self.workflow.watch_s(request.plan) * SECOND_US
-        return is_its_time and not self._was_reported(request)
+    def _is_due(self, request: Request) -> bool:
+        return all(event.kind != EventType.RUN_UNDONE for event in self.docket.story(request.id))
 
-    def _check(self, request: Request) -> None:
-        seen = self.workflow.drift_report(request.plan)
-        if seen is not None:
-            self.docket.change(request.id, partial(self._notify_once, seen))
+    def _inspect(self, request: Request) -> _UpdateBuilder | None:
+        report = self.workflow.drift_report(request.plan)
+        return None if report is None else partial(self._build_update, report)
 
-    def _notify_once(self, seen: Report, request: Request, _at_us: int) -> RequestUpdate | None:
-        """Once: another bot may have seen it as well."""
-        if self._was_reported(request):
-            return None
-        event = request_event(request, EventType.RUN_UNDONE, BOT, str(seen.level), seen=seen.headline.render("en"))
-        return RequestUpdate(events=(event,), letters=self.tell(request, seen))
-
-    def _was_reported(self, request: Request) -> bool:
-        return any(told.kind == EventType.RUN_UNDONE for told in self.docket.story(request.id))
+    def _build_update(self, report: Report, request: Request) -> RequestUpdate:
+        event = request_event(request, EventType.RUN_UNDONE, BOT, str(report.level), seen=report.headline.render("en"))
+        return RequestUpdate(events=(event,), letters=self.tell(request, report))
 
 
 def _is_check_due(passed_us: int) -> bool:
     """At each round on the first day, then once or twice an hour."""
     return passed_us < DAY_US or passed_us % HOUR_US < 2 * INTERVAL_S * SECOND_US
-
-
-MAX_REMINDED = 10_000
-REMINDED_STATES = (*ENDED, State.ABORTED)  # also what was stopped after its first step
 
 
 @dataclass(frozen=True)
@@ -95,8 +120,10 @@ class ReminderSchedule:
 
 
 @dataclass(frozen=True)
-class Reminders:
-    """*remind*: the messages that bring a reminder. *sleep* raises `Leaving` when the bot ends."""
+class Reminders(_PostRunCheck):
+    """Reminders about a state that someone must end, e.g. maintenance mode. `remind` renders the messages."""
+
+    _FAILURE_LOG = "whether it still lasts cannot be seen"
 
     docket: RequestRepository
     workflow: CommandProcessor
@@ -105,17 +132,7 @@ class Reminders:
     pace: ReminderSchedule
     sleep: Callable[[float], object] = lambda _s: None
 
-    def check_all(self) -> None:
-        """At all of which people are to be reminded by now. What cannot be seen is looked at next time."""
-        for request in self._newest():
-            if self._is_due(request):
-                self.sleep(0)
-                try:
-                    self._check(request)
-                except UserError as reason:
-                    log.info("whether it still lasts cannot be seen", request=request.id, why=str(reason))
-
-    def _newest(self) -> Iterator[Request]:
+    def _candidates(self) -> Iterator[Request]:
         """Of those that did the same to the same cluster, the last."""
         seen: set[tuple[str, str, str]] = set()
         for request in self.docket.find(REMINDED_STATES, limit=MAX_REMINDED):
@@ -133,14 +150,10 @@ class Reminders:
     def _number(self, request: Request) -> int:
         return self.pace.due(self.now_us() - (request.ended_us or 0))
 
-    def _check(self, request: Request) -> None:
-        seen = self.workflow.reminder_report(request.plan)
-        self.docket.change(request.id, partial(self._notify_once, seen))
+    def _inspect(self, request: Request) -> _UpdateBuilder:
+        return partial(self._build_update, self.workflow.reminder_report(request.plan))
 
-    def _notify_once(self, seen: Report | None, request: Request, _at_us: int) -> RequestUpdate | None:
-        """Once each time: another bot may have told it as well."""
-        if not self._is_due(request):
-            return None
+    def _build_update(self, seen: Report | None, request: Request) -> RequestUpdate:
         if seen is None:
             return RequestUpdate(events=(request_event(request, EventType.RUN_OVER, BOT, "over"),))
         number, said = self._number(request), seen.headline.render("en")
