@@ -40,8 +40,8 @@ class InterimMessages:
         Thread(target=self._run, args=(begun,), name="interim", daemon=True).start()
 
     def track(self, look: FactCollector, answer: Callable[[FactCollector], Response]) -> FactCollector:
-        self._tracker = ReadTracker(look, answer)
-        return replace(look, nodes=self._tracker)
+        self._tracker = tracker = ReadTracker(look, answer)
+        return replace(look, nodes=tracker)
 
     def notify(self, notice: Text) -> None:
         """Send a progress notice. There can be many, so they do not spend the five uses of the response_url."""
@@ -66,7 +66,7 @@ class InterimMessages:
         self._closed.wait(begun + PRELIMINARY_AFTER_S - time.monotonic())
         try:
             while not self._closed.is_set():
-                if self._tracker and (answer := self._tracker.preliminary_answer()):
+                if answer := self._preliminary_answer():
                     self._send(answer, self.asked.reply_url)
                     return
                 if not self._has_sent and time.monotonic() - begun >= progress.WORKING_AFTER_S:
@@ -76,6 +76,15 @@ class InterimMessages:
             log.warning("interim message not sent", **self.asked.names, why=str(refused))
         except Exception:
             log.exception("interim message not sent", **self.asked.names)
+
+    def _preliminary_answer(self) -> Response | None:
+        """Return the answer so far. If the action fails on incomplete facts, fall back to the working notice."""
+        try:
+            return self._tracker.preliminary_answer() if self._tracker else None
+        except Exception:
+            log.exception("preliminary result failed", **self.asked.names)
+            self._tracker = None
+            return None
 
     def _send(self, answer: Response, reply_url: str) -> None:
         # Writing can wait for Slack, to learn the user's language. `close` must not wait for that.

@@ -27,6 +27,7 @@ class ReadTracker:
         self._lock = Lock()
         self._outputs: dict[RemoteCommand, CommandResult | NodeUnreachableError] = {}
         self._pending: set[NodeName] = set()
+        self._evaluated_count = 0
         self._changed_at = time.monotonic()
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
@@ -47,6 +48,9 @@ class ReadTracker:
         answered = {call.node for call, output in outputs.items() if isinstance(output, CommandResult)}
         if not (is_quiet and pending and answered.difference(pending)):
             return None
+        if len(outputs) == self._evaluated_count:  # The caller polls, and parsing a large cluster is expensive.
+            return None
+        self._evaluated_count = len(outputs)
         snapshot = _Snapshot(self.names, outputs)
         answer = self._answer(replace(self._look, nodes=snapshot, api=self._look.api and snapshot, seen=[]))
         return replace(answer, report=preliminary(answer.report, pending)) if answer.report else None

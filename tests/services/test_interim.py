@@ -3,16 +3,21 @@
 import json
 import sys
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from dataclasses import replace
 from queue import Queue
 from threading import Event
+from unittest.mock import Mock
 
 import pytest
 
 from bot.actions import load_actions
 from bot.cli import progress as terminal
+from bot.commands.gather import FactCollector
 from bot.commands.processor import CommandProcessor
+from bot.commands.result import Response
 from bot.core import progress
+from bot.core.action import RemoteCommand
 from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services import interim_messages, read_tracker
@@ -21,6 +26,7 @@ from bot.services.interim_messages import InterimMessages
 from bot.slack.outbound.replies import build_replies
 from bot.store import SqlInbox, SqlOutbox
 from tests.conftest import NOON_US, noon_us
+from tests.connectors.ssh.sshd import until
 from tests.services.test_inbox_worker import ALICE, People, ask
 from tests.support.command_handlers import read_only_handler
 from tests.support.simulated_nodes import SimulatedNodes
@@ -135,7 +141,7 @@ def test_a_form_and_a_command_queued_behind_it_both_get_a_notice(bot):
 def test_the_answer_follows_a_notice_in_flight_and_keeps_a_buttons_message(bot, key, replaces):
     bot.first_message(replace(ask("status", key), replaces=key == "turn/1"))
     [notice] = bot.due()
-    assert "replace_original" not in notice.payload
+    assert not notice.payload.get("replace_original")
     bot.finish()
     assert bot.due() == []
     bot.outbox.sent(notice, now_us=NOON_US)
@@ -165,3 +171,22 @@ def test_the_shell_gets_the_notice_only_on_a_terminal(monkeypatch, is_terminal):
     monkeypatch.setattr(sys.stderr, "isatty", lambda: is_terminal)
     with terminal.notice_if_slow():
         assert said.wait(WAIT_S if is_terminal else 0.05) is is_terminal
+
+
+def test_the_notice_is_still_sent_if_the_preliminary_result_fails(bot, monkeypatch):
+    monkeypatch.setattr(read_tracker.ReadTracker, "preliminary_answer", Mock(side_effect=KeyError("pve01")))
+    sent = Queue()
+    with closing(InterimMessages(ask("status"), lambda answer, _asked: answer.said, sent.put)) as messages:
+        messages.track(FactCollector(bot.nodes), Mock())
+        messages.start(0)
+        assert sent.get(timeout=5) == progress.WORKING
+
+
+def test_unchanged_outputs_are_evaluated_only_once(bot, monkeypatch):
+    monkeypatch.setattr(read_tracker, "QUIET_S", 0)
+    respond = Mock(return_value=Response("status", refusal=read_tracker.NOT_YET))
+    tracker = read_tracker.ReadTracker(FactCollector(bot.nodes), respond)
+    bot.pool.submit(tracker.ask, [RemoteCommand(node, ("true",)) for node in ("pve01", "pve02")])
+    until(lambda: tracker.preliminary_answer() is None and respond.called, WAIT_S)
+    assert tracker.preliminary_answer() is None
+    assert respond.call_count == 1
