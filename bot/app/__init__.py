@@ -1,0 +1,1 @@
+"""The running application: construction of services and adapters, lifecycle, logging and HTTP."""

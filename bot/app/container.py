@@ -1,4 +1,4 @@
-"""All that works under one configuration, put together of the real parts; nothing of it is started here."""
+"""Assemble all components for one configuration, without starting them."""
 
 from __future__ import annotations
 
@@ -53,12 +53,12 @@ from bot.slack.views.home_data import HomeLoader
 WORKERS = 16
 MAX_CLAIMED = 2 * WORKERS  # so that a worker that is done finds the next command at once
 RECORDERS = 8
-REFRESH_WORKERS = 4  # at clusters, at once, for who opened App Home
+REFRESH_WORKERS = 4  # concurrent cluster refreshes for App Home
 
 
 @dataclass(frozen=True)
 class SharedResources:
-    """What stays as it is whatever the configuration becomes."""
+    """The resources that survive a configuration reload."""
 
     engine: Engine
     inbox: store.SqlInbox
@@ -68,7 +68,7 @@ class SharedResources:
 
 @dataclass(frozen=True)
 class ThreadPools:
-    """*looks*: where clusters are looked at for who opened App Home."""
+    """Pools for commands (`workers`), inbox writes (`recorders`) and App Home refreshes (`looks`)."""
 
     workers: ThreadPoolExecutor
     recorders: ThreadPoolExecutor
@@ -77,7 +77,7 @@ class ThreadPools:
 
 @dataclass(frozen=True)
 class Container:
-    """*rounds*: what works beside the loop until it is closed."""
+    """The components of one configuration. `rounds` are the background threads."""
 
     office: ApprovalServices
     desk: InboxWorker
@@ -92,7 +92,7 @@ class Container:
 
 
 def build_container(config: Config, ground: SharedResources, last: ExitStack) -> Container:
-    """*last* closes what was opened. Raise `Refused` if something is not where the configuration says."""
+    """Build the components and register their cleanup on `last`. Raise `UserError` if a resource is missing."""
     engine, metrics = ground.engine, Metrics()
     ground = replace(ground, inbox=replace(ground.inbox, stamp=signing.build_row_mac(config)))
     clusters = last.enter_context(base.open_clusters(config, ground.connect))
@@ -194,7 +194,7 @@ def _build_app_home(
 
 
 def _register_handlers(app: AsyncApp, office: ApprovalServices, reception: CommandReceiver) -> None:
-    """Commands, clicks and what is typed into forms."""
+    """Register the Slack handlers for commands, buttons and forms."""
     flow, who = office.clerk.workflow, office.people.who
     wizard = Wizard(app, reception, flow.actions, office.ask, office.drafts)
     editor, filler = ConfEditor(app, reception, flow, who), CommandFormHandler(app, reception, flow, who)

@@ -1,9 +1,4 @@
-"""MERGED
-
-Looks whether each part of the bot does its work: whether a command that arrived now would be recorded and answered.
-
-Says of the real parts how they are: what /readyz and /metrics tell.
-"""
+"""The component health checks behind /readyz and /metrics."""
 
 from __future__ import annotations
 
@@ -32,15 +27,15 @@ from bot.slack.api.socket_mode import SocketConnection
 from bot.store import SqlInbox, check_head, clock_lag_us
 from bot.store.db.stalls import detect_write_stall
 
-CHECK_INTERVAL_S = 1.0  # however often somebody asks
-CLOCK_OFF_US = SECOND_US  # of a clock behind the ledger: less is what hosts differ by
+CHECK_INTERVAL_S = 1.0  # results are cached this long
+CLOCK_OFF_US = SECOND_US  # a smaller lag behind the ledger is normal skew between hosts
 HealthCheck = Callable[[], str | Text | None]
-"""Why a part does not do its work, or None. May raise `Refused` with that."""
+"""Return why a component is unhealthy, or None. The reason may also be raised as `UserError`."""
 
 
 @dataclass
 class Readiness:
-    """*others*: the parts beside the database, by their names. *machine_us*: a clock that may jump."""
+    """Cached health checks of the database and of the `others`, by name. `machine_us` is the raw system clock."""
 
     inbox: SqlInbox
     machine_us: Callable[[], int]
@@ -51,7 +46,7 @@ class Readiness:
     _health: Health = field(default_factory=lambda: Health({}))
 
     def __call__(self) -> Health:
-        """It may take its time."""
+        """Return the current health. This may block."""
         with self._lock:
             if self.monotonic() - self._looked_at >= CHECK_INTERVAL_S:
                 self._health = Health(self._errors())
@@ -59,7 +54,7 @@ class Readiness:
             return self._health
 
     def _errors(self) -> dict[str, str]:
-        """A database that does not answer is not asked for more."""
+        """Run the checks, skipping those of the ledger and the clock if the database is down."""
         database = _run_check(self.inbox.probe_write)
         own: Mapping[str, HealthCheck] = {"ledger": self._ledger, "clock": self._clock}
         found = {"database": database} if database else {part: _run_check(why) for part, why in own.items()}
@@ -91,7 +86,12 @@ CLOCK_BEHIND = Text(
 
 @dataclass(frozen=True)
 class BackgroundServices:
-    """What works beside the commands. *notary* is None where nothing is signed. *channels*: those that must hear of it."""
+    """The services that run independently of commands.
+
+    Attributes:
+        notary: The checkpointer, or None without a signing key.
+        channels: The channels for which a failed delivery is a health error.
+    """
 
     feeders: Sequence[EventForwarder]
     lookout: HealthMonitor
@@ -106,7 +106,7 @@ def build_readiness(
     beside: BackgroundServices,
     token: HealthCheck = lambda: None,
 ) -> Readiness:
-    """*slack* is None where Slack calls us: then only the bot *token* is checked."""
+    """Build the health checks. With HTTP, `slack` is None and only the bot token is checked."""
     others = {
         "slack": lambda: token() or (slack.health_error() if slack else None),
         "changes": office.gate.reason,
@@ -120,7 +120,7 @@ def build_readiness(
 
 
 def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | None:
-    """Which of *channels* did not get the last that was said to them, and why."""
+    """Describe the channels whose last message was not delivered."""
     given_up = ((channel, outbox.delivery_error(channel)) for channel in channels)
     return (
         "; ".join(UNDELIVERED.format(channel=channel, why=why).render("en") for channel, why in given_up if why) or None
@@ -128,7 +128,7 @@ def delivery_error(outbox: store.SqlOutbox, channels: Iterable[str]) -> str | No
 
 
 def register_gauges(metrics: Metrics, engine: Engine, ready: Readiness, beside: BackgroundServices) -> None:
-    """From now on each reading of *metrics* asks the parts."""
+    """Make the gauges query their components on each scrape."""
     for part in COMPONENTS:
         metrics.amiss.labels(part).set_function(partial(_is_unhealthy, ready, part))
     for one in beside.feeders:
@@ -153,7 +153,7 @@ def _is_unhealthy(ready: Readiness, part: str) -> float:
 
 
 def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
-    """Not a number where the database does not say."""
+    """Wrap a gauge function to return NaN when the database is unavailable."""
 
     def told() -> float:
         try:

@@ -1,4 +1,4 @@
-"""Returns freed memory to the system. glibc otherwise keeps the peak of a large round of reads, in each thread's arena."""
+"""Return freed memory to the system. glibc otherwise keeps the peak of a large read in each thread's arena."""
 
 from __future__ import annotations
 

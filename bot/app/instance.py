@@ -1,4 +1,4 @@
-"""One configuration at work: built first, then begun, and ended without losing what was taken."""
+"""The lifecycle of one configuration: build, start, and shut down without losing accepted work."""
 
 from __future__ import annotations
 
@@ -14,14 +14,19 @@ from bot.config.loader import Config
 from bot.core.i18n import UserError
 from bot.services.clock import now_us
 
-TICK_S = 2.0  # for what another process left behind
+TICK_S = 2.0  # interval for picking up commands that another process abandoned
 FLUSH_TIMEOUT_S = 3.0
 ACK_GRACE_S = 5.0  # Slack waits for 3 s
 
 
 @dataclass
 class Instance:
-    """*last* closes what its parts opened. *failed* is called when one of them ends by itself."""
+    """The bot under one configuration.
+
+    Attributes:
+        last: Closes the components' resources.
+        failed: Called when a task ends unexpectedly.
+    """
 
     config: Config
     ground: SharedResources
@@ -33,13 +38,13 @@ class Instance:
 
     @classmethod
     def build(cls, config: Config, ground: SharedResources, failed: Callable[[], None]) -> Instance:
-        """Nothing is begun yet. Raise `Refused` if something is not where the configuration says."""
+        """Build an instance without starting it. Raise `UserError` if a configured resource is missing."""
         with ExitStack() as last:
             parts = build_container(config, ground, last)
             return cls(config, ground, parts, last.pop_all(), failed)
 
     def open(self) -> None:
-        """Take commands, and answer them."""
+        """Start accepting and answering commands."""
         parts = self.parts
         self.ground.front.app = parts.web
         work = {"delivery": parts.delivery.run(), "hanging": parts.hanging.run(), "homes": parts.homes.run()}
@@ -51,24 +56,25 @@ class Instance:
 
     @property
     def connected(self) -> asyncio.Event:
-        """Set once Slack was reached; at once where it is Slack that calls."""
+        """An event that is set once Socket Mode connects, or immediately with HTTP."""
         return self.parts.slack.connected if self.parts.slack else _set_event()
 
     async def run(self) -> None:
-        """Have approved requests run, and make all other rounds."""
+        """Start the dispatcher and the other background tasks."""
         await asyncio.to_thread(self._start_tasks)
 
     async def stop_background_tasks(self) -> None:
-        """Begin no other round, run and sign nothing more: what runs is left to its node, and who runs requests next follows
-        it there. Only that is waited for; another's feeds and watches may work beside what is left of these.
+        """Stop all background tasks, but wait only for the dispatcher and the checkpointer.
+
+        The successor picks up running steps on their nodes. Feeds and monitors may safely overlap with its own.
         """
         self._stop_tasks()
         dispatcher, *_, notary = self.parts.rounds
-        # Who signs by a key of before would take checkpoints by the next one for forged, and say so.
+        # After a key rotation, the old checkpointer would report new checkpoints as forged.
         await asyncio.gather(asyncio.to_thread(dispatcher.close), asyncio.to_thread(notary.close))
 
     async def shut_down(self) -> None:
-        """Take nothing new, finish what was taken, and say so. Raise what a part failed with."""
+        """Stop accepting commands, finish the accepted ones and send their replies. Re-raise any task's error."""
         for task in self._tasks.values():
             task.remove_done_callback(self._on_task_done)
         self._stop_tasks()
@@ -89,17 +95,17 @@ class Instance:
         self.failed()
 
     async def _stop_accepting(self) -> None:
-        """What is being acknowledged gets its time."""
+        """Stop accepting commands once the pending acknowledgements are sent."""
         await self.ground.front.drain(self.parts.web, ACK_GRACE_S)
         if "slack" in self._tasks:
             self._tasks["slack"].cancel()
             await asyncio.wait([self._tasks["slack"]])
-        await asyncio.to_thread(self.parts.desk.close)  # it waits for who takes from a database that may be busy
+        await asyncio.to_thread(self.parts.desk.close)  # may block on a busy database
 
     async def _flush_messages(self) -> None:
-        """Those of the commands that were just finished, and the cards that are being put up: cut off, they would come twice.
+        """Finish sending replies and cards, since an interrupted send would be duplicated.
 
-        What Slack does not take in time waits in the database.
+        Messages not sent within the timeout stay in the database.
         """
         self.parts.delivery.close()
         self.parts.hanging.close()
@@ -117,7 +123,7 @@ class Instance:
             await asyncio.sleep(TICK_S)
 
     def _start_tasks(self) -> None:
-        """Where the database is in doubt nothing may be changed: that is recorded, and said where people read of it."""
+        """Start the background tasks, first reporting if an untrusted database blocks changes."""
         office = self.parts.office
         if reason := office.gate.reason():
             checkpoints.report_untrusted_database(self.config, self.ground.engine, reason)
@@ -128,7 +134,7 @@ class Instance:
             self._rounds.append(one)
 
     def _stop_tasks(self) -> None:
-        """All are told before any is waited for: else one begins another look meanwhile."""
+        """Signal every task before waiting for any, so that none starts another round meanwhile."""
         for one in self._rounds:
             one.end()
 

@@ -1,4 +1,4 @@
-"""What a process says about itself: on stderr, without a request's body, a secret, or the value of any variable."""
+"""Logging to stderr, without request bodies, secrets or local variables."""
 
 from __future__ import annotations
 
@@ -14,14 +14,14 @@ from structlog.typing import EventDict, Processor
 
 from bot.core.redact import redact
 
-# Their own words repeat a request's body, an address with its ticket, or themselves every second; ours say what happened.
-# A level would not do: Bolt gives its loggers the root's.
+# These loggers leak request bodies and ticket URLs, or repeat every second. The bot logs its own errors.
+# Setting a level is not enough, because Bolt resets its loggers to the root level.
 MUTED_LOGGERS = ("slack_bolt", "slack_sdk", "paramiko", "aiohttp.access", "psycopg.pool")
 
 
 @dataclass
 class RepeatFilter:
-    """A warning is said once in *within_s* seconds: a database that is away for an hour would bury all else under it."""
+    """A filter that drops a warning repeated within `within_s`, so that an outage does not flood the log."""
 
     within_s: float = 60.0
     monotonic: Callable[[], float] = time.monotonic
@@ -38,7 +38,7 @@ class RepeatFilter:
 
 
 def log_to_stderr(*, as_json: bool = False) -> None:
-    """Stdout is for answers. To be called before anything can go wrong. *as_json*: one object a line."""
+    """Configure logging, leaving stdout for results. Call this first. `as_json` writes one object per line."""
     structlog.configure(
         processors=[
             structlog.processors.add_log_level,
@@ -55,7 +55,7 @@ def log_to_stderr(*, as_json: bool = False) -> None:
 
 
 def _render_json(_logger: object, _method: str, event: EventDict) -> str:
-    """Each value by itself: what takes a secret to the end of its line would take the rest of the object too."""
+    """Redact each value separately, since a pattern that matches to the end of the line would cut the JSON."""
     return json.dumps({key: one if isinstance(one, int) else redact(str(one)) for key, one in event.items()})
 
 

@@ -1,7 +1,7 @@
-"""Runs approved requests in any of several processes, on PostgreSQL: procrastinate says whose job it is.
+"""Dispatch approved requests across replicas on PostgreSQL, using procrastinate.
 
-It delivers, and finds workers that died; whether a step may be repeated it never decides. A job that is lost is put in
-again, one too many does no harm: the request's fence says who runs it.
+The queue delivers jobs and detects dead workers; it never decides whether a step may run. Lost jobs are queued
+again, and duplicates are harmless because the request's fencing token determines its owner.
 """
 
 from __future__ import annotations
@@ -40,9 +40,16 @@ CONNECTIONS = 4
 
 @dataclass
 class PostgresDispatcher:
-    """*sweep*: what time made due. *pause*: how runs wait; ended when this is closed.
+    """A procrastinate worker that runs requests.
 
-    A worker says every *beat_s* seconds that it lives; one that was silent for *dead_s* is dead.
+    Attributes:
+        sweep: Fires due request timers.
+        pause: Interrupts the runs on close.
+        look_s: The polling interval.
+        beat_s: The heartbeat interval.
+        dead_s: The time without a heartbeat after which a worker is dead.
+        leave_s: The graceful shutdown timeout.
+        again_s: The delay before restarting the worker.
     """
 
     engine: Engine
@@ -78,7 +85,7 @@ class PostgresDispatcher:
         self._rounds.end()
 
     def close(self) -> None:
-        """Take nothing new. What runs is left to its node: another worker, or who starts next, follows it there."""
+        """Stop dispatching. Running steps continue on their nodes, where another worker picks them up."""
         self._ending.set()
         self._rounds.close()
         self.pause.end()
@@ -88,7 +95,7 @@ class PostgresDispatcher:
         self._pool.shutdown(wait=True, cancel_futures=True)
 
     def _reconcile(self) -> None:
-        """Every process does so: a request that could be run and has no job gets one."""
+        """Queue a job for each runnable request that has none. Every replica does this."""
         with write_tx(self.engine) as connection:
             live = self._jobs.active_request_ids(connection)
             now_us = clock_us(connection, self.attempts.now_us)
@@ -96,14 +103,14 @@ class PostgresDispatcher:
                 self._jobs.put(connection, one.id, one.cluster)
 
     def _keep_working(self) -> None:
-        """A worker ends when PostgreSQL goes away: there is always another."""
+        """Restart the worker whenever it exits, as it does when PostgreSQL goes down."""
         while not self._ending.is_set():
             try:
                 asyncio.run(self._work())
                 log.info("the worker ends")
             except asyncio.CancelledError:
                 log.info("the worker ends before it worked")
-            except Exception as error:  # noqa: BLE001 - whatever it is, requests wait to be run
+            except Exception as error:  # noqa: BLE001 - the worker must survive any error
                 log.warning("the worker must start again", why=repr(error))
             self._ending.wait(self.again_s)
 
@@ -114,13 +121,13 @@ class PostgresDispatcher:
             return
         async with AsyncExitStack() as last:
             app = self._app()
-            # Also one that was still being opened: what connects for psycopg's pool takes no cancelling for an end.
+            # Close even a half-open app: psycopg's pool keeps connecting after a cancellation.
             last.push_async_callback(app.close_async)
             await app.open_async()
             await self._run(app, loop)
 
     async def _run(self, app: App, loop: asyncio.AbstractEventLoop) -> None:
-        """Until it is told to stop, never cancelled: asyncio.wait_for (3.11) loses that when what it waits for comes too."""
+        """Run the worker until stopped. It is not cancelled: asyncio.wait_for in 3.11 can lose a cancellation."""
         worker = Worker(app, **self._options())
         self._stop = partial(loop.call_soon_threadsafe, worker.stop)
         if self._ending.is_set():
@@ -163,7 +170,7 @@ class PostgresDispatcher:
         """
         while True:
             await self._terminate_stalled_writes(app)
-            with suppress(ConnectorException):  # asked again soon
+            with suppress(ConnectorException):  # tried again soon
                 for job in await app.job_manager.get_stalled_jobs(queue=QUEUE, seconds_since_heartbeat=self.dead_s):
                     await self._close(app, job)
             await asyncio.sleep(self.look_s)
@@ -182,7 +189,7 @@ class PostgresDispatcher:
 
 
 class _JobManager(JobManager):
-    """Expects that other workers delete this worker's jobs while it is frozen."""
+    """A job manager that tolerates other workers deleting its jobs while this process is frozen."""
 
     async def finish_job(self, job: Job, status: Status, delete_job: bool) -> None:  # noqa: FBT001 - inherited
         try:

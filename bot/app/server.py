@@ -1,4 +1,4 @@
-"""What `serve` starts: a bot that goes on with another configuration when it is told to, and ends in order and in time."""
+"""The main loop of `serve`: startup, configuration reloads and graceful shutdown."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ from bot.slack.api.client import sync_client
 from bot.store.db.engine import parse_url
 
 log = structlog.get_logger()
-AT_ONCE = 32  # calls beside the loop: windows that ask a node which hangs must leave room for all that answers people
+AT_ONCE = 32  # default executor size; forms waiting on a hung node must not starve replies
 
 
 async def serve(
@@ -38,9 +38,10 @@ async def serve(
     connect: Connect | None = None,
     again: Callable[[], Config] | None = None,
 ) -> None:
-    """Until SIGINT or SIGTERM. *ready* is told the HTTP port. On SIGHUP it goes on with what *again* reads then.
+    """Run until SIGINT or SIGTERM. `ready` receives the HTTP port; `again` loads the configuration on SIGHUP.
 
-    Raise `Refused` if it cannot listen or record.
+    Raises:
+        UserError: The port or the database is unavailable.
     """
     told = ProcessSignals.install()
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(AT_ONCE, "beside"))
@@ -69,7 +70,7 @@ async def serve(
 
 @asynccontextmanager
 async def _serve_http(front: ReloadableApp, listening: socket.socket, told: ProcessSignals) -> AsyncIterator[None]:
-    """HTTP is served; at the end, what was asked is still answered."""
+    """Serve HTTP, finishing the pending requests on exit."""
     http = build_server(front)
     serving = asyncio.create_task(http.serve(sockets=[listening]))
     serving.add_done_callback(lambda _task: told.stop.set())
@@ -81,7 +82,7 @@ async def _serve_http(front: ReloadableApp, listening: socket.socket, told: Proc
 
 
 async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | None:
-    """Built and recorded, not begun. None: that is nothing to work with, as the log and the ledger say; *bot* goes on."""
+    """Return an unstarted instance for the new configuration, or record why it was rejected and return None."""
     try:
         return await _build_instance(bot, read)
     except ConfigError as bad:
@@ -97,7 +98,7 @@ async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | N
 
 
 async def _build_instance(bot: Instance, read: Callable[[], Config]) -> Instance:
-    """Raise `Refused` for what cannot be worked with, or not be recorded."""
+    """Build and record a new configuration. Raise `UserError` if it is unusable or cannot be recorded."""
     config = await asyncio.to_thread(read)
     await asyncio.to_thread(_require_usable, bot, config)
     if await asyncio.to_thread(read) != config:
@@ -111,8 +112,8 @@ async def _build_instance(bot: Instance, read: Callable[[], Config]) -> Instance
 
 
 def _require_usable(bot: Instance, new: Config) -> None:
-    """Raise `Refused` for what no running bot can change, and for tokens that Slack does not take."""
-    # Not as the old one says it now: the file to which it points may have another address since.
+    """Raise `UserError` for changes that need a restart and for tokens that Slack rejects."""
+    # Compare with the engine's URL, since the file that the old configuration refers to may have changed.
     if (bot.config.http, bot.ground.engine.url) != (new.http, parse_url(database_url(new))):
         raise UserError(RESTART)
     settings = base.slack_settings(new)
@@ -122,14 +123,16 @@ def _require_usable(bot: Instance, new: Config) -> None:
 
 def _record_refused(engine: Engine, why: list[str]) -> None:
     log.error("the configuration is not taken, the one before stays", why=why)
-    with suppress(UserError):  # a database that is away: the log has it
+    with suppress(UserError):  # database outage; already logged
         event = Event(EventType.CONFIG_REFUSED, "bot", outcome="refused", detail={"why": [*why]})
         store.SqlLedger(engine, now_us).record(event)
 
 
 async def _replace(old: Instance, new: Instance, stop: asyncio.Event) -> None:
-    """Both take commands for a moment, so that none finds nobody; only one of them runs requests, and what *old* still
-    lets people approve is held to the new rules there.
+    """Hand over to a new instance.
+
+    Both accept commands briefly, so none is lost. Only one runs requests at a time, and the new one checks late
+    approvals against its own policy.
     """
     try:
         new.open()
@@ -145,7 +148,7 @@ async def _replace(old: Instance, new: Instance, stop: asyncio.Event) -> None:
 async def start_when_database_ready(
     run: Callable[[], Awaitable[None]], stop: asyncio.Event, again_s: float = 1.0
 ) -> None:
-    """As soon as the database answers: nobody runs requests now, and it is the new configuration that was recorded."""
+    """Retry `run` until the database responds: the reload is already recorded and the old dispatcher stopped."""
     while not stop.is_set():
         try:
             await run()
@@ -158,7 +161,7 @@ async def start_when_database_ready(
 
 @contextmanager
 def _open_database(config: Config) -> Iterator[Engine]:
-    """The database, with the start and the end of this bot in the ledger."""
+    """Open the database and record the bot's start and stop in the ledger."""
     engine = store.open_checked_engine(database_url(config))
     advance_to(store.last_event_us(engine))
     ledger = store.SqlLedger(engine, now_us)
@@ -175,7 +178,7 @@ def _open_database(config: Config) -> Iterator[Engine]:
 
 @contextmanager
 def _exclusive_access(engine: Engine) -> Iterator[None]:
-    """On SQLite: the only bot on this file, and the heir of one that was killed."""
+    """On SQLite, take the process lock and release the claims of a killed predecessor."""
     sole = store.ProcessLock.of(engine)
     if sole is None:
         yield

@@ -1,4 +1,4 @@
-"""What whoever started the process wants of it: to end, in time, or to go on with another configuration."""
+"""Signal handling: SIGINT and SIGTERM stop the bot within a deadline, and SIGHUP reloads its configuration."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ SHUTDOWN_TIMEOUT_S = 25.0  # systemd waits for 90 s, Docker for 10
 
 @dataclass(frozen=True)
 class ProcessSignals:
-    """What whoever started the process wants of it."""
+    """Pending requests to stop or to reload (`change`)."""
 
     stop: asyncio.Event = field(default_factory=asyncio.Event)
     change: asyncio.Event = field(default_factory=asyncio.Event)
@@ -31,19 +31,19 @@ class ProcessSignals:
         return told
 
     def request_stop(self) -> None:
-        """In time, whatever hangs: what is not done then is found again by the next start, as after a crash."""
+        """Begin shutdown and force an exit at the deadline. The next start recovers the rest, as after a crash."""
         self.stop.set()
         late = threading.Timer(self.ends_within_s, _force_exit)
         late.daemon = True
         late.start()
 
     async def wait_and_continue(self, *news: asyncio.Event) -> bool:
-        """Wait for a signal or for one of *news*; whether it is to go on."""
+        """Wait for a signal or one of the events. Return False if the bot must stop."""
         await wait_for_any(self.stop, self.change, *news)
         return not self.stop.is_set()
 
     def consume_reload(self) -> bool:
-        """Whether it was told to go on with another configuration. What comes from now on is another time."""
+        """Return and clear the reload flag. A later signal triggers another reload."""
         is_told = self.change.is_set()
         self.change.clear()
         return is_told
@@ -55,7 +55,7 @@ def _force_exit() -> None:
 
 
 async def wait_for_any(*events: asyncio.Event) -> None:
-    """Slack may be long in coming; a signal must not wait for it."""
+    """Wait for the first event, so that a slow Slack connection cannot delay a signal."""
     waits = [asyncio.create_task(one.wait()) for one in events]
     await asyncio.wait(waits, return_when=asyncio.FIRST_COMPLETED)
     for one in waits:

@@ -1,4 +1,4 @@
-"""Whether the whole ledger is as it was written, in a sentence; `apart` reads it beside the process that asks."""
+"""Verify the whole ledger, optionally in a subprocess, and summarize the result."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ EXIT_INTACT, EXIT_BROKEN, EXIT_UNKNOWN = verify_audit.INTACT, verify_audit.BROKE
 
 @dataclass(frozen=True)
 class Verification:
-    """*code*: as an exit code. *problem*: what is wrong, in the words of the ledger; "" for nothing."""
+    """An exit code, a summary (`said`), and the verifier's description of the problem, if any."""
 
     code: int
     said: Text
@@ -35,7 +35,7 @@ class Verification:
 
 
 def verify_database(url: str, trust: store.TrustSources, read: store.ProgressCallback | None = None) -> Verification:
-    """Writes nothing, so a login that may only read is enough. Raise `Refused` where it cannot be told."""
+    """Verify a database, which needs only read access. Raise `UserError` if verification is impossible."""
     state = store.inspect_schema(url)
     if not isinstance(state, store.CurrentSchema):
         store.require_current_schema(url)
@@ -62,7 +62,7 @@ def verify_database(url: str, trust: store.TrustSources, read: store.ProgressCal
 
 @dataclass
 class Verifier:
-    """For a bot at work: a process of its own reads, so that nobody waits for it. Who asks meanwhile gets the same answer."""
+    """Verification in a subprocess, to keep the bot responsive. Concurrent callers share one result."""
 
     url: str
     trust: Callable[[], store.TrustSources]
@@ -70,7 +70,7 @@ class Verifier:
     _running: Future[Verification] | None = None
 
     def verify(self) -> Verification:
-        """Raise `Refused` where it cannot be told."""
+        """Start or join a verification. Raise `UserError` if it is impossible."""
         with self._lock:
             running, is_mine = self._running, self._running is None
             if running is None:
@@ -89,7 +89,7 @@ class Verifier:
 
 
 def verify_in_subprocess(url: str, trust: store.TrustSources) -> Verification:
-    """`verification` in a process of its own."""
+    """Run `verify_database` in a new process."""
     try:
         with ProcessPoolExecutor(1, get_context("spawn")) as one:
             return one.submit(verify_database, url, trust).result()

@@ -1,4 +1,7 @@
-"""The commands of `pve-cluster-bot`. Exit codes: 0 done, 1 refused, failed or broken, 2 usage, 3 cannot tell."""
+"""The `pve-cluster-bot` command line: argument parsing and terminal output, in modules named after commands.
+
+Exit codes: 0 success, 1 refused or failed, 2 usage error, 3 outcome unknown.
+"""
 
 from __future__ import annotations
 
@@ -54,7 +57,7 @@ app.command()(serve.manifest)
 
 
 def main(argv: list[str] | None = None) -> None:
-    """Run one command and end the process with its exit code. *argv*: without the program's name."""
+    """Run one command and exit with its code. `argv` excludes the program name."""
     log_to_stderr()
     words = sys.argv[1:] if argv is None else argv
     try:
@@ -68,7 +71,7 @@ def main(argv: list[str] | None = None) -> None:
 
 
 def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
-    """What reads stdout gets its one object also when the command did not come to its answer."""
+    """Print the errors and exit. With `--json`, stdout still gets exactly one object."""
     said = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
         print_json({"ok": False, "said": "\n".join(said)})
@@ -78,6 +81,6 @@ def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
 
 
 def asks_for_json(words: list[str]) -> bool:
-    """What follows `--` is what `do` passes on."""
+    """Return whether `--json` is given, ignoring the words after `--` that `do` passes on."""
     own = words[: words.index("--")] if "--" in words else words
     return "--json" in own

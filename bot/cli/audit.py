@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit`: read the ledger. Reading it is recorded in it."""
+"""The `pve-cluster-bot audit` command group and `audit show`. Every read is itself recorded."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from bot.store import LedgerRow
 
 app = typer.Typer(help="Read the ledger of everything that happened.", no_args_is_help=True)
 MAX_EVENTS = 10_000
-MAX_DETAIL_LENGTH = 300  # of a line of a story; the whole is in `audit show SEQ`
+MAX_DETAIL_LENGTH = 300  # per history line; `audit show SEQ` has the full text
 
 
 app.command("list")(list_)
@@ -41,7 +41,7 @@ def show(
     output: Annotated[bool, typer.Option("--output", help="All that its steps printed, instead.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """One event, or all that fit, whole; or the story of a request. Exit code 1 if any of it is not as it was written."""
+    """Show an event, matching events or a request's history in full. Exit code 1 if any event was altered."""
     asked = " ".join(what)
     with base.LedgerSession.open(base.load_config(config)) as books:
         rows, question = _rows(books, what, limit)
@@ -62,7 +62,7 @@ def show(
 
 
 def _rows(books: base.LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
-    """Oldest first, and how the ledger says what was asked."""
+    """Return the selected rows, oldest first, and the query as it is recorded in the ledger."""
     filters = tuple(one for one in what if isinstance(one, Filter))
     if filters == tuple(what):
         entries, question = select_events(books, ListArgs(filters), limit, "show")
@@ -109,7 +109,7 @@ def _history_table(rows: list[LedgerRow]) -> Table:
 
 
 def _summarize_detail(row: LedgerRow) -> str:
-    """What a reader needs of an event's detail beside its kind: what was asked, the command and its end, why, in whose words."""
+    """Summarize an event's command line, step, exit code and reasons."""
     detail = row.detail
     if not isinstance(detail, dict):
         return ""
@@ -123,7 +123,7 @@ def _summarize_detail(row: LedgerRow) -> str:
 
 
 def _command_line(plan: object) -> str:
-    """The line that became that plan; "" where there is none, or it was altered so that nobody can read it."""
+    """Return a stored plan's command line, or "" if the plan is missing or corrupt."""
     with suppress(TypeError, ValueError, KeyError):
         document = json.loads(str(plan))
         return str(document["line"])
@@ -149,14 +149,14 @@ def _event_with_hashes(row: LedgerRow) -> dict[str, Json]:
 
 
 def _event(row: LedgerRow) -> dict[str, Json]:
-    """The body, or what stands in its place."""
+    """Return the parsed body, or the raw text if it is corrupt."""
     return row.parsed_body if row.parsed_body is not None else {"seq": row.seq, "body": str(row.body)}
 
 
 def _format_time(at_us: int) -> str:
     try:
         return datetime.fromtimestamp(at_us / 1_000_000, UTC).strftime("%Y-%m-%d %H:%M:%SZ")
-    except (ValueError, ArithmeticError, OSError, TypeError):  # somebody wrote no time there
+    except (ValueError, ArithmeticError, OSError, TypeError):  # corrupt timestamp
         return str(at_us)
 
 

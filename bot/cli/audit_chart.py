@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit chart`: the picture that `/pve-cluster audit chart` sends, as a file."""
+"""`pve-cluster-bot audit chart`: write the activity chart to a PNG file."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import format_command
 from bot.services.clock import now_us
 
-ALL = 2**62  # nobody waits in a chat
+ALL = 2**62  # no scan limit in the shell
 
 
 def chart(
@@ -34,7 +34,7 @@ def chart(
     mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """Draw who did what, and when."""
+    """Chart activity by person, action and time."""
     which = ListArgs(tuple(filters or ()), mine=mine)
     with base.LedgerSession.open(base.load_config(config)) as books:
         records = store.SqlRecords(books.ledger.engine)
@@ -54,7 +54,7 @@ def chart(
 
 
 def _write(path: Path, png: bytes) -> None:
-    """All of it or nothing."""
+    """Write a new file atomically."""
     part = path.with_name(f"{path.name}.part")
     try:
         if path.exists():

@@ -13,9 +13,9 @@ from bot.services.clock import now_us
 
 
 def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
-    """Sign what the ledger is now, and bring it to the file and the channel of the configuration."""
-    from bot import store  # with all its parts; the other commands start without
-    from bot.app.factories import checkpoints  # with all its parts; the other commands start without
+    """Sign the ledger now and send the checkpoint to the configured file and channel."""
+    from bot import store  # deferred for faster startup
+    from bot.app.factories import checkpoints  # deferred for faster startup
 
     with base.LedgerSession.open(base.load_config(config)) as books:
         made = checkpoints.build_checkpointer(

@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit export`: events into a file, for people who verify it, look at it, or feed it to something."""
+"""`pve-cluster-bot audit export`: write ledger events to a file."""
 
 from __future__ import annotations
 
@@ -35,8 +35,8 @@ def export(
     output: Annotated[bool, typer.Option("--output", help="With what steps printed; only jsonl has it.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """Write events into a file; jsonl is signed, with verify_audit.py beside it."""
-    from bot import store  # with all its parts; the other commands start without
+    """Export events to a file. The jsonl format is signed and comes with verify_audit.py."""
+    from bot import store  # deferred for faster startup
     from bot.store.ledger.export import VERIFIER
 
     which = ListArgs(tuple(filters or ()), mine=mine)

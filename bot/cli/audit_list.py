@@ -33,7 +33,7 @@ def list_(
     mine: Annotated[bool, typer.Option("--mine", help="Only your own.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """The newest events, oldest of them first."""
+    """List the most recent events in chronological order."""
     which = ListArgs(tuple(filters or ()), mine=mine)
     with base.LedgerSession.open(base.load_config(config)) as books:
         entries, question = select_events(books, which, limit, "list")
@@ -52,14 +52,14 @@ def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> Non
 
 
 def select_events(books: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
-    """The newest *limit* that it means, oldest of them first; and what was asked, as the ledger says it."""
+    """Return the newest `limit` matches, oldest first, and the query as it is recorded in the ledger."""
     records = store.SqlRecords(books.ledger.engine)
     inquiry = build_query(books, records, which)
     return _fetch(records, inquiry, limit), format_command(which, None, inquiry, verb)
 
 
 def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
-    """What its filters mean to who is at this shell. Raise `Refused` for what is unknown."""
+    """Resolve filters for the shell user. Raise `UserError` for unknown values."""
     config, own = books.config, shell_account()
     setting = base.audit_settings(config, base.build_processor(config, {}))
     person = ShellDirectory(config).who(own).person
@@ -71,7 +71,7 @@ def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArg
 
 
 def _fetch(records: LedgerReader, inquiry: AuditQuery, limit: int) -> list[Entry]:
-    """Oldest first. Here nobody waits in a chat: all of it is looked at."""
+    """Return the matches, oldest first. Unlike in Slack, the scan has no limit."""
     found: list[Entry] = []
     before: int | None = None
     while len(found) < limit:
@@ -84,7 +84,7 @@ def _fetch(records: LedgerReader, inquiry: AuditQuery, limit: int) -> list[Entry
 
 
 def _event_json(entry: Entry) -> dict[str, Json]:
-    """The body, or what stands in its place."""
+    """Return the parsed body, or the raw text if it is corrupt."""
     try:
         told = json.loads(entry.body)
     except (ValueError, TypeError, RecursionError):

@@ -1,4 +1,4 @@
-"""What steps printed: `audit show --output` has all of it, `audit erase` takes it out for good."""
+"""Stored step output: `audit show --output` and `audit erase`."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bot.store.ledger.outputs import load_output
 
 
 def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
-    """Take what a request printed, or the step that ended with that event, out of the database for good. The events stay."""
+    """Permanently erase the output of a request, or of the step that an event ended. The events are kept."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
     with base.LedgerSession.open(conf) as books:
@@ -32,14 +32,14 @@ def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> Non
 
 
 def load_outputs(engine: Engine, rows: Iterable[LedgerRow]) -> dict[LedgerRow, str]:
-    """All that the steps printed whose ends are among *rows*."""
+    """Return the output of each step that ends in `rows`."""
     with read_tx(engine) as connection:
         found = ((row, load_output(connection, row.detail)) for row in rows)
         return {row: text for row, text in found if text}
 
 
 def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> None:
-    """Of a single event just as it was printed. Raise `Refused` if there is nothing."""
+    """Print step output, without a header for a single event. Raise `UserError` if there is none."""
     if not found:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
     if as_json:
@@ -47,7 +47,7 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
         print_json({"ok": True, "outputs": told})
         return
     for row, text in found.items():
-        typer.echo(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # as tail(1) has several files
+        typer.echo(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # headers as in tail(1)
 
 
 ERASED = Text(

@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit prune`, `hold` and `release`: what stays in the database, and what lies in files."""
+"""`pve-cluster-bot audit prune`, `hold` and `release`: ledger retention."""
 
 from __future__ import annotations
 
@@ -44,8 +44,8 @@ def prune(
     *,
     as_json: AsJson = False,
 ) -> None:
-    """Take the oldest events out of the database into a sealed file, which is read back before anything is deleted."""
-    from bot.app.factories import feeds  # with all its parts; the other commands start without
+    """Move the oldest events to a signed archive, which is verified before anything is deleted."""
+    from bot.app.factories import feeds  # deferred for faster startup
 
     if (before is None) == (keep is None):
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--before, --keep")
@@ -67,7 +67,7 @@ def prune(
 
 
 def _signer(conf: Config) -> Signer:
-    """Raise `Refused` if nothing is signed here: `audit verify` takes no archive that nobody signed."""
+    """Return the signer or raise `UserError`, since `audit verify` rejects unsigned archives."""
     if signer := signing.load_signer(conf):
         return signer
     raise UserError(NO_SIGNER)
@@ -83,7 +83,7 @@ def _print_result(segment: Segment, path: Path, digest: str, *, as_json: bool) -
 
 
 def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
-    """Keep a request or an event, and all that came after it, in the database until it is released."""
+    """Protect a request or event, and everything after it, from pruning."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
     with base.LedgerSession.open(conf) as books:
@@ -93,7 +93,7 @@ def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None
 
 
 def release(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None:
-    """Let it go again, when its time comes."""
+    """Release a hold so that its events can be pruned."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
     with base.LedgerSession.open(conf) as books:
@@ -103,7 +103,7 @@ def release(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> N
 
 
 def _moment_us(before: datetime | None, keep: int) -> int:
-    """Raise `Refused` if there is no such moment."""
+    """Return the cutoff time. Raise `UserError` if it is out of range."""
     if before is None:
         return now_us() - int(timedelta(days=keep).total_seconds()) * SECOND_US
     try:
@@ -113,9 +113,10 @@ def _moment_us(before: datetime | None, keep: int) -> int:
 
 
 def _write_archive(conf: Config, engine: Engine, segment: Segment, path: Path) -> str:
-    """Its digest. What an earlier run had written is used if it is what would be written now.
+    """Write the archive, or reuse an identical one from an earlier run, and return its digest.
 
-    Raise `Refused` unless the file says, when it is read back, what the database says.
+    Raises:
+        UserError: The file, read back, does not match the database.
     """
     key_id = segment.signed.checkpoint.key_id
     public = signing.load_keyring(conf).keys.get(key_id)
@@ -135,7 +136,7 @@ def _write_archive(conf: Config, engine: Engine, segment: Segment, path: Path) -
 
 
 def _sync_directory(folder: Path) -> None:
-    """A file is on the disk only with the entry that names it (fsync(2))."""
+    """Flush a directory, without which a new file in it is not durable (fsync(2))."""
     descriptor = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         os.fsync(descriptor)

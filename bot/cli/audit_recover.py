@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit recover`: an owner takes an older database into use."""
+"""`pve-cluster-bot audit recover`: accept a database restored from a backup."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bot.services.clock import now_us
 
 
 def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
-    """Take a database into use that is older than its checkpoints. What was open in it ends; nothing old runs."""
+    """Accept a restored database that is older than its checkpoints. Open requests are closed and never run."""
     read, who = base.load_config(config), shell_account()
     require_owner(read, who)
     signer, file = signing.load_signer(read), signing.file_anchor(read)
@@ -42,17 +42,15 @@ def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
 
 
 def _recover(config: Config, engine: Engine, signer: Signer, who: str) -> tuple[str, dict[str, Json]]:
-    """Raise `Refused` if the database itself is not as it was written: then it is no backup of ours."""
+    """Verify the backup and recover it. Raise `UserError` if it was altered."""
     file = signing.file_anchor(config)
-    assert file is not None  # noqa: S101 - seen before
+    assert file is not None  # noqa: S101 - checked by the caller
     if missing := file.missing:
         raise UserError(missing)
     if problem := store.verify_database(engine, store.TrustSources(signing.load_keyring(config))).problem:
         raise UserError(BROKEN.format(problem=problem))
     anchors = [*file.all()]
-    from bot.app.factories.approvals import (
-        build_shell_repository,  # with all its parts; the other commands start without
-    )
+    from bot.app.factories.approvals import build_shell_repository  # deferred for faster startup
 
     made = store.Recovery(engine, now_us, build_shell_repository(config, engine), anchors).recover(who, signer)
     file.append([made])

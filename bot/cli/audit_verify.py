@@ -1,4 +1,4 @@
-"""`pve-cluster-bot audit verify`: whether the ledger is as it was written, and if not, where."""
+"""`pve-cluster-bot audit verify`: check a ledger or an export for tampering."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ def verify(
     *,
     as_json: AsJson = False,
 ) -> None:
-    """Read everything again. Exit code 0: as it was written; 1: it is not, here; 3: cannot tell."""
+    """Verify the whole ledger. Exit code 0: intact; 1: altered; 3: could not be verified."""
     if sum(one is not None for one in (config, db, jsonl)) != 1:
         raise typer.BadParameter(ONE_OF.render(language()), param_hint="--config, --db, --jsonl")
     try:
@@ -59,7 +59,7 @@ def verify(
 def _verify_source(
     config: Path | None, db: str | None, jsonl: Path | None, pubkeys: list[str], anchors: list[str]
 ) -> Verification:
-    """Raise `Refused` for what makes it impossible to tell."""
+    """Verify the selected source. Raise `UserError` if that is impossible."""
     if jsonl is not None:
         return _verify_export(jsonl, pubkeys, anchors)
     keys = [parse_public_key(one) for one in pubkeys]
@@ -71,7 +71,7 @@ def _verify_source(
 
 
 def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheckpoint]) -> Verification:
-    """With the keys and the file of the configuration; that somebody looked is recorded, if it can be."""
+    """Verify with the configured keys and anchor file, and record the verification if possible."""
     file, url = signing.file_anchor(config), database_url(config)
     known = {**signing.load_keyring(config).keys, **Keyring.of(keys).keys}
     anchors = [*kept, *(file.all() if file else ())]

@@ -1,9 +1,4 @@
-"""MERGED
-
-Whether a login can run what the actions need, judged by what the node answered when asked all of it.
-
-`pve-cluster-bot check`: prove a configuration before anybody relies on it.
-"""
+"""`pve-cluster-bot check`: test the configuration, database, Slack app and node access."""
 
 from __future__ import annotations
 
@@ -35,7 +30,7 @@ NOT_THERE = 127  # env(1): the program was not found
 def check_reads(
     node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
 ) -> Iterator[Finding]:
-    """What cannot be run or read there; commands that fail for one reason are told together."""
+    """Report the reads that a node refused or answered unparsably. Refusals are grouped by reason."""
     failed = {one: answer for one, answer in answers.items() if isinstance(answer, NodeUnreachableError)}
     fatal_reasons = {str(answer) for one, answer in failed.items() if one.is_required}
     fatal = {one: answer for one, answer in failed.items() if str(answer) in fatal_reasons}
@@ -125,7 +120,7 @@ def check(
     ssh: Annotated[bool, typer.Option("--ssh", help="Of the outside, only the nodes.")] = False,
     as_json: AsJson = False,
 ) -> None:
-    """Say of each part of the configuration whether it works, and if not, what to do."""
+    """Test each part of the configuration and suggest fixes."""
     lines: list[Section] = []
     try:
         read = base.load_config(config)
@@ -191,23 +186,20 @@ def _check_ledger(verdict: VerificationResult) -> Finding:
 
 
 def _corrupt_request(found: CorruptRequestError, state: str) -> Finding:
-    """Of one that is over nothing is lost but its card."""
+    """Report a corrupt request. A finished one is only a warning, since just its card is lost."""
     level = Severity.WARNING if state in OVER else Severity.BAD
     return Finding(level, CORRUPT_REQUEST.format(id=found.id, state=state, why=found.why), CORRUPT_REQUEST_FIX)
 
 
 def _check_clock(behind_us: int) -> Iterator[Finding]:
-    from bot.app.health import (
-        CLOCK_BEHIND,  # with Slack's parts; the other commands start without them
-        CLOCK_OFF_US,  # with Slack's parts; the other commands start without them
-    )
+    from bot.app.health import CLOCK_BEHIND, CLOCK_OFF_US  # deferred for faster startup
 
     if behind_us >= CLOCK_OFF_US:
         yield Finding(Severity.WARNING, CLOCK_BEHIND.format(seconds=behind_us // SECOND_US), CLOCK_FIX)
 
 
 def _check_slack(config: Config) -> Iterator[Section]:
-    from bot.slack.api.check import check as ask
+    from bot.slack.api.check import check as check_slack
     from bot.slack.api.client import sync_client
 
     try:
@@ -215,7 +207,7 @@ def _check_slack(config: Config) -> Iterator[Section]:
     except ConfigError as bad:
         yield "slack", Finding(Severity.BAD, bad.text.with_code("check.slack-config-invalid"))
         return
-    for finding in ask(sync_client(settings), settings):
+    for finding in check_slack(sync_client(settings), settings):
         yield "slack", finding
 
 
@@ -234,8 +226,8 @@ def _check_nodes(config: Config) -> Iterator[Section]:
 
 
 def _check_sinks(config: Config) -> Iterator[Section]:
-    """A webhook is only sent events: what it makes of them is seen when there are some."""
-    from bot.app.factories import feeds  # with the libraries of the receivers
+    """Test the syslog connections. A webhook cannot be tested without sending it events."""
+    from bot.app.factories import feeds  # deferred for faster startup
 
     for name, table in config.syslog.items():
         try:
@@ -270,7 +262,7 @@ def _check_shell_speed(probe: SshProbe) -> Iterator[Finding]:
 
 
 def _check_can_run_steps(probe: SshProbe) -> Iterator[Finding]:
-    """Reading goes without, so it is a warning."""
+    """Warn about obstacles to running steps. They do not affect reads."""
     for why in probe.obstacles:
         yield Finding(Severity.WARNING, NO_CHANGES.format(node=probe.node, why=why))
 

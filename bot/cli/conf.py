@@ -1,4 +1,4 @@
-"""`pve-cluster-bot conf`: look at and change a corosync.conf file, without any cluster."""
+"""`pve-cluster-bot conf`: lint or edit a corosync.conf file offline."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ SHARED = Path("/etc/pve")
 
 @app.command()
 def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
-    """Say what is wrong in FILE, why, and how to mend it. Exit code 1 if a node would suffer from it."""
+    """Report problems in FILE and how to fix them. Exit code 1 if any would harm a node."""
     flaws = flaws_of(_read(file))
     if as_json:
         print_json(
@@ -46,7 +46,7 @@ def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
 
 @app.command("set")
 def set_(file: ConfFile, settings: Settings) -> None:
-    """Change keys of FILE, keep everything else as it is, raise config_version; refuse what would break it."""
+    """Set keys in FILE and increment config_version, preserving the rest. Breaking changes are refused."""
     file = _resolve(file)
     if SHARED in file.parents:
         raise UserError(AT_ONCE.format(file=file))
@@ -63,10 +63,10 @@ def set_(file: ConfFile, settings: Settings) -> None:
 
 
 def _resolve(file: Path) -> Path:
-    """Where a symlink leads: it stays one, and it hides nothing."""
+    """Resolve symlinks, so that they are preserved and cannot hide a path in /etc/pve."""
     try:
         return file.resolve()
-    except (OSError, RuntimeError) as error:  # RuntimeError: in a circle
+    except (OSError, RuntimeError) as error:  # RuntimeError: symlink loop
         raise UserError(NOT_READ.format(file=file, why=error)) from None
 
 
@@ -77,12 +77,12 @@ def _read(file: Path) -> str:
         raise UserError(NOT_READ.format(file=file, why=error)) from None
     if is_utf16(content):
         raise UserError(UTF16.format(file=file))
-    # corosync takes any bytes in a comment: what is no UTF-8 comes out again as it went in.
+    # corosync allows any bytes in comments, so preserve invalid UTF-8.
     return content.decode(errors="surrogateescape")
 
 
 def _replace(file: Path, text: str) -> None:
-    """All of it or nothing: a file that is half written stops corosync at its next start."""
+    """Replace a file atomically, since corosync cannot start with a partial one."""
     try:
         with _temporary_sibling(file) as new:
             new.write(text.encode(errors="surrogateescape"))
@@ -95,7 +95,7 @@ def _replace(file: Path, text: str) -> None:
 
 @contextmanager
 def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
-    """A new file with owner and mode of *file*; what does not take its place does not stay."""
+    """Yield a temporary file with the owner and mode of `file`. It is deleted unless it was renamed."""
     old = file.stat()
     with tempfile.NamedTemporaryFile("wb", dir=file.parent, prefix=f".{file.name}.", delete=False) as new:
         try:

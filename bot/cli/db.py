@@ -1,4 +1,4 @@
-"""`pve-cluster-bot db`: the tables, and their move to another database."""
+"""`pve-cluster-bot db`: upgrade, check and move the database."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ app = typer.Typer(
 @app.command()
 @notice_if_slow()
 def upgrade(config: ConfigFile) -> None:
-    """Create the tables, or bring them to this version."""
+    """Create the schema or upgrade it to this version."""
     base.upgrade(base.load_config(config))
     print_stderr(AT_HEAD.render(language()))
 
@@ -35,7 +35,7 @@ def upgrade(config: ConfigFile) -> None:
 @app.command()
 @notice_if_slow()
 def check(config: ConfigFile) -> None:
-    """Say whether the tables, and the guards of the ledger, are those of this version."""
+    """Check that the tables and the ledger's triggers match this version."""
     base.require_head(base.load_config(config))
     print_stderr(AT_HEAD.render(language()))
 
@@ -50,8 +50,8 @@ def copy(
     *,
     as_json: AsJson = False,
 ) -> None:
-    """Bring everything from the SQLite file of the configuration to PostgreSQL, verified on both sides."""
-    from bot.app.factories import signing  # with all its parts; the other commands start without
+    """Copy the configured SQLite database to PostgreSQL and verify both."""
+    from bot.app.factories import signing  # deferred for faster startup
     from bot.store.admin.copy import copy_database
 
     conf = base.load_config(config)
@@ -69,7 +69,7 @@ def copy(
 
 @app.command()
 def reopen(config: ConfigFile) -> None:
-    """Take a ledger up again that db copy had brought elsewhere: only where that copy was never used and will not be."""
+    """Reopen the source of a db copy. Do this only if the copy has never been used and never will be."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
     with base.LedgerSession.open(conf) as books:

@@ -1,9 +1,4 @@
-"""MERGED
-
-`do --follow`: what becomes of a request, from the database, until it has ended.
-
-`pve-cluster-bot do`: what follows /pve-cluster, from the server's shell.
-"""
+"""`pve-cluster-bot do`: run a slash command from the shell, and optionally follow its request."""
 
 from __future__ import annotations
 
@@ -50,19 +45,19 @@ OPEN = frozenset({State.PENDING, State.APPROVED, State.RUNNING})
 def follow_request(
     docket: RequestRepository, asked: Request, tell: Callable[[Request], None], sleep: Callable[[float], object]
 ) -> Request:
-    """As it ended, or as nobody knows how it ended."""
+    """Poll a request until it ends or its outcome is unknown, passing each reading to `tell`."""
     request = asked
     while True:
         tell(request)
         if request.state not in OPEN:
             return request
         sleep(POLL_S)
-        with suppress(StorageError):  # a database that is away for a while ends nothing
+        with suppress(StorageError):  # keep following through a database outage
             request = docket.get(request.id) or request
 
 
 def describe_stage(request: Request, now_us: int, spoken: Language) -> tuple[str, str]:
-    """What is being done, and how it goes just now."""
+    """Return a request's current stage and live status."""
     begun = [run for run in request.steps if run.progress is not Progress.TODO]
     if request.state is not State.RUNNING or not begun:
         doing = BECAME.format(
@@ -99,11 +94,11 @@ def do(
     as_json: AsJson = False,
     follow: Follow = False,
 ) -> None:
-    """Do what follows /pve-cluster, through the same door and into the same ledger."""
-    from bot.app.factories import approvals  # all parts at once; the other commands start without them
+    """Run a /pve-cluster command from the shell. Policies and audit logging apply."""
+    from bot.app.factories import approvals  # deferred for faster startup
 
     line = shlex.join([*(words or []), *(("--cluster", cluster) if cluster else ())])
-    # A shell passes any bytes; those that are no text have no place in the ledger either.
+    # Arguments can contain invalid UTF-8, which must not reach the ledger.
     asked = InboundCommand(
         str(uuid4()), truncate_line(os.fsencode(line).decode(errors="replace")), shell_account(), "cli", now_us()
     )
@@ -144,7 +139,7 @@ def _follow_with_progress(engine: Engine, asked: Request) -> Request:
 
 
 def shell_account() -> Account:
-    """The person at the keyboard: with sudo, who invoked it. Only root could have had sudo set it truly."""
+    """Return the invoking user's account. SUDO_UID is trusted only when running as root."""
     invoker = os.environ.get("SUDO_UID", "") if os.getuid() == os.geteuid() == 0 else ""
     return Account(SHELL_TEAM, _login(int(invoker) if invoker.isascii() and invoker.isdecimal() else os.getuid()))
 
@@ -153,7 +148,7 @@ def _login(uid: int) -> str:
     try:
         return pwd.getpwuid(uid).pw_name
     except (KeyError, OverflowError):
-        return f"uid:{uid}"  # as in a container; no login can be called so (passwd(5))
+        return f"uid:{uid}"  # e.g. in a container; cannot clash with a login name (passwd(5))
 
 
 def _exit_code(done: HandledCommand) -> int:

@@ -1,4 +1,4 @@
-"""The options and words that several commands share."""
+"""Options and arguments shared by several commands."""
 
 from __future__ import annotations
 
@@ -12,12 +12,12 @@ from bot.cli.output import language
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 
-END_US = 2**63 - 1  # of what a database can count
+END_US = 2**63 - 1  # the largest database integer
 REQUEST = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
 
 
 def _number_or_name(word: str) -> str:
-    """Raise `BadParameter`, a usage mistake, for what is neither."""
+    """Validate an event number or request ID, or raise a usage error."""
     is_number = word.isascii() and word.isdecimal() and 1 <= int(word[:20]) <= END_US
     if not is_number and not REQUEST.fullmatch(word):
         raise typer.BadParameter(NEITHER.render(language()))
@@ -35,7 +35,7 @@ NEITHER = Text(en="a number from 1 on, or the id of a request", fr="un numÃ©ro Ã
 
 
 def as_filter(word: str) -> Filter:
-    """Raise `BadParameter`, a usage mistake, for what is no filter."""
+    """Parse a filter, or raise a usage error."""
     try:
         return Filter(word)
     except UserError as refused:
@@ -49,7 +49,7 @@ Filters = Annotated[
 
 
 def _parse_selector(word: str) -> str:
-    """A `Filter`, or what `EventOrRequest` takes."""
+    """Parse a filter, an event number or a request ID."""
     return as_filter(word) if ":" in word else _number_or_name(word)
 
 

@@ -1,4 +1,4 @@
-"""What a command prints: a report for a person's terminal, or one JSON object for a program."""
+"""Print reports for a terminal, or JSON for scripts."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ LABEL = Text(en="{label}: ", fr="{label} : ")
 
 
 def language() -> Language:
-    """The terminal's, as its environment says."""
+    """Return the language set in the locale environment variables."""
     spoken = next((os.environ[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if os.environ.get(name)), "")
     return "fr" if spoken.startswith("fr") else "en"
 
 
 def print_stderr(line: str) -> None:
-    """To the person, never to the program that reads stdout."""
+    """Print a message for the user, keeping stdout for results."""
     Console(file=sys.stderr, soft_wrap=True, highlight=False, emoji=False).print(escape(line))
 
 
@@ -39,7 +39,7 @@ def print_json(value: Mapping[str, Json]) -> None:
 
 
 def print_report(report: Report, spoken: Language) -> None:
-    """The same parts in the same order as in Slack."""
+    """Print a report's sections in the same order as in Slack."""
     console = _console()
     console.print(
         f"[bold]{MARKS[report.level]} {escape(with_severity(report.level, report.headline).render(spoken))}[/bold]\n"
@@ -57,7 +57,7 @@ def print_report(report: Report, spoken: Language) -> None:
 
 
 def _console() -> Console:
-    """What reads a pipe has no width: there a table is as wide as its words."""
+    """Return a console that does not wrap tables when stdout is a pipe."""
     wide = None if sys.stdout.isatty() else UNBOUNDED
     return Console(soft_wrap=True, highlight=False, emoji=False, width=wide)
 

@@ -1,4 +1,4 @@
-"""Who may do at the server's shell what nobody else may: the owners of the ledger."""
+"""Authorization of the shell commands reserved for the ledger's owners."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.core.identity import Account, MembershipStatus
 
 
 def require_owner(config: Config, who: Account) -> None:
-    """Raise `Refused` unless they are in `audit.owners`, or, where it names no group, a person of the configuration."""
+    """Raise `UserError` unless the user is a configured person and, if it is set, in the `audit.owners` group."""
     found, group = ShellDirectory(config).who(who), config.audit.owners
     if found.standing is not MembershipStatus.OPERATOR or (group and group not in found.groups):
         raise UserError((NOT_IN.format(group=group) if group else NOT_MAPPED).format(login=who.user))

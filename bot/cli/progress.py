@@ -1,4 +1,4 @@
-"""What a person is told while something takes long: on a terminal also how it goes just now."""
+"""Progress indicators for slow commands."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.progress import WORKING
 
 NOTICE_AFTER_S = 1.2  # Starting the program takes the rest of 2 s.
 StatusCallback = Callable[[str, str], None]
-"""What is being done, which is said once, and how it goes just now."""
+"""Report a stage, which is printed once, and its live status."""
 
 
 @contextmanager
@@ -33,7 +33,7 @@ def notice_if_slow() -> Iterator[None]:
 
 @contextmanager
 def status_line() -> Iterator[StatusCallback]:
-    """On stderr; how it goes just now only on a terminal."""
+    """Yield a callback that prints stages on stderr and, on a terminal, their live status."""
     console, told = Console(file=sys.stderr, soft_wrap=True, highlight=False), set[str]()
     with console.status("") if console.is_terminal else nullcontext() as status:
 
@@ -49,7 +49,7 @@ def status_line() -> Iterator[StatusCallback]:
 
 @contextmanager
 def progress_bar(what: str) -> Iterator[Callable[[int, int], None]]:
-    """A bar, told of how much there is how much is done; nothing where there is no terminal."""
+    """Yield a `(total, done)` callback that draws a progress bar if stderr is a terminal."""
     console = Console(file=sys.stderr)
     with Progress(console=console, transient=True, disable=not console.is_terminal) as bar:
         task = bar.add_task(escape(what), total=None)

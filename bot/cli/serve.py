@@ -22,7 +22,7 @@ def serve(
     *,
     log_json: Annotated[bool, typer.Option("--log-json", help="One JSON object a line on stderr.")] = False,
 ) -> None:
-    """Run the bot until SIGINT or SIGTERM; SIGHUP has it read its configuration again."""
+    """Run the bot until SIGINT or SIGTERM. SIGHUP reloads the configuration."""
     from bot.app import server
 
     log_to_stderr(as_json=log_json)
@@ -40,7 +40,7 @@ def demo(
     http: Annotated[bool, typer.Option("--http", help="Signed HTTP instead of Socket Mode.")] = False,
     no_browser: Annotated[bool, typer.Option("--no-browser", help="Open no page.")] = False,
 ) -> None:
-    """Simulated nodes behind a real SSH server, and a local Slack to type in."""
+    """Try the bot with a local Slack and simulated nodes behind a real SSH server."""
     from bot.demo import run
 
     if lang not in {"en", "fr"}:
@@ -56,11 +56,11 @@ def manifest(
     ] = None,
 ) -> None:
     """Print the Slack app's manifest."""
-    from bot.slack.api.manifest import manifest as made
+    from bot.slack.api.manifest import manifest as build_manifest
 
     if url is not None and not url.startswith("https://"):
         raise typer.BadParameter("Slack calls https:// addresses only", param_hint="--url")
-    typer.echo(json.dumps(made(url), indent=2))
+    typer.echo(json.dumps(build_manifest(url), indent=2))
 
 
 READY = Text(

@@ -1,4 +1,7 @@
-"""Hears every act on a request: who it is, asked anew; what `decide` says; written down, in one transaction."""
+"""Authorize and record votes and other interactions with a request.
+
+Users are looked up afresh, `bot.approvals.decisions` decides, and the result is stored in one transaction.
+"""
 
 from __future__ import annotations
 
@@ -37,40 +40,40 @@ from bot.core.plan import Plan
 from bot.core.redact import redact
 
 Alert = Callable[[Request, Text], tuple[OutboundMessage, ...]]
-"""The messages by which everybody is told of a break-glass."""
+"""Render the messages that announce a break-glass."""
 
 
 class UserDirectory(Protocol):
-    """Who people are, as Slack says now: nothing of it remembered from before."""
+    """Uncached user lookup."""
 
     def who_now(self, account: Account) -> User:
-        """Raise `Refused` if it cannot be known now."""
+        """Return the account's user. Raise `UserError` if the lookup fails."""
 
 
 UserLookup = Callable[[Account], User]
 LookupFactory = Callable[[Request, Sequence[Account], str], UserLookup]
-"""Starts the uncached lookups for one decision, given the request, the accounts, and the break-glass group if it matters."""
+"""Start the uncached lookups for one decision, given the request, accounts and any break-glass group."""
 
 
 class PolicySource(Protocol):
-    """What the policy is now."""
+    """The current policy."""
 
     def demand_now(self, approved: Plan) -> ApprovalRequirements | None:
-        """What it wants for that plan; None if there is no such command or cluster any more."""
+        """Return a plan's approval requirements, or None if its command or cluster no longer exists."""
 
     def may_ask(self, who: User, approved: Plan) -> bool:
-        """Whether it lets *who* ask for that plan."""
+        """Return whether the user may request the plan."""
 
 
 class ChannelDirectory(Protocol):
-    """Who reads where, as Slack says now: a channel may be shared after a card was put up there."""
+    """Uncached channel lookup, since a channel can be shared after a card is posted."""
 
     def require_ours_now(self, channel: str) -> None:
-        """Raise `Refused` if another organisation reads in *channel*, or if it cannot be known now."""
+        """Raise `UserError` if the channel is shared with another organization or the lookup fails."""
 
 
 class UnknownVotersError(Exception):
-    """Voters of whom it is not known yet who they are now."""
+    """Some voters must be looked up before the decision can be made."""
 
     def __init__(self, accounts: tuple[Account, ...]) -> None:
         super().__init__(accounts)
@@ -79,13 +82,13 @@ class UnknownVotersError(Exception):
 
 @dataclass(frozen=True)
 class CurrentPolicyView:
-    """Requests as the judge takes them, for who only shows them. *who*: may ask Slack, and raise `Refused`."""
+    """Requests as `ApprovalService` would evaluate them now, for display."""
 
     who: Callable[[Account], User]
     rules: PolicySource
 
     def of(self, request: Request) -> Request:
-        """With those who settle or review it now, if it waits for that. Raise `Refused` if Slack does not say who asked."""
+        """Apply the current rules for reconciliation or review. Raise `UserError` if the requester lookup fails."""
         if request.state is not State.INDETERMINATE and not request.waits_for_review:
             return request
         return _under_current_policy(request, self.who(request.requester), self.rules.demand_now(request.plan))
@@ -93,6 +96,8 @@ class CurrentPolicyView:
 
 @dataclass(frozen=True)
 class ApprovalService:
+    """The entry point for approving, denying, cancelling, stopping and reconciling requests."""
+
     docket: RequestRepository
     people: UserDirectory
     record: Callable[[Event], object]
@@ -103,11 +108,12 @@ class ApprovalService:
     look_up: LookupFactory | None = field(default=None, kw_only=True)
 
     def handle(self, act: Interaction, account: Account, channel: str | None = None) -> Text:
-        """One sentence for *account*. *channel*: where they acted, None: where its card hangs.
+        """Apply an interaction and return a confirmation. `channel` defaults to the request's.
 
-        A refusal is recorded, then raised as `Refused`; nothing is changed by it.
+        Raises:
+            UserError: The interaction is refused. The refusal is recorded and the request is unchanged.
         """
-        # What they wrote goes into the ledger, where it stays for ever.
+        # The ledger is permanent, so redact secrets first.
         act = replace(act, statement=redact(act.statement), reason=redact(act.reason))
         request = self._load_request(act, account)
         try:
@@ -117,9 +123,7 @@ class ApprovalService:
             raise
 
     def precheck(self, act: Interaction, who: User, at_us: int) -> None:
-        """Before a person is asked for more: raise `Refused`, recorded, if *act* would be refused of *who* as things
-        stand. Nothing is changed by it, nor is anything decided.
-        """
+        """Record and raise the refusal an interaction would get, before asking for more input. Decide nothing."""
         request = self._load_request(act, who.account)
         try:
             decide(
@@ -134,7 +138,7 @@ class ApprovalService:
             raise
 
     def _load_request(self, act: Interaction, account: Account) -> Request:
-        """Raise `Refused`, recorded, if there is none, or none that can be read."""
+        """Load the request. Record a refusal and raise `UserError` if it is missing or corrupt."""
         try:
             request = self.docket.get(act.request_id)
         except CorruptRequestError as illegible:
@@ -155,7 +159,7 @@ class ApprovalService:
         )
 
     def _unknown_request(self, act: Interaction, account: Account) -> Text:
-        """Of a request that there is not: what was meant goes no further than its first letters."""
+        """Record and return the refusal for an unknown request, with its ID truncated."""
         why = NO_SUCH_REQUEST.format(id=truncate(act.request_id))
         detail = _refusal(act, why) | {"request": truncate(act.request_id)}
         self.record(Event(EventType.VOTE_REFUSED, str(account), outcome="refused", detail=detail))
@@ -188,7 +192,7 @@ class ApprovalService:
                 self.docket.change(request.id, edit)
             except RequestNotFoundError:
                 raise UserError(NO_SUCH_REQUEST.format(id=act.request_id)) from None
-            except UnreviewedBreakGlassError:  # another one was broken at this very moment
+            except UnreviewedBreakGlassError:  # a concurrent break-glass won
                 raise UserError(UNREVIEWED.format(id=self.docket.unreviewed())) from None
             except UnknownVotersError as newcomers:
                 if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
@@ -203,8 +207,11 @@ class ApprovalService:
     def _current_requester(
         self, request: Request, act: Interaction, who: User, channel: str, who_now: UserLookup
     ) -> User | None:
-        """Where *who* settles or reviews it: who asked for it, as they are now. Raise `Refused` where nothing is counted."""
-        if act.deed not in COUNTED or not who.is_member:  # whoever is none hears of that
+        """Check the channel and the requester, raising `UserError` if the interaction must not count.
+
+        Return the freshly looked-up requester for a reconciliation or review, otherwise None.
+        """
+        if act.deed not in COUNTED or not who.is_member:  # `decide` refuses non-members
             return None
         self.channels.require_ours_now(channel)
         asker = who_now(request.requester)
@@ -227,16 +234,16 @@ class ApprovalService:
 
 
 def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:
-    """Why *asker*, who asked for it, could not ask for it as they are now. Raise `Refused` if nobody says."""
+    """Return why the requester could no longer make this request. Raise `UserError` if that is unknown."""
     if asker.person != request.person:
-        # Accounts were linked or parted since: whether who votes is a second person is not what it was.
+        # Accounts were relinked, so the two-person rule can no longer be checked.
         return REQUESTER_CHANGED.format(name=request.name)
     may = check_membership(lambda who: rules.may_ask(who, request.plan), asker)
     return None if may else REQUESTER_UNAUTHORIZED.format(name=request.name)
 
 
 def _policy_changed(now: Request, act: Interaction, who: User, today: ApprovalRequirements | None) -> bool:
-    """Whether a vote shows that the policy is another one by now; whoever may not decide at all ends nothing by it."""
+    """Return whether a vote reveals a policy change. A user without access cannot supersede a request this way."""
     is_vote = act.deed in VOTES and now.state is State.PENDING and who.is_member
     return is_vote and today != now.demand and (today is None or can_view(who, today))
 
@@ -244,11 +251,14 @@ def _policy_changed(now: Request, act: Interaction, who: User, today: ApprovalRe
 def _under_current_policy(
     now: Request, asker: User | None, demand: ApprovalRequirements | None, who: User | None = None
 ) -> Request:
-    """Who may see it is as the policy is now. *asker*: where it is settled or reviewed, who asked, as they are now; that is
-    for those who might approve it today: whoever might then may be gone, and others wait. Where the requester alone
-    would do, any member settles it, for they may be asleep. After a break-glass it takes no more than that, and another one
-    to review it: it was broken because nobody else was there who could approve. *who* decides, and is no other if they were
-    that person then, or are now: accounts may have been linked or parted since.
+    """Apply the current policy to a request's visibility and, if `asker` is given, to its approver quotas.
+
+    `asker` is the requester of a request being reconciled or reviewed. That falls to the current approvers, since
+    the original ones may have left while other requests wait. If only the requester had to approve, any member may
+    reconcile, as the requester may be away. A break-glass means that no approver was available, so it needs just
+    one member to reconcile and another person to review.
+
+    The acting user `who` counts as the requester if they were or are the same person: accounts can be relinked.
     """
     today = demand or now.demand
     now = replace(now, demand=replace(now.demand, seen_by=today.seen_by))
@@ -261,7 +271,7 @@ def _under_current_policy(
 
 
 def _supersede_update(now: Request, act: Interaction, who: User) -> RequestUpdate:
-    """Nothing is counted; that somebody wanted to is in the ledger with it."""
+    """Supersede the request and record the vote as refused."""
     refused = request_event(now, EventType.VOTE_REFUSED, str(who.account), "refused", **_refusal(act, POLICY_CHANGED))
     return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, POLICY_CHANGED), events=(refused,))
 
@@ -279,7 +289,7 @@ def _require_first_approval(now: Request, act: Interaction, who: User) -> None:
 
 
 def _require_known(now: Request, verdict: Verdict, voters: dict[str, User]) -> None:
-    """Who voted is asked outside of the lock, for Slack may be slow; so a vote may come in meanwhile."""
+    """Raise for voters not yet looked up. Slack is queried outside the lock, so votes can arrive meanwhile."""
     unknown = tuple(vote.account for vote in now.votes_on_question(verdict) if str(vote.account) not in voters)
     if unknown:
         raise UnknownVotersError(unknown)
@@ -293,7 +303,7 @@ def _transition_for(now: Request, vote: Vote, voters: dict[str, User], at_us: in
 
 
 def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, ...]:
-    """Those whose last word it is, as the people they are now: their accounts may have been linked since."""
+    """Return the users whose latest vote is `verdict`, treating accounts linked since then as one person."""
     last = {who.person: one.verdict for one, who in votes}
     return tuple({who.account: who for one, who in votes if one.verdict is verdict is last[who.person]}.values())
 

@@ -1,4 +1,4 @@
-"""Signs the ledger now and then, takes the checkpoints to where the database's owner has no say, and gives receipts."""
+"""Sign the ledger periodically, anchor checkpoints outside the database, and post receipts."""
 
 from __future__ import annotations
 
@@ -71,25 +71,25 @@ class AnchorCursors(Protocol):
 
 
 class CheckpointFile(Protocol):
-    """Checkpoints beside the database, in order."""
+    """An append-only file of checkpoints outside the database."""
 
     def last(self) -> SignedCheckpoint | None:
-        """None: there is none yet. Raise `Refused` if it cannot be read."""
+        """Return the newest checkpoint, if any. Raise `UserError` if the file is unreadable."""
 
     def append(self, signed: list[SignedCheckpoint]) -> None:
-        """Raise `Refused` if they could not all be written."""
+        """Raise `UserError` if they could not all be written."""
 
 
 class CheckpointWebhook(Protocol):
-    """Somebody else's server that keeps checkpoints."""
+    """An external server that stores checkpoints."""
 
     def post(self, signed: SignedCheckpoint) -> None:
-        """Raise `Refused` unless it says that it has it."""
+        """Send a checkpoint. Raise `UserError` unless the server confirms it."""
 
 
 @dataclass(frozen=True)
 class CheckpointMessages:
-    """The messages: of a checkpoint, of a receipt in its request's thread, and of a ledger that was changed."""
+    """Renderers for a checkpoint announcement, a receipt in a request's thread, and a tampering alert."""
 
     anchored: Callable[[SignedCheckpoint], tuple[OutboundMessage, ...]]
     receipt: Callable[[Request, Receipt], tuple[OutboundMessage, ...]]
@@ -98,9 +98,12 @@ class CheckpointMessages:
 
 @dataclass(frozen=True)
 class Checkpointer:
-    """*every_us*: between two checkpoints, also when nothing happened. *is_open*: whether this database may be signed.
+    """The service that signs and distributes checkpoints.
 
-    *why*: what keeps a checkpoint from a place, by that place.
+    Attributes:
+        every_us: The interval between checkpoints, even without new events.
+        is_open: Returns whether the database is trusted enough to sign.
+        why: The current delivery error of each target.
     """
 
     checkpoints: CheckpointRepository
@@ -119,15 +122,19 @@ class Checkpointer:
 
     @property
     def periodic_jobs(self) -> tuple[Callable[[], bool | None], ...]:
-        """What is done in each round; none that fails keeps the others from being done."""
+        """The jobs for a `PeriodicTask`, separate so that one failure does not block the others."""
         return (self.sign_when_due, self.post_receipts, self.write_file, self.post)
 
     def sign_when_due(self) -> None:
-        """At once when a request has ended: a backup in which it was still approved is then older than this."""
+        """Sign at the interval, or as soon as a request ends, to expose a backup in which it is still approved."""
         self.sign(0 if self.anchoring.has_unsigned_outcome() else self.every_us)
 
     def sign(self, every_us: int = 0) -> SignedCheckpoint | None:
-        """None: not now. Raise `Refused` if the ledger is broken; that is recorded, and told, once."""
+        """Sign the ledger. Return None if signing is blocked or not yet due.
+
+        Raises:
+            LedgerIntegrityError: The ledger was altered. Each problem is recorded and announced once.
+        """
         if not self.is_open():
             return None
         try:
@@ -140,7 +147,7 @@ class Checkpointer:
         return signed
 
     def write_file(self) -> None:
-        """All that the file has not. What is in the file already says how far it is: two writers cannot disagree."""
+        """Append the missing checkpoints. The file's last entry is the cursor, so two writers cannot disagree."""
         if self.file is None or not self.is_open():
             return
         try:
@@ -156,7 +163,10 @@ class Checkpointer:
         self.why.pop(FILE, None)
 
     def post(self) -> bool:
-        """The next one, until it is taken; whether there was one. What this notary signed also if the database has it that it was."""
+        """Send the next checkpoint to the webhook and return whether there was one.
+
+        Checkpoints signed by this process are sent even if the database claims they were delivered.
+        """
         if self.webhook is None or (number := self.anchoring.cursor_if_due(WEBHOOK)) is None:
             return False
         waiting = self.checkpoints.since(min([number, *(one - 1 for one in self._unposted)]), 1)
@@ -174,11 +184,11 @@ class Checkpointer:
             raise
         number = signed.checkpoint.number
         self.anchoring.mark_delivered(WEBHOOK, number)
-        # With those before it: what is not there was signed in a database that a backup has replaced since.
+        # Drop earlier ones too: any still listed were lost when a backup was restored.
         self._unposted.difference_update([one for one in self._unposted if one <= number])
 
     def post_receipts(self) -> None:
-        """For each destructive run that ended. In its thread is then what proves it, whatever becomes of the database."""
+        """Post a proof in the thread of each finished destructive run, where it outlives the database."""
         head = self.anchoring.run_ends(2**62)[1]
         after = self.anchoring.cursor_if_due(RECEIPTS, start=head)
         if after is None or after >= head:

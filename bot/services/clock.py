@@ -1,4 +1,4 @@
-"""A clock that never goes back, not even where the machine's does: else what waits for its time would wait that much longer."""
+"""A wall clock that never goes backwards, so that setting the system clock back does not extend deadlines."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ def monotonic_us() -> int:
 
 @dataclass
 class SteadyClock:
-    """Where another clock jumps back, time goes on from where it was, a second each second, until that one has caught up."""
+    """A clock that keeps ticking at normal speed when its source jumps back, until the source catches up."""
 
     monotonic_us: Callable[[], int] = monotonic_us
     _at_us: int = 0
@@ -22,7 +22,7 @@ class SteadyClock:
     _lock: Lock = field(default_factory=Lock)
 
     def after(self, own_us: int, last_us: int = 0) -> int:
-        """*own_us*: what the other clock says now. *last_us*: when something is known to have happened already."""
+        """Return the corrected time, given the source's reading `own_us` and a lower bound `last_us`."""
         with self._lock:
             now_us = self.monotonic_us()
             went_on_us = self._at_us + now_us - self._then_us if self._at_us else 0
@@ -35,15 +35,15 @@ _clock = SteadyClock()
 
 
 def system_time_us() -> int:
-    """What this machine's clock says; it may jump. What other machines say of the time is held against this one."""
+    """Return the raw system time, which may jump. Use it to compare with other machines' clocks."""
     return time.time_ns() // 1000
 
 
 def now_us() -> int:
-    """Unix time in microseconds: every time that the bot ever reads or writes."""
+    """Return the steady Unix time in microseconds, used for all of the bot's timestamps."""
     return _clock.after(system_time_us())
 
 
 def advance_to(last_us: int) -> None:
-    """No time from now on is earlier: what is due then would else wait for a clock that was set back."""
+    """Ensure that `now_us` never returns less than `last_us`, even if the system clock was set back."""
     _clock.after(system_time_us(), last_us)

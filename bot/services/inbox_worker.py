@@ -1,4 +1,4 @@
-"""From a recorded command to its recorded answer: takes what waits in the inbox, has it done, puts the answer out."""
+"""Take commands from the inbox, process them, and store the replies in the outbox."""
 
 from __future__ import annotations
 
@@ -40,65 +40,64 @@ MAX_DIRECT_MESSAGES = 10
 
 
 class Inbox(Protocol):
-    """What arrived and was recorded before it was acknowledged."""
+    """Incoming commands, stored before they are acknowledged."""
 
     def put(self, *asked: InboundCommand) -> int:
-        """Record them, durably, all or none; how many: one whose key was seen before is not recorded again."""
+        """Store the commands atomically, skipping known keys. Return how many were new."""
 
     def take(self, limit: int, *, now_us: int) -> list[InboundCommand]:
-        """Claim what waits (also what a dead process claimed) and record `command.received`."""
+        """Claim waiting commands, including those of a dead process, and record `command.received`."""
 
     def leave(self, asked: InboundCommand) -> None:
-        """Say that this process works on it no more, and has not finished it."""
+        """Give up the claim on an unfinished command."""
 
     def finish(
         self, asked: InboundCommand, event: Event, letters: Sequence[OutboundMessage], filing: Submission | None = None
     ) -> None:
-        """In one transaction: this command is done, *event* is in the ledger, *letters* are in the outbox, and
-        the request of *filing*, if there is one, is there with its own event, its cards to be shown.
+        """Mark a command as done.
+
+        The same transaction stores its event, its replies, and any new request with its own event and cards.
         """
 
 
 class Outbox(Protocol):
-    """Messages that must reach people, also after a restart."""
+    """Outgoing messages, kept across restarts."""
 
     def due(self, limit: int, *, now_us: int) -> list[OutboundMessage]:
-        """The oldest of each reader, so that none overtakes another. They are lent: nobody else gets the same."""
+        """Lease the oldest message of each recipient, which preserves their order."""
 
     def hold(self, letter: OutboundMessage, *, now_us: int) -> None:
-        """Say that it is still being sent: nobody else gets it."""
+        """Extend the lease on a message that is still being sent."""
 
     def sent(self, letter: OutboundMessage, *, now_us: int) -> None: ...
     def later(self, letter: OutboundMessage, *, due_us: int, why: str) -> None:
-        """It could not be sent now."""
+        """Schedule a retry."""
 
     def given_up(self, letter: OutboundMessage, *, why: str, now_us: int) -> None:
-        """It never will be."""
+        """Mark a message as undeliverable."""
 
 
 class Directory(Protocol):
-    """Who people are, as Slack or the configuration says now."""
+    """User lookup in Slack or the configuration."""
 
     def who(self, account: Account) -> User:
-        """Raise `Refused` if it cannot be known now."""
+        """Return the account's user. Raise `UserError` if the lookup fails."""
 
 
 class ApproverDirectory(Protocol):
-    """Who could approve."""
+    """Lookup of potential approvers."""
 
     def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
-        """Everybody who might fill a slot, as Slack says now. Raise `Refused` if it cannot be known, or if *channel*
-        is shared with another organisation.
-        """
+        """Return the potential approvers. Raise `UserError` if the lookup fails or the channel is shared externally."""
 
 
 ReplyRenderer = Callable[[Response, InboundCommand, User], Sequence[OutboundMessage]]
-"""Turns an answer into the messages that bring it, in the person's language."""
+"""Render a response as messages in the user's language."""
 
 
 @dataclass(frozen=True)
 class HandledCommand:
-    """One command done: what it answered, to whom, and what the ledger will say of it. *filing*: a new request."""
+    """A command's response, user and ledger event. `filing` is the request it created, if any."""
 
     answer: Response
     who: User
@@ -108,9 +107,11 @@ class HandledCommand:
 
 @dataclass(frozen=True)
 class CommandHandler:
-    """Has one command done and says what to record of it; records nothing itself. *new_id*: for the next request.
+    """The processing of one command. The caller stores the result.
 
-    *can_be_shown*: whether people can be shown all of its plan before they approve it.
+    Attributes:
+        new_id: Generates a request ID.
+        can_be_shown: Returns whether approvers can be shown a request's whole plan.
     """
 
     workflow: CommandProcessor
@@ -170,11 +171,11 @@ class CommandHandler:
             return Response(asked.line, refusal=refused.text)
 
     def _submit(self, proposal: Proposal, asked: InboundCommand, who: User) -> Submission:
-        """Raise `Refused` if nobody there could have it run, or if there is nowhere to ask, or too much waits."""
+        """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
         self.judge.docket.require_open()
         require_pending_capacity(self.judge.docket.find((State.PENDING,), person=who.person), proposal.plan)
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.demand.slots} == {REQUESTER}
-        # What nobody else is asked of the bot's own records is nobody else's to read.
+        # Keep a self-approved request about the bot's own records private.
         channel = asked.account.user if is_own else self.workflow.channel_of(proposal.plan, asked.channel)
         present = [*self.electorate.of(proposal.demand, channel), who]
         request = build_request(proposal, asked, who, self.new_id(), channel, self.judge.docket.clock_us())
@@ -186,19 +187,19 @@ class CommandHandler:
 
 
 def _require_approvable(request: Request, present: Sequence[User]) -> None:
-    """Raise `Refused` if nobody there could approve it before it expires."""
+    """Raise `UserError` if the available users cannot approve the request before it expires."""
     if empty := missing_approvals(request.demand, present, request.person):
         raise UserError(NO_APPROVERS.format(missing=describe_approvers(request.demand.with_quotas(empty))))
     require_approvable_in_time(request)
 
 
 def _internal_error(asked: InboundCommand) -> Response:
-    """A bug: the log has all of it under this number, the person gets the number."""
+    """Report a bug with the key under which it was logged."""
     return Response(asked.line, refusal=FAILED.format(number=asked.key))
 
 
 def _direct_recipients(request: Request, present: Sequence[User]) -> list[str]:
-    """Those who can approve, unless they are so many that it would only be noise."""
+    """Return the approvers to message directly, or none if there are so many that it would be noise."""
     able = [who for who in present if can_approve(who, request.demand, request.person)]
     users = dict.fromkeys(who.account.user for who in able)
     return [*users] if len(users) <= MAX_DIRECT_MESSAGES else []
@@ -212,7 +213,7 @@ def _event_type(answer: Response) -> EventType:
 
 @dataclass
 class InboxWorker:
-    """Works off the inbox, several commands at a time. `wake()` after each new row; nothing is lost without it."""
+    """The concurrent consumer of the inbox. Call `wake` after adding a command; a missed call only delays it."""
 
     clerk: CommandHandler
     inbox: Inbox
@@ -226,7 +227,7 @@ class InboxWorker:
     send_progress: Callable[[Sequence[OutboundMessage]], None] = lambda _letters: None
 
     def wake(self) -> None:
-        """Take what waits, as far as there is room, and start it in the pool. Called from any thread."""
+        """Claim commands up to the limit and start them in the pool. Thread-safe."""
         if not self._next.acquire(blocking=False):
             return  # another thread is about to take, and will find the same rows
         with self._lock:
@@ -237,12 +238,12 @@ class InboxWorker:
             self._under_way |= {self._submit(asked) for asked in waiting}
 
     def close(self) -> None:
-        """Take nothing more: what waits is left to whoever takes it next."""
+        """Stop claiming commands, leaving the rest to the next worker."""
         with self._lock:
             self.limit = 0
 
     def _submit(self, asked: InboundCommand) -> Future[None]:
-        """The timer starts here, so that a command that waits for a free worker also gets a notice."""
+        """Queue a command and start its timer, so that it gets a notice even while it waits for a thread."""
         interim = InterimMessages(asked, self._write_interim, self.send_progress)
         future = self.pool.submit(self._serve, asked, interim)
         future.add_done_callback(lambda _future: interim.close())  # also if it is cancelled
@@ -253,7 +254,7 @@ class InboxWorker:
         return self.write(answer, asked, self.clerk.directory.who(asked.account))
 
     def _serve(self, asked: InboundCommand, interim: InterimMessages) -> None:
-        """Answer and event are stored together, or not at all: then the row stays, to be taken again."""
+        """Process a command and store its replies and event atomically. On failure it stays in the inbox."""
         try:
             with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.clerk.now_us)):
                 done = self.clerk.handle(asked, interim.track)

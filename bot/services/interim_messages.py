@@ -34,12 +34,13 @@ class InterimMessages:
     _lock: Lock = field(default_factory=Lock)
 
     def start(self, waited_s: float) -> None:
-        """Start the timer for a command that arrived *waited_s* ago."""
+        """Start the timer for a command that arrived `waited_s` ago."""
         # After a restart a command is old at once, but may still finish quickly.
         begun = time.monotonic() - min(max(waited_s, 0), PRELIMINARY_AFTER_S / 2)
         Thread(target=self._run, args=(begun,), name="interim", daemon=True).start()
 
     def track(self, look: FactCollector, answer: Callable[[FactCollector], Response]) -> FactCollector:
+        """Return a collector whose reads also feed the preliminary result."""
         self._tracker = tracker = ReadTracker(look, answer)
         return replace(look, nodes=tracker)
 
@@ -52,7 +53,7 @@ class InterimMessages:
             self._closed.set()
 
     def reply_target(self, final: Response) -> InboundCommand:
-        """Return the command as *final* should answer it: in place of the interim message, where that is safe to ask.
+        """Return the command to reply to, marked to replace the interim message where that is safe.
 
         A button's response_url would replace the message with the button. A slash command's can replace nothing else,
         though Slack may add a new message instead (docs/adr/0018-interim-messages.md).

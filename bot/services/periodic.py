@@ -1,9 +1,4 @@
-"""MERGED
-
-Waiting that ends when the bot does: a run is then left to its node, where whoever starts next finds it.
-
-Makes rounds in a thread of its own: every so often, and at once when there is news.
-"""
+"""Background threads that run jobs at an interval, and a sleep that shutdown interrupts."""
 
 from __future__ import annotations
 
@@ -19,7 +14,7 @@ from bot.core.i18n import Text, UserError
 
 
 class ShutdownRequestedError(Exception):
-    """The bot ends; what was waited for is not known."""
+    """Shutdown interrupted a wait. A running step continues on its node, where the next worker finds it."""
 
 
 @dataclass(frozen=True)
@@ -27,7 +22,7 @@ class InterruptibleSleep:
     _ending: threading.Event = field(default_factory=threading.Event)
 
     def sleep(self, seconds: float) -> None:
-        """Raise `Leaving` if the bot ends meanwhile."""
+        """Sleep, or raise `ShutdownRequestedError` as soon as `end` is called."""
         if self._ending.wait(seconds):
             raise ShutdownRequestedError
 
@@ -39,12 +34,12 @@ log = structlog.get_logger()
 STUCK_S = 120.0
 
 Job = Callable[[], bool | None]
-"""True: there is more to do, so it is called again at once, unless all is to end."""
+"""A job returns True if it has more work. It is then called again at once, except during shutdown."""
 
 
 @dataclass
 class PeriodicTask:
-    """Each round calls all of *calls*; none that fails keeps the others from being called."""
+    """A thread that runs its jobs every `every_s` seconds or when woken. One failure does not block the rest."""
 
     calls: tuple[Job, ...]
     every_s: float
@@ -63,13 +58,13 @@ class PeriodicTask:
         self._news.set()
 
     def amiss(self) -> Text | None:
-        """Why what it calls is not done now, or None."""
+        """Return why the task is unhealthy, or None."""
         if self._thread is None or not self._thread.is_alive():
             return ENDED
         return STUCK if self.monotonic() - self._begun_at > STUCK_S + self.every_s else self._why
 
     def end(self) -> None:
-        """Call nothing more; what is under way is not waited for."""
+        """Stop starting jobs, without waiting for the current one."""
         self._ending.set()
         self._news.set()
 
@@ -81,7 +76,7 @@ class PeriodicTask:
     def _loop(self) -> None:
         while True:
             self._news.clear()
-            if self._ending.is_set():  # asked after it was cleared: the last news is that it ends
+            if self._ending.is_set():  # checked after clear(), which could erase the wake-up from end()
                 return
             self._begun_at = self.monotonic()
             reasons = [self._run_job(call) for call in self.calls]
@@ -89,7 +84,7 @@ class PeriodicTask:
             self._news.wait(self.every_s)
 
     def _run_job(self, call: Job) -> Text | None:
-        """Why it was not done, or None."""
+        """Run a job and return its error, if any."""
         try:
             with suppress(ShutdownRequestedError):
                 while not self._ending.is_set() and call():

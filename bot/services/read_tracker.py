@@ -18,7 +18,7 @@ QUIET_S = 0.25  # While answers keep arriving, the cluster is large or far away,
 
 
 class ReadTracker:
-    """The `Nodes` of *look*, asked one thread per node. *answer* makes the command's answer from a `Look`."""
+    """A `NodeReader` that wraps a collector's reader and records each node's results as they arrive."""
 
     def __init__(self, look: FactCollector, answer: Callable[[FactCollector], Response]) -> None:
         self.names = look.nodes.names
@@ -41,7 +41,7 @@ class ReadTracker:
         return [self._outputs[call] for call in calls]
 
     def preliminary_answer(self) -> Response | None:
-        """Return the answer so far, or None unless some nodes have answered and others lag behind. Asks no node."""
+        """Return the answer so far, or None unless there are new results and some nodes lag behind. Runs no read."""
         with self._lock:
             outputs, pending = dict(self._outputs), sorted(self._pending)
             is_quiet = time.monotonic() - self._changed_at >= QUIET_S
@@ -65,7 +65,7 @@ class ReadTracker:
 
 @dataclass(frozen=True)
 class _Snapshot:
-    """`Nodes` and `Api` that repeat the outputs received so far."""
+    """A `NodeReader` and `ApiReader` that replays the outputs received so far."""
 
     names: tuple[NodeName, ...]
     outputs: Mapping[RemoteCommand, CommandResult | NodeUnreachableError]

@@ -1,4 +1,4 @@
-"""Looks at the open requests now and then: what time made due, what a changed policy overtook."""
+"""Expire, remind about and escalate open requests, and supersede them when the policy changes."""
 
 from __future__ import annotations
 
@@ -28,8 +28,12 @@ MAX_REQUESTS = 10_000
 
 @dataclass(frozen=True)
 class Reminder:
-    """*hangs*: where its card hangs already. *added*: who gets it now, of those it escalates to; *left_out*: not all of
-    them, for some may not see it.
+    """A reminder or escalation to send.
+
+    Attributes:
+        hangs: The channels and users that already have the card.
+        added: The users who receive the card through this escalation.
+        left_out: Whether some of the escalation group may not see the request.
     """
 
     due: TimerType
@@ -39,22 +43,22 @@ class Reminder:
 
 
 ReminderRenderer = Callable[[Request, Reminder], tuple[OutboundMessage, ...]]
-"""The messages of a reminder, or of an escalation."""
+"""Render the messages of a reminder or escalation."""
 
 CardLocator = Callable[[str], Sequence[str]]
-"""The places where the cards of a request hang."""
+"""Return the channels and users that have a request's card."""
 
 
 @dataclass(frozen=True)
 class GroupMembers:
-    """The people of a group, whatever their standing. *is_all*: they are all known."""
+    """A group's users, whatever their membership status. `is_all` is False if the list is incomplete."""
 
     people: tuple[User, ...] = ()
     is_all: bool = True
 
 
 GroupLookup = Callable[[str], GroupMembers]
-"""Who is in a group, as far as that can be known now."""
+"""Return the members of a group that can currently be looked up."""
 
 
 @dataclass(frozen=True)
@@ -72,12 +76,12 @@ class RequestTimers:
             self._safely(partial(self._on_time, at_us), request)
 
     def supersede_on_policy_change(self) -> None:
-        """What is open was asked for under other rules: it must be asked for again."""
+        """Supersede the waiting requests whose approval requirements have changed."""
         for request in self.docket.find(WAITING, limit=MAX_REQUESTS):
             self._safely(self._on_policy, request)
 
     def _safely(self, look: Callable[[Request], None], request: Request) -> None:
-        """A mistake about one request keeps no other from being looked at."""
+        """Log a bug in handling one request, so that it does not block the others."""
         try:
             look(request)
         except UserError:
@@ -96,7 +100,7 @@ class RequestTimers:
             self.docket.change(request.id, partial(self._timer_update, reminder))
 
     def _escalation(self, at_us: int, request: Request) -> Reminder | None:
-        """To those who may see it. None: not everybody is known yet, and there is time to ask again in a minute."""
+        """Escalate to the users who may see the request. Return None to retry an incomplete lookup in a minute."""
         if at_us < self._again_us.get(request.id, 0):
             return None
         called = self.members(request.demand.escalate_to or "")
@@ -116,7 +120,7 @@ class RequestTimers:
             self.docket.change(request.id, _supersede_update)
 
     def _timer_update(self, reminder: Reminder, request: Request, at_us: int) -> RequestUpdate | None:
-        """Looked at again under the lock, by the database's clock."""
+        """Evaluate the timer again under the request's lock, using the database's clock."""
         timer = timers.due_timer(request, at_us)
         if timer is None:
             return None

@@ -1,4 +1,4 @@
-"""/pve-cluster requests: lists requests, opens the card of one again, cancels, denies or stops it. Asks no node."""
+"""`/pve-cluster requests`: list requests, repost a card, or cancel, deny or stop a request."""
 
 from __future__ import annotations
 
@@ -29,11 +29,11 @@ PENDING, MINE = "pending", "mine"
 PERSON = re.compile(r"[UW][A-Z0-9]+")
 
 CardPoster = Callable[[str, str], None]
-"""Hangs the card of a request in a channel, or sends it to a person."""
+"""Post a request's card, given the request ID and a channel or user ID."""
 
 
 class RequestId(str):
-    """The number of a request, as its card shows it. Raise `Refused` if *word* cannot be one."""
+    """A request ID, as shown on its card. Invalid input raises `UserError`."""
 
     def __new__(cls, word: str) -> Self:
         if not _ID.fullmatch(word.lower()):
@@ -43,7 +43,7 @@ class RequestId(str):
 
 @dataclass(frozen=True)
 class ListArgs:
-    """*which*: "pending", "mine", or the number of one; without it all that are not over."""
+    """The selection: "pending", "mine", a request ID, or None for all open requests."""
 
     which: RequestId | None = None
 
@@ -56,7 +56,7 @@ class RequestArgs:
 
 @dataclass(frozen=True)
 class RequestsHandler:
-    """*rules*: who may read of which cluster; they hold for its requests as for itself."""
+    """The `requests` subcommands. A request is visible to users whom `rules` allow to read its cluster."""
 
     docket: RequestRepository
     judge: ApprovalService
@@ -64,7 +64,7 @@ class RequestsHandler:
     rules: Sequence[Rule] = ()
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | Text:
-        """Raise `Refused`, with the reason, for what may not be, or is not there."""
+        """Run a subcommand. Raise `UserError` if it is forbidden or the request does not exist."""
         if command.verb.name in INTERACTIONS:
             act = Interaction(INTERACTIONS[command.verb.name], command.args.id, "slash", reason=command.args.reason)
             return self.judge.handle(act, who.account, channel)
@@ -75,13 +75,13 @@ class RequestsHandler:
         return self._show(command, who, channel)
 
     def _find(self, which: str | None, who: User, closed: Collection[str]) -> list[Request]:
-        """One more than are shown tells that there are more."""
+        """Fetch one more request than is shown, to detect truncation."""
         if which == MINE:
             return self.docket.find(frozenset(State), person=who.person, but=closed, limit=MAX_LISTED + 1)
         return self.docket.find({State.PENDING} if which == PENDING else OPEN, but=closed, limit=MAX_LISTED + 1)
 
     def _show(self, command: Command, who: User, channel: str | None) -> Report:
-        """In its own channel where it was asked for there; else it goes to whoever asked."""
+        """Repost the card in the request's channel if the command came from there, otherwise as a direct message."""
         id_ = command.args.which
         request = self.docket.get(id_)
         if request is None:
@@ -93,7 +93,7 @@ class RequestsHandler:
 
 
 def list_report(found: list[Request], which: str | None, closed: Mapping[ClusterName, Text] | None = None) -> Report:
-    """The newest first. *closed*: the clusters of which none is shown, each with the reason."""
+    """List requests, newest first. `closed` holds the hidden clusters and the reasons."""
     count = str(len(found)) if len(found) <= MAX_LISTED else f"{MAX_LISTED}+"
     headline, found = HEADLINES.get(which or "", OPEN_ONES).format(count=count), found[:MAX_LISTED]
     table = Table((REQUEST, STATE, CLUSTER, WHAT, REQUESTED_BY), tuple(_row(request) for request in found))
@@ -106,7 +106,7 @@ def list_report(found: list[Request], which: str | None, closed: Mapping[Cluster
 
 
 def request_report(request: Request, where: Text) -> Report:
-    """What there is to know of one, for whoever does not see its card."""
+    """Describe a request for a user who cannot see its card."""
     pairs: list[tuple[Text, Cell]] = [
         (STATE, _state(request)),
         (CLUSTER, request.cluster),
@@ -142,7 +142,7 @@ def _data(request: Request) -> dict[str, Json]:
 
 
 def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Report:
-    """Who asks matters here, so `Requests` answers in its place."""
+    """Fail if called: the answer depends on the caller, so `RequestsHandler` produces it."""
     raise TypeError("requests are kept by the bot, not by nodes")
 
 

@@ -1,4 +1,4 @@
-"""Nothing is done without an event: each verb of each action, each command at the shell. Slack: tests/slack."""
+"""Every subcommand and CLI command records an event. tests/slack covers Slack interactions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A configuration at work ends in order: nothing that was begun is lost, and who takes over waits for no more than it must."""
+"""An instance shuts down without losing work or needlessly delaying its successor."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A process writes to stderr what went wrong, and nothing of what it was working on."""
+"""Logs contain errors but no payloads or secrets."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""The bot is ready if a command that arrived now would be recorded and answered, not merely if the database can be read."""
+"""Readiness means that a command could be recorded and answered, not just that the database is readable."""
 
 from __future__ import annotations
 

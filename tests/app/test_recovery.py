@@ -1,4 +1,4 @@
-"""A database that is older than what was taken out of it changes nothing until an owner takes it on; nothing old runs then."""
+"""A restored database is read-only until an owner recovers it, and its old requests never run."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A bot that starts, stops, dies and starts again, as a service manager and those who wait for answers see it."""
+"""Startup, shutdown, crashes and restarts of the server, observed from outside."""
 
 from __future__ import annotations
 

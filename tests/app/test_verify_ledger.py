@@ -1,4 +1,4 @@
-"""The ledger read in a process of its own, for all who ask at the moment."""
+"""Ledger verification in a subprocess, shared by concurrent callers."""
 
 from __future__ import annotations
 

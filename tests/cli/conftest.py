@@ -1,4 +1,4 @@
-"""A command line whose ledger has a few rows."""
+"""Fixtures for a CLI with a small ledger."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.cli.shell import NODES, SLACK, TOKENS, Shell
 
 @pytest.fixture(scope="module")
 def four_rows(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """The start, a command and its refusal, a reading."""
+    """Create a ledger with its first event, a command, its refusal and a read."""
     shell = Shell(tmp_path_factory.mktemp("audit")).configure(SLACK, NODES)
     for command in (("db upgrade",), ("do", "--", "nonsense"), ("audit list",)):
         shell.run(*command)
@@ -21,7 +21,7 @@ def four_rows(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def audited(tmp_path: Path, four_rows: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Return a shell with a copy of that ledger, and tokens in the real environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     shutil.copy(four_rows, tmp_path)

@@ -1,4 +1,4 @@
-"""A node to check: a real sshd, a real sudo and a user of its own, in a mount namespace that changes nothing outside."""
+"""A node with a real sshd, sudo and user account, isolated in a mount namespace."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ SYSTEM = ("/usr/sbin", "/usr/bin", "/sbin", "/bin")
 
 
 def skip_reason() -> str | None:
-    """Why this machine cannot run it."""
+    """Return why this machine cannot run the node, or None."""
     if SSHD is None:
         return "sshd is not installed (apt-get install openssh-server)"
     if shutil.which("sudo") is None:
@@ -39,13 +39,13 @@ class Node:
     folder: Path
 
     def allow(self, *lines: str) -> None:
-        """What sudo on the node permits from now on."""
+        """Replace the node's sudoers rules."""
         own = f'Defaults secure_path="{_path(self.folder)}"\nroot ALL=(ALL) ALL\n'
         (self.folder / "sudoers").write_text(own + "".join(line + "\n" for line in lines))
 
     @contextmanager
     def without(self, program: str) -> Iterator[None]:
-        """As if its package were not installed."""
+        """Hide a program, as if its package were not installed."""
         kept = self.folder / "bin" / program
         kept.rename(self.folder / program)
         try:
@@ -71,13 +71,13 @@ def _path(folder: Path) -> str:
 
 
 def _inside(folder: Path) -> list[str]:
-    """Its own /etc/passwd and /etc/sudoers; the programs come first in everyone's PATH."""
+    """Return a command prefix that mounts a private /etc/passwd and /etc/sudoers."""
     bind = [f"mount --bind {folder}/{name} /etc/{name}" for name in ("passwd", "sudoers")]
     return ["unshare", "-m", "sh", "-c", " && ".join([*bind, 'exec "$@"']), "sh"]
 
 
 def _programs(folder: Path) -> None:
-    """What a simulated node answers, by programs that a shell finds."""
+    """Write programs that replay a simulated node's output."""
     simulated = SimulatedCluster()
     (folder / "bin").mkdir()
     by_program: dict[str, list[NodeRead]] = {}
@@ -92,7 +92,7 @@ def _programs(folder: Path) -> None:
 
 
 def _system(folder: Path, hidden: set[str]) -> None:
-    """This machine's programs but for those asked for, so that one which is taken away is not found elsewhere."""
+    """Link the host's programs except `hidden`, so that a removed one is not found elsewhere in PATH."""
     folder.mkdir()
     found = {path.name: path for place in SYSTEM for path in Path(place).iterdir() if path.name not in hidden}
     for name, path in found.items():

@@ -1,4 +1,4 @@
-"""`serve` as a service manager runs it, on a local Slack and simulated nodes."""
+"""Run `serve` as a service manager would, against a local Slack and simulated nodes."""
 
 from __future__ import annotations
 
@@ -16,13 +16,13 @@ from tests.cli.shell import Shell
 from tests.connectors.ssh.sshd import until
 from tests.support.program import Program
 
-READY_S = 60  # also beside much else
+READY_S = 60  # allows for a loaded machine
 READY = re.compile(r"on port (\d+)")
 
 
 @dataclass(frozen=True)
 class Environment:
-    """What the bot talks to."""
+    """The local Slack and the simulated nodes."""
 
     slack: LocalSlack
     nodes: SimulatedNodes
@@ -39,12 +39,12 @@ class Environment:
         return slack_table(self.slack, transport)
 
     def types(self, text: str, user: str = "U0ALICE") -> str:
-        """What *user* then reads, and the answer to the command itself."""
+        """Send a slash command as `user` and return the response."""
         return str(self.slack.run(self.slack.acts.slash(user, "C0OPS", text)))
 
 
 def tables(ports: Mapping[str, int]) -> str:
-    """Of the configuration, without [slack]'s secrets and [database]. *ports*: of the nodes on the loopback."""
+    """Return the HTTP and cluster configuration for nodes on these loopback ports."""
     listed = ", ".join(f'{{ name = "{node}", host = "127.0.0.1", port = {port} }}' for node, port in ports.items())
     return f'[http]\nport = 0\n[clusters.pve-prod]\nchannels = ["C0OPS"]\nnodes = [{listed}]\n'
 
@@ -55,13 +55,13 @@ def slack_table(slack: LocalSlack, transport: str) -> str:
 
 
 def secrets(slack: LocalSlack) -> dict[str, str]:
-    """By the variable of the environment that holds it."""
+    """Return the Slack secrets as environment variables."""
     return {"BOT_TOKEN": slack.bot_token, "APP_TOKEN": slack.app_token, "SIGNING": slack.signing_secret}
 
 
 @dataclass(frozen=True)
 class RunningServer:
-    """A bot that is ready. *port*: of its HTTP side."""
+    """A ready bot and its HTTP port."""
 
     process: Program
     port: int
@@ -75,7 +75,7 @@ def local_environment(folder: Path) -> Iterator[Environment]:
 
 @contextmanager
 def serving(shell: Shell) -> Iterator[int]:
-    """The HTTP port. All that it prints goes to serve.log in the folder of *shell*."""
+    """Run the bot and yield its HTTP port. Output goes to serve.log in the shell's folder."""
     with start_server(shell) as bot:
         try:
             yield bot.port
@@ -87,7 +87,7 @@ def serving(shell: Shell) -> Iterator[int]:
 
 @contextmanager
 def start_server(shell: Shell, *program: str) -> Iterator[RunningServer]:
-    """*program*: the module in place of `bot`, and what goes before `serve`. It is killed if it still runs at the end."""
+    """Start the bot and kill it on exit. `program` overrides the module and the arguments before `serve`."""
     log = shell.folder / "serve.log"
     module, *words = program or ("bot",)
     before = log.stat().st_size if log.exists() else 0
@@ -103,5 +103,5 @@ def start_server(shell: Shell, *program: str) -> Iterator[RunningServer]:
 
 
 def _ready(log: Path, before: int) -> re.Match[str] | None:
-    """What it says there since *before*, a number of bytes."""
+    """Find the ready message after byte offset `before`."""
     return READY.search(log.read_bytes()[before:].decode()) if log.exists() else None

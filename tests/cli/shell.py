@@ -1,4 +1,4 @@
-"""`pve-cluster-bot` as a person runs it: a process of its own, with a configuration in a folder."""
+"""Run `pve-cluster-bot` as a subprocess with a temporary configuration."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class ShellResult:
 
     @property
     def json(self) -> dict[str, Any]:
-        """Raise `ValueError` if stdout is not one JSON object and nothing else."""
+        """The parsed stdout, which must be exactly one JSON object."""
         answer = json.loads(self.stdout)
         assert isinstance(answer, dict)
         return answer
@@ -57,7 +57,7 @@ class Shell:
         return self
 
     def run(self, command: str, *words: str) -> ShellResult:
-        """`pve-cluster-bot COMMAND --config … WORDS`; COMMAND may be two words."""
+        """Run `pve-cluster-bot COMMAND --config … WORDS`. COMMAND may be two words."""
         return self.plain(*command.split(), "--config", str(self.config), *words)
 
     def plain(self, *words: str) -> ShellResult:
@@ -69,7 +69,7 @@ class Shell:
         return ShellResult(done.returncode, done.stdout, done.stderr)
 
     def here(self, capsys: pytest.CaptureFixture[str], command: str, *words: str) -> ShellResult:
-        """The same in this process: what starts quickly can be asked often. Its clock is its own, as that of a process."""
+        """Run a command in this process for speed, with a fresh clock as a new process would have."""
         capsys.readouterr()
         with patch("bot.services.clock._clock", SteadyClock()), pytest.raises(SystemExit) as ended:
             main([*command.split(), "--config", str(self.config), *words])

@@ -1,4 +1,4 @@
-"""What somebody does who owns the ledger's file."""
+"""Tamper with a test ledger as the owner of its file could."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from tests.cli.shell import Shell
 
 @contextmanager
 def bypass_triggers(shell: Shell) -> Iterator[sqlite3.Connection]:
-    """As the owner of the file can: the guards away, and afterwards there again as if nothing had been."""
+    """Yield a raw connection with the triggers dropped, then restore them."""
     with closing(sqlite3.connect(shell.folder / "pve-cluster-bot.db")) as raw:
         guards = raw.execute("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'").fetchall()
         for name, _ in guards:

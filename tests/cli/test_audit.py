@@ -1,4 +1,4 @@
-"""`audit`: what is asked of the ledger at its edges, and what it says of a row that somebody changed."""
+"""`audit` with edge-case queries and altered rows."""
 
 import json
 import os

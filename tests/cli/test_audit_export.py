@@ -1,4 +1,4 @@
-"""`audit checkpoint` and `audit export`: what a person at the shell gets, and what a bare Python says of it."""
+"""`audit checkpoint` and `audit export`, and verifying the result with plain Python."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`audit list` and `audit show`: what was asked, by the filters of the chat."""
+"""`audit list` and `audit show` accept the same filters as in Slack."""
 
 import json
 

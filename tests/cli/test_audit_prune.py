@@ -1,4 +1,4 @@
-"""`audit prune`, `hold` and `release`: killed at any point, nothing is lost, and the next run goes on."""
+"""`audit prune`, `hold` and `release`, including resuming after a kill at any point."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`audit verify` and `audit recover` at the shell: the sentence and the exit code."""
+"""Messages and exit codes of `audit verify` and `audit recover`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`check`: every part of a configuration that does not work is named, each with what to do, and the exit code says so."""
+"""`check` reports each configuration problem with a fix and a failing exit code."""
 
 import json
 import sqlite3

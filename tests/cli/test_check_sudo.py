@@ -1,4 +1,4 @@
-"""`check --ssh` against a real sshd and a real sudo: what the login cannot do is named, with the way out."""
+"""`check --ssh` reports missing permissions and their fixes, against a real sshd and sudo."""
 
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""A machine whose clock was ahead for a while: the ledger goes on from there, and what others say of the time still counts."""
+"""After a fast clock is corrected, ledger time continues and external timestamps stay valid."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`conf set`: the file that it writes, and what it leaves beside it."""
+"""The file that `conf set` writes, and cleanup of temporary files."""
 
 import os
 from pathlib import Path

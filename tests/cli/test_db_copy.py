@@ -1,4 +1,4 @@
-"""`db copy` and `db reopen`: what a person at the shell gets."""
+"""`db copy` and `db reopen` from the shell."""
 
 from __future__ import annotations
 

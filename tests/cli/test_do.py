@@ -1,4 +1,4 @@
-"""`do`: the same door for a person at the server's shell, and what a program reads of it."""
+"""`do`: authorization of shell users, output and JSON."""
 
 import os
 import pwd

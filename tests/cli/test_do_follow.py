@@ -1,4 +1,4 @@
-"""`do --follow`: each thing that becomes of a request is said once, and how it ended is the exit code."""
+"""`do --follow` prints each stage once and exits with the outcome."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A database that was put back from a backup: the bot answers and changes nothing, in Slack and at the shell, and says why."""
+"""With a restored database the bot answers reads and refuses changes, in Slack and in the shell."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A secret stays where it is: nothing that the bot prints, records, posts or serves repeats one, whatever goes wrong."""
+"""Secrets never appear in output, records, messages or HTTP responses, even after errors."""
 
 import urllib.request
 from collections.abc import Iterator, Mapping

@@ -1,4 +1,4 @@
-"""A secret that somebody types is in no event: what is in the ledger stays there for ever."""
+"""Secrets typed by users never reach the permanent ledger."""
 
 from __future__ import annotations
 

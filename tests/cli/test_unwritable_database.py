@@ -1,4 +1,4 @@
-"""A database that is read-only, full or not migrated: the bot does not start, a command is not done, no node is asked."""
+"""A read-only, full or outdated database blocks startup and commands before any node is contacted."""
 
 import os
 import select

@@ -1,4 +1,4 @@
-"""What became of a run that nobody knows the outcome of is settled by those who would be asked today, by their last word."""
+"""Runs with an unknown outcome are reconciled by the latest votes of the current approvers."""
 
 from __future__ import annotations
 

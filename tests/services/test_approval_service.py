@@ -1,4 +1,4 @@
-"""The judge asks anew who people are, writes down what is decided, and records each refusal; it changes nothing then."""
+"""The approval service looks users up afresh and records every decision and refusal."""
 
 from dataclasses import replace
 

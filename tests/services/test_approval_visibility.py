@@ -1,4 +1,4 @@
-"""A cluster that the policy keeps to some is theirs to decide on, as the policy and its groups are at that moment."""
+"""Only users with current access to a restricted cluster may decide on its requests."""
 
 from __future__ import annotations
 

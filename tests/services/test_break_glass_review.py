@@ -1,4 +1,4 @@
-"""A break-glass is reviewed by somebody else, as people and policy are at that moment."""
+"""A break-glass must be reviewed by another person under the current policy."""
 
 from __future__ import annotations
 

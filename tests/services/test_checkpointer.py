@@ -1,4 +1,4 @@
-"""Checkpoints reach every place, whatever is away meanwhile."""
+"""Checkpoints reach every anchor despite outages."""
 
 from __future__ import annotations
 

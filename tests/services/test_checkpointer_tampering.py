@@ -1,4 +1,4 @@
-"""Who can write to the database, and sign nothing, keeps no checkpoint from the webhook in silence."""
+"""Write access to the database cannot silently keep checkpoints from the webhook."""
 
 from __future__ import annotations
 

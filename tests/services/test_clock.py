@@ -1,4 +1,4 @@
-"""Time never goes back, and stands nowhere still: what waits for its time gets it, whatever somebody does to the clock."""
+"""The steady clock neither stops nor goes back when the system clock changes."""
 
 from __future__ import annotations
 

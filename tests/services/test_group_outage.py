@@ -1,4 +1,4 @@
-"""While Slack does not say who is in a group, whatever hangs on it waits: no vote and no approval is lost by that."""
+"""Failed Slack group lookups delay decisions without losing votes or approvals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Preliminary results and working notices, from the desk to the outbox."""
+"""Preliminary results and working notices, from the inbox worker to the outbox."""
 
 import json
 import sys

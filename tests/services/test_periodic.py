@@ -1,4 +1,4 @@
-"""Who makes rounds says why what they are for is not done."""
+"""Periodic tasks report why they are unhealthy."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What time and a changed policy do to open requests, on a real database; one bad request spoils nothing."""
+"""Timers and policy changes on open requests, with a real database."""
 
 from __future__ import annotations
 

@@ -1,0 +1,1 @@
+"""Functions that build services and their adapters from the configuration, for the server and the CLI."""

@@ -1,4 +1,4 @@
-"""Builds what asks, decides and runs requests, of the real parts. With wiring, the only place that knows them all."""
+"""Build the services that create, approve and run requests."""
 
 from __future__ import annotations
 
@@ -51,12 +51,12 @@ from bot.slack.outbound.uploads import FileGenerator
 from bot.slack.views.modals import fits_in_modal
 
 Clock = Callable[[], int]
-ID_ALPHABET = "23456789abcdefghjkmnpqrstuvwxyz"  # none is mistaken for another when read aloud
+ID_ALPHABET = "23456789abcdefghjkmnpqrstuvwxyz"  # no easily confused characters
 
 
 @dataclass(frozen=True)
 class CombinedDirectory:
-    """People in Slack, and at the server's shell."""
+    """User lookup across Slack and the server's shell."""
 
     slack: SlackDirectory
     operators: ShellDirectory
@@ -70,7 +70,7 @@ class CombinedDirectory:
     def look_up(
         self, workflow: CommandProcessor, request: Request, accounts: Sequence[Account], glass_group: str
     ) -> UserLookup:
-        """Start uncached lookups of *accounts*, and of only those groups that a decision on *request* depends on."""
+        """Start uncached lookups of `accounts` and of the groups that a decision on `request` depends on."""
         plan = request.plan
         cluster = ClusterName(plan.cluster) if plan.cluster else None
         groups = request.demand.groups | (workflow.demand_now(plan) or request.demand).groups | {glass_group}
@@ -81,21 +81,21 @@ class CombinedDirectory:
 
 
 class Dispatcher(Protocol):
-    """Has every approved request run, now and after whatever happened."""
+    """A background task that runs approved requests, including those interrupted by a crash."""
 
     def start(self) -> None: ...
 
     def wake(self) -> None:
-        """Look now: something may have become due."""
+        """Check for due work now."""
 
     def amiss(self) -> Text | None:
-        """Why no approved request is run now, or None."""
+        """Return why the dispatcher is unhealthy, or None."""
 
     def end(self) -> None:
-        """Look no more, and wait for nothing; `close` follows."""
+        """Stop taking work, without blocking. `close` must follow."""
 
     def close(self) -> None:
-        """Leave what runs to its node, and end."""
+        """Shut down, leaving running steps to their nodes."""
 
 
 @dataclass(frozen=True)
@@ -115,11 +115,11 @@ class ApprovalServices:
     drafts: store.SqlDrafts
 
     def language_of(self, user: str) -> Language:
-        """What a Slack user reads, as far as Slack says."""
+        """Return a Slack user's language, as far as it is known."""
         return self.people.slack.language_of(user)
 
     def ask(self, asked: InboundCommand) -> Response:
-        """A read that a form wants to show: recorded like any other command."""
+        """Run a read for a form, and record it like any other command."""
         self.judge.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
         done = self.clerk.handle(asked)
         self.judge.record(done.event)
@@ -128,7 +128,7 @@ class ApprovalServices:
 
 @dataclass(frozen=True)
 class Dependencies:
-    """Where times, numbers, the docket and the judge come from."""
+    """The replaceable clock, ID generator, repository factory and approval service factory."""
 
     now_us: Clock = now_us
     new_id: Callable[[], str] = field(default_factory=lambda: new_request_id)
@@ -144,7 +144,7 @@ def build_approval_services(
     slack: SlackDirectory,
     origin: Dependencies | None = None,
 ) -> ApprovalServices:
-    """Nothing is started yet."""
+    """Build the services without starting them."""
     made = origin or Dependencies()
     clock, glass, language = made.now_us, config.break_glass, config.slack.language
     people = CombinedDirectory(slack, ShellDirectory(config, language))
@@ -209,7 +209,7 @@ def _build_post_run_task(
     clock: Clock,
     pause: InterruptibleSleep,
 ) -> PeriodicTask:
-    """Whether what was done still holds, and who is reminded of what lasts."""
+    """Build the task for drift checks and reminders."""
     pace = ReminderSchedule(config.reminders.first_h * 3600, config.reminders.then_every_h * 3600)
     reminders = Reminders(docket, workflow, notices.still, clock, pace, pause.sleep)
     return PeriodicTask(
@@ -218,10 +218,10 @@ def _build_post_run_task(
 
 
 def _approval_hook(engine: Engine) -> store.ApprovalHook:
-    """What happens to a request in the transaction that approves it."""
+    """Return the hook that runs in the approving transaction. On PostgreSQL it queues the job."""
     if engine.dialect.name == "sqlite":
         return lambda _connection, _request: None
-    from bot.store.repositories.jobs import JobQueue  # of the extra `postgres`
+    from bot.store.repositories.jobs import JobQueue  # needs the `postgres` extra
 
     return JobQueue().on_approved
 
@@ -231,7 +231,7 @@ def _build_dispatcher(
 ) -> Dispatcher:
     if docket.engine.dialect.name == "sqlite":
         return LocalDispatcher(docket, attempts, sweep.fire_due_timers, pause)
-    from bot.app.postgres_dispatcher import PostgresDispatcher  # of the extra `postgres`
+    from bot.app.postgres_dispatcher import PostgresDispatcher  # needs the `postgres` extra
 
     return PostgresDispatcher(docket.engine, attempts, sweep.fire_due_timers, pause)
 
@@ -239,7 +239,7 @@ def _build_dispatcher(
 def run_shell_command(
     config: Config, engine: Engine, asked: InboundCommand, language: Language, connect: Connect | None = None
 ) -> HandledCommand:
-    """From the server's shell, beside a running bot: recorded, done, recorded again; only then is it shown."""
+    """Run a command from the shell, recording its arrival and its result before returning."""
     ledger = store.SqlLedger(engine, now_us)
     docket = replace(build_shell_repository(config, engine), require=signing.build_restore_gate(config, engine).require)
     ledger.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
@@ -247,7 +247,7 @@ def run_shell_command(
     outside = LazyApproverDirectory(config)
     with base.open_clusters(config, connect) as known:
         workflow = base.build_processor(config, known)
-        alarm = lambda _request, _said: ()  # noqa: E731 - one use: no glass is broken at the shell
+        alarm = lambda _request, _said: ()  # noqa: E731 - the shell has no break-glass
         judge = ApprovalService(docket, operators, ledger.record, alarm, rules=workflow, channels=outside)
         setting = base.audit_settings(config, workflow)
         audit = AuditService(
@@ -271,13 +271,13 @@ def run_shell_command(
 
 
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:
-    """What is ended there is told in Slack by the bot that runs."""
+    """Build a repository for the CLI. The running bot delivers the Slack notices that it queues."""
     tidings = RequestNotices(now_us, config.slack.language).ended
     return store.SqlRequestRepository(engine, now_us, tidings=tidings, stamp=signing.build_row_mac(config))
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:
-    """With what is answered from the bot's own records."""
+    """Add the commands that are answered from the bot's own database."""
     answers: dict[str, LocalHandler] = {requests_command.NAME: requests.answer, AUDIT: audit}
     return replace(workflow, own={**answers, **workflow.own})
 
@@ -288,7 +288,7 @@ def card_poster(cards: store.SqlCards, clock: Clock) -> CardPoster:
 
 @dataclass(frozen=True)
 class LazyApproverDirectory:
-    """Asks Slack only when somebody must approve: reading at the shell needs no token."""
+    """A directory that contacts Slack only when approvers are needed, so that shell reads need no token."""
 
     config: Config
 
@@ -312,5 +312,5 @@ def new_worker_id() -> str:
 
 
 def new_request_id() -> str:
-    """Ten letters and digits: it names units on nodes, and people read it to each other."""
+    """Generate a ten-character ID that is valid in systemd unit names and easy to read aloud."""
     return "".join(secrets.choice(ID_ALPHABET) for _ in range(10))

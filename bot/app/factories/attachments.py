@@ -1,9 +1,4 @@
-"""MERGED
-
-Makes the files that come with answers, each by who can: pictures are drawn, events are taken out of the ledger.
-
-Builds what takes events out of the ledger for people in Slack, of the configuration. With wiring, it knows the real parts.
-"""
+"""Build the files attached to replies: chart images and audit exports."""
 
 from __future__ import annotations
 
@@ -29,7 +24,7 @@ from bot.slack.views.checkpoints import CheckpointNotices
 from bot.store.ledger.export import VERIFIER, write_plain, write_signed
 
 Export = Callable[[str, Path], Sequence[Path]]
-"""Writes what is wanted into a folder. Raises `Refused` for who may no longer have it, or if it cannot be written."""
+"""Write an export into a directory. Raise `UserError` if access was revoked or writing fails."""
 
 
 @dataclass(frozen=True)
@@ -49,16 +44,16 @@ class AttachmentBuilder:
 def build_export_service(
     config: Config, engine: Engine, audit: AuditService, who_now: Callable[[Account], User], require: Callable[[], None]
 ) -> ExportService:
-    """*require* raises `Refused` while nothing may be signed."""
+    """Build the audit export service. `require` raises `UserError` while signing is blocked."""
     signer = signing.load_signer(config)
     written = ExportFileWriter(engine, store.SqlCheckpoints(engine, audit.now_us), signer)
     witness = CheckpointNotices(audit.now_us, config.slack.language, config.audit.channel or "")
 
     def sign() -> int:
         require()
-        assert signer is not None  # noqa: S101 - else nobody calls this
+        assert signer is not None  # noqa: S101 - only used with a signer
         signed = written.checkpoints.sign(signer, witness.anchored)
-        assert signed is not None  # noqa: S101 - of no age, so there is one
+        assert signed is not None  # noqa: S101 - without an interval it always signs
         return signed.checkpoint.number
 
     return ExportService(audit, who_now, written.write, sign if signer else None)
@@ -71,7 +66,7 @@ class ExportFileWriter:
     signer: Signer | None
 
     def write(self, sealed: ExportSpec, folder: Path) -> Sequence[Path]:
-        """The events, and what verifies them where they are signed."""
+        """Write the events and, for a signed export, the verification script."""
         moment = format_iso_utc(sealed.inquiry.until_us or 0).replace(":", "")
         path = folder / f"audit-{moment}.{sealed.format.value}"
         only = store.query_condition(sealed.inquiry)

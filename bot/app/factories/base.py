@@ -1,9 +1,4 @@
-"""MERGED
-
-People at the server's shell: `do` acts as the person to whom [people] maps the login.
-
-Build the real parts from the configuration and hand them to each other. The only place that knows them all.
-"""
+"""Build the shared basics from the configuration: clusters, the command processor, settings and the ledger."""
 
 from __future__ import annotations
 
@@ -51,7 +46,7 @@ SHELL_TEAM = "os"
 
 @dataclass(frozen=True)
 class ShellDirectory:
-    """Knows the configuration only: a Slack user group's members are not known here, so it opens nothing."""
+    """Shell users, mapped to people by `[people]`. Slack user groups are unknown here and grant nothing."""
 
     config: Config
     language: Language = "en"
@@ -75,13 +70,13 @@ Connect = Callable[[str, int, float], socket.socket]
 
 
 def load_config(path: Path) -> Config:
-    """Raise `BadConfig` with every mistake in the file, also a rule for an action that there is not."""
+    """Load the configuration. Raise `ConfigError` with all errors, including rules for unknown actions."""
     return load(path, with_help(all_actions()).keys())
 
 
 @contextmanager
 def open_clusters(config: Config, connect: Connect | None = None) -> Iterator[Mapping[ClusterName, Cluster]]:
-    """The configured clusters, their connections opened when first needed and all closed at the end."""
+    """Yield the configured clusters. Connections open on first use and close on exit."""
     nodes = {name: _nodes(config, table, connect) for name, table in config.clusters.items()}
     try:
         yield {
@@ -109,7 +104,7 @@ def _nodes(config: Config, table: ClusterTable, connect: Connect | None) -> SshN
 
 
 def _secrets(table: ClusterTable) -> dict[str, str]:
-    """What steps may read, by name; the references, never the secrets."""
+    """Return references to the secrets that steps may use, by name, without resolving them."""
     plugins = {
         plugin: "\n".join(f"{key}={each}" for key, each in values.items()) for plugin, values in table.acme.items()
     }
@@ -118,7 +113,7 @@ def _secrets(table: ClusterTable) -> dict[str, str]:
 
 
 def _api(config: Config, table: ClusterTable, nodes: SshNodes) -> ApiReader | None:
-    """Raise `BadConfig` if its token is not where it is said to be."""
+    """Build the API reader, if configured. Raise `ConfigError` if its token is missing."""
     if table.api is None:
         return None
     # requests and proxmoxer take a while to load; most installations do without.
@@ -144,7 +139,7 @@ def node_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Login]:
 
 
 def external_logins(config: Config, cluster: ClusterTable) -> dict[NodeName, Login]:
-    """The hosts that are none of its nodes: that of its QDevice, if its login is configured."""
+    """Return the logins of hosts outside the cluster: the qnetd host, if configured."""
     host = cluster.qnetd
     if host is None:
         return {}
@@ -183,9 +178,7 @@ Answers = dict[NodeRead, CommandResult | NodeUnreachableError]
 
 
 def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[tuple[str, SshProbe, Answers]]:
-    """For `check`: each cluster's nodes, looked at side by side, and what a sound one answers to all that is needed;
-    and the hosts beside it.
-    """
+    """Probe each cluster's hosts in parallel for `check`, and try every read on the reachable nodes."""
     for name, table in config.clusters.items():
         nodes = _nodes(config, table, connect)
         try:
@@ -226,12 +219,12 @@ def audit_settings(config: Config, flow: CommandProcessor) -> AuditSettings:
 
 
 def config_snapshot(config: Config) -> FlatConfig:
-    """All that it says, each value under its key; secrets stand there as references."""
+    """Flatten the configuration into keys and values. Secrets appear only as references."""
     return flatten({key: _json(value) for key, value in config.model_dump(exclude={"folder"}).items()})
 
 
 def _json(value: object) -> Json:
-    """What stands in no order, in one order."""
+    """Convert a value to JSON, sorting sets so that the result is stable."""
     match value:
         case None | bool() | int():
             return value
@@ -245,7 +238,7 @@ def _json(value: object) -> Json:
 
 
 def _accounts(person: PersonTable) -> frozenset[str]:
-    """All names under which the ledger may have them."""
+    """Return every actor name under which a person can appear in the ledger."""
     return frozenset(map(_short, person.accounts)) | {f"os/{login}" for login in person.logins}
 
 
@@ -272,7 +265,7 @@ def _seconds(minutes: int | None) -> int | None:
 
 
 def slack_settings(config: Config) -> SlackSettings:
-    """Raise `BadConfig` if a secret is not where it is said to be."""
+    """Build the Slack settings. Raise `ConfigError` if a secret is missing."""
     slack, folder = config.slack, config.folder
     needed = slack.app_token if slack.transport == "socket" else slack.signing_secret
     people = {_short(account): name for name, person in config.people.items() for account in person.accounts}
@@ -299,14 +292,14 @@ def _permission_groups(config: Config) -> set[str]:
 
 
 def _channels(config: Config) -> frozenset[str]:
-    """All where the bot says something."""
+    """Return every channel that the bot posts in."""
     watches = (cluster.watch.channel for cluster in config.clusters.values() if cluster.watch)
     told = frozenset(filter(None, (*oversight_channels(config), *watches)))
     return told.union(*(cluster.channels for cluster in config.clusters.values()))
 
 
 def oversight_channels(config: Config) -> tuple[str, ...]:
-    """The channels whose people watch over the bot: of a broken glass, and of the ledger."""
+    """Return the break-glass and audit channels."""
     return tuple(table.channel for table in (config.break_glass, config.audit) if table and table.channel)
 
 
@@ -320,7 +313,7 @@ def _group(config: Config, group: GroupTable) -> Group:
 
 
 def _short(account: str) -> str:
-    """`TEAM/USER` of `ENTERPRISE/TEAM/USER`."""
+    """Reduce `ENTERPRISE/TEAM/USER` to `TEAM/USER`."""
     return "/".join(account.split("/")[-2:])
 
 
@@ -329,13 +322,13 @@ def upgrade(config: Config) -> None:
 
 
 def require_head(config: Config) -> None:
-    """Raise `Refused` unless the database has the tables and guards of this version."""
+    """Raise `UserError` unless the database has this version's tables and triggers."""
     store.require_current_schema(database_url(config))
 
 
 @dataclass(frozen=True)
 class LedgerSession:
-    """What `do` and `audit` need beside a running bot: they insert and read, nothing else."""
+    """Ledger access for CLI commands, which read and append while the bot may be running."""
 
     config: Config
     ledger: store.SqlLedger
@@ -343,7 +336,7 @@ class LedgerSession:
     @classmethod
     @contextmanager
     def open(cls, config: Config) -> Iterator[LedgerSession]:
-        """Raise `Refused` unless the database is at this version and can be written."""
+        """Open the ledger. Raise `UserError` unless the database is up to date and writable."""
         engine = store.open_checked_engine(database_url(config))
         try:
             advance_to(store.last_event_us(engine))
@@ -352,5 +345,5 @@ class LedgerSession:
             engine.dispose()
 
     def record_read(self, account: Account, what: str) -> None:
-        """Reading the ledger is in the ledger."""
+        """Record that the ledger was read."""
         self.ledger.record(Event(EventType.AUDIT_READ, str(account), outcome="answered", detail={"what": what}))

@@ -1,4 +1,4 @@
-"""Builds what seals the ledger, of the configuration. With wiring, the only place that knows the real parts."""
+"""Build the checkpointer from the configuration."""
 
 from __future__ import annotations
 
@@ -22,13 +22,13 @@ from bot.slack.views.checkpoints import CheckpointNotices
 from bot.store.ledger.restore_gate import READ_ONLY
 
 log = structlog.get_logger()
-INTERVAL_S = 5.0  # how soon after a run its receipt is there
+INTERVAL_S = 5.0  # the longest delay between a run and its receipt
 
 
 def build_checkpointer(
     config: Config, engine: Engine, docket: RequestRepository, is_open: Callable[[], bool] | None = None
 ) -> Checkpointer | None:
-    """None: nothing is signed here. *is_open*: of a gate that is there already."""
+    """Return the checkpointer, or None without a signing key. Pass `is_open` to reuse a restore gate."""
     own, table = signing.load_signer(config), config.audit
     if own is None:
         return None
@@ -52,7 +52,7 @@ def build_task(made: Checkpointer | None) -> PeriodicTask:
 
 
 def health_error(made: Checkpointer | None) -> str | None:
-    """What keeps checkpoints from where they must be, if anything does, or somebody who tried."""
+    """Return any checkpoint delivery errors and signs of cursor tampering."""
     if made is None:
         return None
     waiting = [WAITS.format(place=place, why=why) for place, why in sorted(made.why.items())]
@@ -60,7 +60,7 @@ def health_error(made: Checkpointer | None) -> str | None:
 
 
 def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> None:
-    """That the database is in doubt is in its ledger, in the log, and in the audit channel."""
+    """Report an untrusted database in the log, the ledger and the audit channel."""
     log.error("nothing can be changed, only read", why=reason.render("en"))
     event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="doubt", detail={"problem": reason.render("en")})
     witness = CheckpointNotices(now_us, config.slack.language, config.audit.channel or "")

@@ -1,4 +1,4 @@
-"""Builds the feeds of the ledger's events to other systems, of the configuration."""
+"""Build the forwarders that send ledger events to syslog servers and webhooks."""
 
 from __future__ import annotations
 
@@ -19,24 +19,24 @@ INTERVAL_S = 2.0
 
 
 def build_forwarders(config: Config, engine: Engine) -> tuple[EventForwarder, ...]:
-    """One for each receiver. Raise `BadConfig` if a secret is not where it is said to be."""
+    """Build one forwarder per sink. Raise `ConfigError` if a secret is missing."""
     books = store.SqlFeedCursors(engine)
     return tuple(EventForwarder(name, books, receiver) for name, receiver in build_sinks(config))
 
 
 def build_sinks(config: Config) -> Iterator[tuple[str, SyslogTlsSink | WebhookSink]]:
-    """Each by the name of its table in the configuration."""
+    """Yield each sink with the name of its configuration table."""
     yield from ((f"syslog.{name}", build_syslog_sink(table)) for name, table in config.syslog.items())
     yield from ((f"webhook.{name}", _webhook(table, config)) for name, table in config.webhook.items())
 
 
 def build_tasks(made: Iterable[EventForwarder]) -> tuple[PeriodicTask, ...]:
-    """A thread for each: no receiver waits for another."""
+    """Build one task per forwarder, so that a slow sink does not delay the others."""
     return tuple(PeriodicTask((one.round,), INTERVAL_S) for one in made)
 
 
 def backlog(feeder: EventForwarder) -> float:
-    """How many events it has not sent yet; not a number where the database does not say."""
+    """Return the number of unsent events, or NaN if the database is unavailable."""
     try:
         return feeder.behind()
     except UserError:
@@ -44,7 +44,7 @@ def backlog(feeder: EventForwarder) -> float:
 
 
 def health_error(made: Sequence[EventForwarder]) -> str | None:
-    """What keeps feeds from sending, if anything does."""
+    """Return the errors of the blocked forwarders, if any."""
     waiting = [WAITS.format(feed=one.name, why=one.why).render("en") for one in made if one.why]
     return "; ".join(waiting) or None
 

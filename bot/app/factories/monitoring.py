@@ -1,4 +1,4 @@
-"""Builds the lookout and the watches of the configuration."""
+"""Build the health monitor and its tasks from the configuration."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.outbound.incidents import IncidentPublisher
 
-OFTEN = 4  # asked whether it is time: of several bots, one that looked has the turn only for a while
+OFTEN = 4  # lease attempts per interval, since another replica may have polled last
 
 
 def build_health_monitor(
@@ -44,7 +44,7 @@ def build_health_monitor(
 
 
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
-    """A thread for each cluster that is watched: none waits for another's nodes."""
+    """Yield one task per watched cluster, so that a slow cluster does not delay the others."""
     for name, watched in made.watched.items():
         yield PeriodicTask((partial(made.watch, name),), watched.every_s / OFTEN)
 
@@ -54,7 +54,7 @@ def _watch_settings(table: ClusterTable, watch: WatchTable) -> WatchSettings:
 
 
 def age_s(made: HealthMonitor, name: str) -> float:
-    """Since the last look at that cluster, whichever bot looked; not a number where there was none, or nobody says."""
+    """Return the age of a cluster's latest snapshot from any replica, or NaN if it is unavailable."""
     try:
         seen = made.sights.last().get(name)
     except UserError:
@@ -63,7 +63,7 @@ def age_s(made: HealthMonitor, name: str) -> float:
 
 
 def health_error(made: HealthMonitor) -> str | None:
-    """What keeps the watch from looking or telling, if anything does."""
+    """Return the errors that block polling or alerting, if any."""
     return "; ".join(WAITS.format(cluster=name, why=why).render("en") for name, why in sorted(made.why.items())) or None
 
 

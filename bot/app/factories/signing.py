@@ -1,4 +1,4 @@
-"""What the configuration says of the ledger's seals: who signs, whose signatures count, what lies elsewhere."""
+"""Load the ledger's signing key, trusted keys and anchors from the configuration."""
 
 from __future__ import annotations
 
@@ -14,18 +14,18 @@ MAC_CONTEXT = b"pve-cluster-bot stamps 1"
 
 
 def load_signer(config: Config) -> Signer | None:
-    """None: nothing is signed. Raise `Refused` if its key is not where it is said to be, or is none."""
+    """Return the signer, or None if no key is configured. Raise `UserError` if the key is missing or invalid."""
     return Signer.of(resolve_token(config.audit.key, config.folder), _former_keys(config)) if config.audit.key else None
 
 
 def build_row_mac(config: Config) -> RowMac:
-    """By which the bot knows again what it wrote. Raise `Refused` as `signer` does."""
+    """Build the MAC that authenticates the bot's own rows. Raise `UserError` as `load_signer` does."""
     own = load_signer(config)
     return RowMac(own.derive_key(MAC_CONTEXT)) if own else NO_MAC
 
 
 def load_keyring(config: Config) -> Keyring:
-    """The keys whose signatures count: the one in use, and those before it."""
+    """Return the trusted keys: the current one and the former ones."""
     own = load_signer(config)
     return own.keyring if own else Keyring.of(_former_keys(config))
 
@@ -39,13 +39,13 @@ def file_anchor(config: Config) -> FileAnchor | None:
 
 
 def load_trust(config: Config) -> TrustSources:
-    """By what the ledger is judged: the keys of the configuration, and what is kept outside of the database."""
+    """Return the keys and external checkpoints against which the ledger is verified."""
     known, file = load_keyring(config), file_anchor(config)
     return TrustSources(known if known.keys else None, [*file.all()] if file else [], file.missing if file else None)
 
 
 def build_restore_gate(config: Config, engine: Engine) -> RestoreGate:
-    """Open at once where nothing is kept elsewhere."""
+    """Build the gate that detects a restored backup. Without an anchor file it is always open."""
     file = file_anchor(config)
     if file is None:
         return RestoreGate(engine, lambda: None, Keyring({}))

@@ -27,14 +27,14 @@ log = structlog.get_logger()
 
 @dataclass(frozen=True)
 class SlackEndpoint:
-    """Where Slack calls us: nothing gets to *bolt* but past *guard*."""
+    """The Bolt app and the signature check in front of it."""
 
     bolt: AsyncApp
     guard: SignatureGuard
 
 
 def build_web_app(metrics: Metrics, health: Callable[[], Health], door: SlackEndpoint | None) -> Starlette:
-    """*health* may take its time. *door*: unless Socket Mode is used."""
+    """Build the ASGI app. `health` may block. `door` is None in Socket Mode."""
 
     async def healthz(_request: Request) -> Response:
         return PlainTextResponse("ok")
@@ -52,7 +52,7 @@ def build_web_app(metrics: Metrics, health: Callable[[], Health], door: SlackEnd
 
 
 def build_server(app: ASGIApp) -> uvicorn.Server:
-    """Serves on a socket that is handed to it; ends when `should_exit` is set."""
+    """Build a server that is given its socket and runs until `should_exit` is set."""
     return _Server(
         uvicorn.Config(app, lifespan="off", log_config=None, access_log=False, ws="none", timeout_graceful_shutdown=5)
     )
@@ -61,7 +61,7 @@ def build_server(app: ASGIApp) -> uvicorn.Server:
 class _Server(uvicorn.Server):
     @contextmanager
     def capture_signals(self) -> Iterator[None]:
-        """Signals are the bot's, not one server's."""
+        """Leave signal handling to the application."""
         yield
 
 
@@ -74,7 +74,7 @@ def _slack_route(door: SlackEndpoint) -> Route:
             return refusal
         try:
             return await handler.handle(request)
-        except Exception as error:  # noqa: BLE001 - whatever Bolt's parser says of what is not as Slack writes it
+        except Exception as error:  # noqa: BLE001 - Bolt raises many types for malformed payloads
             log.warning("signed, but not understood", error=type(error).__name__)
             return PlainTextResponse("not understood", 400)
 

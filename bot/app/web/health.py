@@ -1,4 +1,4 @@
-"""What /readyz says: which parts of the bot do their work, and why the others do not. Pure."""
+"""The response of /readyz: the state of each component. No I/O."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ COMPONENTS = (*REQUIRED_COMPONENTS, "changes", "dispatcher", "anchors", "feeds",
 
 @dataclass(frozen=True)
 class Health:
-    """*amiss*: why a part does not do its work, by its name in PARTS."""
+    """The errors of the unhealthy components (`amiss`), keyed by their names in `COMPONENTS`."""
 
     amiss: Mapping[str, str]
 

@@ -1,4 +1,4 @@
-"""What monitoring is told, in Prometheus' words; docs/monitoring.md explains each."""
+"""Prometheus metrics, documented in docs/monitoring.md."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ APPROVAL_BUCKETS_S = (60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600)
 
 
 class Metrics:
-    """One registry for one bot, so that two of them in one process do not count for each other."""
+    """One instance's metrics, in their own registry so that instances in one process do not share counts."""
 
     def __init__(self) -> None:
         self.registry = CollectorRegistry()
@@ -57,7 +57,7 @@ class Metrics:
             buckets=APPROVAL_BUCKETS_S,
         )
         self._runs = counter("pve_cluster_bot_runs", "Runs that ended, by outcome", ["outcome"])
-        # What first appears as 1 never increased, as Prometheus sees it.
+        # Start each series at 0, or Prometheus misses its first increase.
         for outcome in ENDS:
             self._runs.labels(outcome)
         for recorded in ("yes", "no"):
@@ -70,12 +70,12 @@ class Metrics:
         if isinstance(took_us, int):
             self._seconds.observe(took_us / SECOND_US)
 
-    def record_ack(self, seconds: float, is_recorded: bool) -> None:  # noqa: FBT001 - as the reception tells it
+    def record_ack(self, seconds: float, is_recorded: bool) -> None:  # noqa: FBT001 - callback signature
         """Count a command, a click or a form."""
         self._acks.labels("yes" if is_recorded else "no").observe(seconds)
 
     def record_transition(self, request: Request) -> None:
-        """Count what became of a request."""
+        """Record an approval's latency or a run's outcome."""
         if request.state is State.APPROVED and request.approved_us:
             self._waits.observe((request.approved_us - request.created_us) / SECOND_US)
         elif request.state in ENDS:

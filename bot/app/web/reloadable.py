@@ -1,4 +1,4 @@
-"""The HTTP side as those outside see it: it stays open while what answers behind it is replaced."""
+"""An ASGI proxy that keeps the HTTP port open during a configuration reload."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 @dataclass
 class ReloadableApp:
-    """*app* answers what comes from now on; set before anything does."""
+    """A proxy to `app`, which must be set before the first request and can be replaced at any time."""
 
     app: ASGIApp | None = None
     _under_way: dict[asyncio.Task[Any], ASGIApp] = field(default_factory=dict)
@@ -19,7 +19,7 @@ class ReloadableApp:
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         task, app = asyncio.current_task(), self.app
         assert task is not None  # noqa: S101 - a coroutine that runs has one
-        assert app is not None  # noqa: S101 - as promised
+        assert app is not None  # noqa: S101 - set before the first request
         self._under_way[task] = app
         try:
             await app(scope, receive, send)
@@ -27,6 +27,6 @@ class ReloadableApp:
             del self._under_way[task]
 
     async def drain(self, app: ASGIApp, within_s: float) -> None:
-        """Return when *app* has answered all that it was asked."""
+        """Wait up to `within_s` for the requests that `app` is still handling."""
         if late := [task for task, its in self._under_way.items() if its is app]:
             await asyncio.wait(late, timeout=within_s)

@@ -1,4 +1,4 @@
-"""What stands before Bolt: only what Slack signed just now gets further, and nothing of the rest is read or logged."""
+"""Reject requests without a recent Slack signature before they are parsed or logged."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ from starlette.responses import PlainTextResponse, Response
 from bot.core.names import Secret
 
 BODY_MAX = 300_000  # a view_submission may carry a view of 250 kB
-MAX_AGE_US = 300 * 1_000_000  # Slack: what is older may be a replay
+MAX_AGE_US = 300 * 1_000_000  # Slack's limit against replays
 _SIZE = re.compile(r"[0-9]{1,12}")
 _STAMP = re.compile(r"[0-9]{1,12}")
 _SIGNATURE = re.compile(r"v0=[0-9a-f]{64}")
@@ -22,13 +22,13 @@ _SIGNATURE = re.compile(r"v0=[0-9a-f]{64}")
 
 @dataclass(frozen=True)
 class SignatureGuard:
-    """Bolt reads a body before it checks who sent it, so the check is made here, over the bytes as they came."""
+    """A signature check on the raw body, needed because Bolt parses a body before it checks the sender."""
 
     secret: Secret
     now_us: Callable[[], int]
 
     async def intercept(self, request: Request) -> Response | None:
-        """To a request that Bolt must not see, else None. Reads the body, which starlette then keeps."""
+        """Return a response if the request must not reach Bolt. Starlette caches the body read here."""
         size = request.headers.get("content-length", "")
         if not _SIZE.fullmatch(size):
             return PlainTextResponse("length required", 411)
@@ -36,7 +36,7 @@ class SignatureGuard:
             return PlainTextResponse("too large", 413)
         body = await request.body()
         if _is_ssl_check(request, body):
-            return PlainTextResponse("")  # Slack's own check of the address comes unsigned, and wants 200
+            return PlainTextResponse("")  # Slack's SSL check is unsigned and expects 200
         if not self._is_signed(request, body):
             return PlainTextResponse("not signed by Slack just now", 401)
         return None

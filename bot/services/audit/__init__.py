@@ -1,1 +1,1 @@
-"""/pve-cluster audit: what happened, asked where people are. Reads the bot's own ledger, no node."""
+"""`/pve-cluster audit`: query, chart and export the bot's ledger. Nothing here contacts a node."""

@@ -1,4 +1,4 @@
-"""`audit` as an action: its verbs, what is typed after each, its help. `Audit` answers in its place."""
+"""The subcommands and help of `audit`. `AuditService` produces the answers."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ NAME = "audit"
 
 
 def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Report:
-    """Who asks matters here, so `Audit` answers in its place."""
+    """Fail if called: the answer depends on the caller, so `AuditService` produces it."""
     raise TypeError("the ledger is kept by the bot, not by nodes")
 
 

@@ -1,4 +1,4 @@
-"""Who did what, when: what was counted, put together as people look at it. Pure."""
+"""Aggregate event counts by person, action and time for the activity chart. No I/O."""
 
 from __future__ import annotations
 
@@ -14,13 +14,13 @@ from bot.ledger.query import ActivityKey
 from bot.services.audit.listing import DisplayContext
 from bot.services.audit.time_buckets import TimeBuckets, format_range
 
-MAX_PEOPLE, MAX_ACTIONS = 5, 7  # each has a colour of its own, or a bar
+MAX_PEOPLE, MAX_ACTIONS = 5, 7  # each gets its own color or bar
 CountMatrix = list[list[int]]
 
 
 @dataclass(frozen=True)
 class ChartGroup:
-    """What is counted as one: *members* are people by name, or what was done."""
+    """People or actions counted as one series. `is_rest` marks the "others" group."""
 
     name: Text
     members: frozenset[str]
@@ -29,7 +29,14 @@ class ChartGroup:
 
 @dataclass(frozen=True)
 class Chart:
-    """*people*, *what*: the most frequent first. *by_slot*, *by_what*: in each row, how much each of the people did."""
+    """The data of an activity chart.
+
+    Attributes:
+        people: The people, most active first.
+        what: The actions, most frequent first.
+        by_slot: Counts with a row per time bucket and a column per person.
+        by_what: Counts with a row per action and a column per person.
+    """
 
     title: Text
     span: Text
@@ -41,9 +48,9 @@ class Chart:
 
 
 def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_us: int, last_us: int) -> Chart:
-    """*deeds*: at least one, all between *first_us* and *last_us*; of people, or of the bot alone."""
+    """Build a chart from non-empty counts within the time range. They are either all users' or all the bot's."""
     first = local_time(first_us, reader.zone)
-    # A clock that is put back may show less at the end than before.
+    # When clocks go back, the last local time may not be the greatest.
     last = max(local_time(at_us, reader.zone) for at_us in (first_us, last_us, *(deed.from_us for deed in deeds)))
     people = _groups(_totals((reader.name(deed.actor), count) for deed, count in deeds.items()), MAX_PEOPLE)
     slots = TimeBuckets.between(first, last)
@@ -63,7 +70,7 @@ def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_
 
 
 def _local_time(deed: ActivityKey, first: datetime, reader: DisplayContext) -> datetime:
-    """A quarter of an hour may have begun before what is looked at."""
+    """Return a count's local time, clamped because its quarter-hour may start before the chart does."""
     return max(first, local_time(deed.from_us, reader.zone))
 
 
@@ -84,7 +91,7 @@ def _totals(counts: Iterable[tuple[str, int]]) -> Counter[str]:
 
 
 def _groups(totals: Counter[str], most: int) -> tuple[ChartGroup, ...]:
-    """Each by itself; where there are more than *most*, the last ones together."""
+    """Return at most `most` groups, combining the least frequent names in the last."""
     names = sorted(totals, key=lambda name: (-totals[name], name))
     single = names if len(names) <= most else names[: most - 1]
     rest = frozenset(names[len(single) :])

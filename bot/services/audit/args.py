@@ -1,4 +1,4 @@
-"""What is typed after `audit`, as checked types."""
+"""Validated argument types for `audit`. Their constructors raise `UserError` for invalid input."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import truncate
 
 _ID = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
-MAX_FILTER_LENGTH = 200  # of what is looked for
+MAX_FILTER_LENGTH = 200  # characters in a filter's value
 
 
 class Filter(str):
-    """`name:value`, of the names in `NAMES`. Raise `Refused`, with the nearest, if *word* is none."""
+    """A `name:value` filter, with the name normalized to one of `FILTER_NAMES`."""
 
     SHOWN = "FILTER"
 
@@ -42,7 +42,7 @@ class Filter(str):
 
 
 class Seq(int):
-    """The number of an event. Raise `Refused` if *word* cannot be one."""
+    """An event's sequence number."""
 
     def __new__(cls, word: str) -> Self:
         if not (word.isascii() and word.isdecimal() and 1 <= int(word[:20]) < 2**63):
@@ -51,7 +51,7 @@ class Seq(int):
 
 
 class EventOrRequestId(str):
-    """The number of an event, or the number of a request. Raise `Refused` if *word* is neither."""
+    """An event's sequence number or a request ID."""
 
     SHOWN = "SEQ|REQUEST"
 
@@ -62,7 +62,7 @@ class EventOrRequestId(str):
 
 
 class Format(StrEnum):
-    """Of a file of events; only `jsonl` can be verified by anybody."""
+    """An export format. Only `jsonl` can be verified independently."""
 
     SHOWN = nonmember("jsonl|csv|ocsf|cef")
     JSONL = "jsonl"
@@ -72,7 +72,7 @@ class Format(StrEnum):
 
 
 class RequestIdArg(str):
-    """The number of a request, as its card shows it. Raise `Refused` if *word* cannot be one."""
+    """A request ID, as shown on its card."""
 
     def __new__(cls, word: str) -> Self:
         if not _ID.fullmatch(word.lower()):
@@ -82,7 +82,14 @@ class RequestIdArg(str):
 
 @dataclass(frozen=True)
 class ListArgs:
-    """*mine*: only one's own. *public*: for all in the channel. *before*, *after*: the page beyond that event."""
+    """The arguments of `audit list`.
+
+    Attributes:
+        mine: Show only the caller's events.
+        public: Show the answer to the whole channel.
+        before: Show the page before this event.
+        after: Show the page after this event.
+    """
 
     filters: tuple[Filter, ...] = ()
     mine: bool = field(default=False, kw_only=True)
@@ -93,7 +100,7 @@ class ListArgs:
 
 @dataclass(frozen=True)
 class ChartArgs:
-    """As `Which`, all at once."""
+    """The arguments of `audit chart`: those of `ListArgs` without paging."""
 
     filters: tuple[Filter, ...] = ()
     mine: bool = field(default=False, kw_only=True)
@@ -106,7 +113,7 @@ class ChartArgs:
 
 @dataclass(frozen=True)
 class ExportArgs(ChartArgs):
-    """As a file. *public*: into the channel."""
+    """The arguments of `audit export`. `public` posts the file in the channel."""
 
     format: Format = field(default=Format.JSONL, kw_only=True)
 

@@ -1,4 +1,4 @@
-"""A chart of activity as it is told: a picture, and the same in words for who does not see it. Pure."""
+"""Render the activity chart as an image specification and as equivalent text. No I/O."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from bot.ledger.query import Activity, ActivityKey, AuditQuery
 from bot.services.audit.activity import Chart, ChartGroup, CountMatrix, build_chart
 from bot.services.audit.listing import NOTHING, SEARCH_LIMITED, WHAT, WHO, DisplayContext
 
-MAX_EVENTS = 20_000  # events, as for a page
+MAX_EVENTS = 20_000  # the same scan limit as for a page
 MAX_NAME_LENGTH = 18
 
 
 def chart_activity(activity: Activity, inquiry: AuditQuery, reader: DisplayContext, now_us: int) -> Chart | None:
-    """From the first moment that was asked for, or at which anything happened, to the last; None: nothing did.
+    """Chart the queried range, by default from the first event until now. Return None without events.
 
-    What the bot did by itself is much, and follows from what people did: it is shown where there is nothing else.
+    The bot's own events are numerous and follow from users' actions, so they appear only if there are no others.
     """
     if not activity.deeds:
         return None
@@ -37,7 +37,7 @@ def _user_activity(activity: Activity) -> dict[ActivityKey, int]:
 
 
 def build_report(chart: Chart | None, activity: Activity, reader: DisplayContext) -> Report:
-    """In words."""
+    """Summarize the chart in text."""
     findings = tuple(_findings(activity, reader))
     if chart is None:
         return Report(Severity.NOTE, NOTHING, findings=findings)
@@ -54,7 +54,7 @@ def _findings(activity: Activity, reader: DisplayContext) -> Iterator[Finding]:
 
 
 def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
-    """*line*: what was asked. *channel*: where all may see it, "" for who asked alone."""
+    """Attach the image for command `line`, to be posted in `channel` or, if that is "", sent directly."""
     words = [told.headline, *(PAIR.format(name=name, value=value) for name, value in told.pairs)]
     alt = per_language(lambda language: ". ".join(word.render(language) for word in words))
     of = per_language(lambda language: picture_spec(chart, language))
@@ -63,7 +63,7 @@ def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
 
 
 def picture_spec(chart: Chart, language: Language) -> str:
-    """What `bot.connectors.charts` draws."""
+    """Return the JSON that `bot.connectors.charts` draws."""
 
     def named(group: ChartGroup) -> str:
         return truncate(group.name.render(language), MAX_NAME_LENGTH)
@@ -108,7 +108,7 @@ def _busiest(chart: Chart) -> Text:
 
 
 def _data(chart: Chart) -> dict[str, Json]:
-    """The same for a program."""
+    """Return the chart's numbers as JSON."""
     people: list[Json] = [group.name.render("en") for group in chart.people]
     what: list[Json] = [group.name.render("en") for group in chart.what]
     starts: list[Json] = [start.isoformat() for start in chart.slots.starts]

@@ -1,4 +1,4 @@
-"""`audit export` as a change: what is to be taken out of the ledger, what forbids it, what people are told. Pure."""
+"""The checks and plan of `audit export`, which is approved like a change. No I/O."""
 
 from __future__ import annotations
 
@@ -11,15 +11,20 @@ from bot.core.names import ClusterName
 from bot.services.audit.args import ExportArgs, Format
 from bot.services.audit.listing import NOT_SHOWN, NOTHING
 
-MAX_EVENTS = 10_000  # events: some 25 MB with their proofs
+MAX_EVENTS = 10_000  # about 25 MB with proofs
 
 
 @dataclass(frozen=True)
 class ExportFacts:
-    """*events*: how many there are, None where it would take long to find out. *asked*: in the ledger's terms.
+    """The facts on which an export is planned.
 
-    *account*: whose rights count. *channel*: where all may have the file, "" for who asks alone. *filters*: as they are typed at the
-    server's shell. *closed*: the clusters of which they may read nothing, each with the reason.
+    Attributes:
+        events: The number of matches, or None if counting would take too long.
+        asked: The encoded ledger query.
+        account: The requester, whose permissions apply.
+        channel: The channel to post the file in, or "" for a direct message.
+        filters: The filters in command-line form.
+        closed: The clusters hidden from the requester, with the reasons.
     """
 
     events: int | None
@@ -62,7 +67,7 @@ def format_event_count(count: int) -> Text:
 
 
 def preconditions(args: ExportArgs, facts: ExportFacts) -> dict[str, Json]:
-    """All that it takes to make the file."""
+    """Return everything needed to produce the file later."""
     return {
         "account": facts.account,
         "asked": dict(facts.asked),
@@ -72,7 +77,7 @@ def preconditions(args: ExportArgs, facts: ExportFacts) -> dict[str, Json]:
 
 
 def no_steps(_args: ExportArgs, _facts: ExportFacts) -> tuple[Step, ...]:
-    """The bot does it by itself."""
+    """Return no steps, since nothing runs on a node."""
     return ()
 
 

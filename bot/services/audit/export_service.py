@@ -1,4 +1,4 @@
-"""Takes events out of the ledger into files: asked for, carried out when it was confirmed, and written when they are sent."""
+"""Export ledger events to Slack: propose, record and sign once approved, write the files on delivery."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from bot.services.audit.service import AuditService, format_command
 
 @dataclass(frozen=True)
 class ExportSpec:
-    """What is written. *checkpoint*: the number of the one that covers it, 0 for none."""
+    """The contents of an export. `checkpoint` is the number of the covering checkpoint, or 0 if unsigned."""
 
     inquiry: AuditQuery
     format: Format
@@ -33,13 +33,17 @@ class ExportSpec:
 
 
 ExportWriter = Callable[[ExportSpec, Path], Sequence[Path]]
-"""The files, in a folder. Raises `Refused` if they cannot be written."""
+"""Write an export into a directory and return its files, or raise `UserError`."""
 
 
 @dataclass(frozen=True)
 class ExportService:
-    """*who_now*: who an account is, as Slack says at that moment. *sign*: a checkpoint of all there is now, and its number; None
-    where nobody signs. It raises `Refused` while nothing may be signed.
+    """The `audit export` subcommand.
+
+    Attributes:
+        who_now: Looks up a user in Slack, bypassing the cache.
+        sign: Signs a checkpoint and returns its number, or raises `UserError` while signing is blocked. None without
+            a signing key.
     """
 
     audit: AuditService
@@ -48,7 +52,7 @@ class ExportService:
     sign: Callable[[], int] | None = None
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report | LocalChange:
-        """As `Audit`, and what is to be taken out."""
+        """Propose an export, or pass any other subcommand to the audit service."""
         is_export = command.verb.name == "export"
         return self._propose(command, who, channel) if is_export else self.audit.answer(command, who, channel)
 
@@ -57,7 +61,7 @@ class ExportService:
         if args.public:
             self.audit.require_channel(channel)
         inquiry = self.audit.build_query(args.list_args, command.cluster, who)
-        now_us = self.audit.now_us()  # what is confirmed is what there was: also its confirmation is an event
+        now_us = self.audit.now_us()  # Fix the range now, because the approval adds events of its own.
         inquiry = replace(inquiry, until_us=min(inquiry.until_us or now_us, now_us))
         again = format_command(args.list_args, command.cluster, inquiry, "audit export")
         self.audit.record_read(who, again, inquiry.cluster or None)
@@ -73,7 +77,7 @@ class ExportService:
         return LocalChange(f"{again} --format {args.format.value}{' --public' * args.public}", extent)
 
     def execute(self, plan: Plan) -> Report:
-        """Recorded and signed, if they may still read it; the files are written when they are sent."""
+        """Record and sign the export if the requester still has access. The files are written on delivery."""
         taken = plan.rests_on
         try:
             who, inquiry = self._reauthorize(taken)
@@ -89,20 +93,20 @@ class ExportService:
         return Report(Severity.GOOD, told, enclosed=enclosed)
 
     def _count(self, inquiry: AuditQuery) -> int:
-        """Raise `Refused` if there is nothing that they may read now."""
+        """Count the readable events. Raise `UserError` if there are none."""
         count = self.audit.records.extent(inquiry, MAX_EVENTS)
         if not count:
             raise UserError(NOTHING)
         return count
 
     def write_files(self, of: str, folder: Path) -> Sequence[Path]:
-        """Raise `Refused` if they may not read it any more, or if it cannot be written."""
+        """Write the export that the JSON `of` describes. Raise `UserError` if access was revoked or writing fails."""
         taken = json.loads(of)
         _, inquiry = self._reauthorize(taken)
         return self.write(ExportSpec(inquiry, Format(taken["format"]), taken["checkpoint"]), folder)
 
     def _reauthorize(self, taken: Mapping[str, Any]) -> tuple[User, AuditQuery]:
-        """Who asked, and what they wanted, as far as they may read now."""
+        """Return the requester and their query, limited to their current access."""
         team, _, user = taken["account"].partition("/")
         who = self.who_now(Account(team, user))
         return who, _decode_query(taken["asked"], self.audit.access_for(who))
@@ -117,7 +121,7 @@ def _export_event(plan: Plan, who: User, inquiry: AuditQuery, count: int) -> Eve
 
 
 def _encode_query(inquiry: AuditQuery) -> dict[str, Json]:
-    """Without how far they may read, which is asked again."""
+    """Encode a query without its read access, which is checked again on use."""
     values = {name: value for name, value in vars(inquiry).items() if name != "reach"}
     return {name: [*sorted(value)] if isinstance(value, frozenset) else value for name, value in values.items()}
 

@@ -1,4 +1,4 @@
-"""From the filters that somebody typed to what is asked of the ledger, or why that makes no sense."""
+"""Validate `audit` filters and turn them into a ledger query."""
 
 from __future__ import annotations
 
@@ -17,10 +17,10 @@ from bot.services.audit.args import Filter, ListArgs, RequestIdArg
 
 
 class FilterValues(Protocol):
-    """What filters may name. Asked only for what is named."""
+    """The valid values of each filter, loaded only when that filter is used."""
 
     def people(self) -> Mapping[str, frozenset[str]]:
-        """The accounts of everybody who ever did something or is configured, by their names and by the accounts."""
+        """Return the accounts of all configured or recorded people, keyed by name and by account."""
 
     def actions(self) -> Collection[str]: ...
     def clusters(self) -> Collection[str]: ...
@@ -29,7 +29,7 @@ class FilterValues(Protocol):
 
 @dataclass(frozen=True)
 class Caller:
-    """Who asks: their own accounts, how far they may read, and the calendar they live by."""
+    """The user who runs a query, with their accounts, read access and local calendar."""
 
     scope: Scope
     accounts: frozenset[str]
@@ -38,7 +38,7 @@ class Caller:
 
 
 def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory: FilterValues) -> AuditQuery:
-    """Raise `Refused`, with the nearest that there is, for what is unknown, cannot be, or contradicts itself."""
+    """Build the query. Raise `UserError`, suggesting a close match, for unknown or contradictory values."""
     _require_once(which.filters)
     given = {one.name: one.value for one in which.filters}
     if cluster is not None:
@@ -93,7 +93,7 @@ def _actors(word: str | None, asker: Caller, memory: FilterValues) -> frozenset[
 
 
 def _by_user(name: str, people: Mapping[str, frozenset[str]]) -> frozenset[str]:
-    """By the account's own number, as `U0BOB`, without its workspace."""
+    """Find accounts by a Slack user ID without its workspace, such as `U0BOB`."""
     return frozenset(account for one in people.values() for account in one if fold(account).endswith(f"/{name}"))
 
 
@@ -118,7 +118,7 @@ def _cluster(word: str | None, asker: Caller, memory: FilterValues) -> str:
 
 
 def _filter_by_type(inquiry: AuditQuery, word: str | None, memory: FilterValues) -> AuditQuery:
-    """A kind of event, all kinds that begin so, or an action."""
+    """Apply `what:`, which names an event type, a type prefix or an action."""
     if word is None:
         return inquiry
     name = WHAT.get(fold(word), fold(word))

@@ -1,9 +1,4 @@
-"""MERGED
-
-Each event of a request's story as a sentence, as the minutes of a meeting have it. Pure.
-
-A request from its beginning, as minutes: who was there, what was said and done, at what time. Pure.
-"""
+"""Render a request's history: a summary, then one sentence per event. No I/O."""
 
 from __future__ import annotations
 
@@ -29,11 +24,11 @@ from bot.services.audit.listing import (
     zone_name,
 )
 
-MAX_TEXT_LENGTH = 600  # of one quotation; all of it is in the event
+MAX_TEXT_LENGTH = 600  # per quotation; the event has the full text
 
 
 def describe_event(entry: Entry, reader: DisplayContext) -> Text:
-    """What happened, who did it, and in their words why."""
+    """Describe an event in one sentence, with its actor and any stated reason."""
     made = SENTENCES.get(entry.kind)
     told = made(entry) if made else OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
     who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry.actor))
@@ -41,7 +36,7 @@ def describe_event(entry: Entry, reader: DisplayContext) -> Text:
 
 
 def _with_actor(told: Text, who: Text) -> Text:
-    """Also in the sentence that this one continues."""
+    """Fill in `{who}`, including in nested texts."""
     values = {name: _with_actor(one, who) if isinstance(one, Text) else one for name, one in told.values.items()}
     return replace(told, values={**values, "who": who})
 
@@ -105,7 +100,7 @@ def _via(entry: Entry) -> Text:
 
 
 def format_elapsed(took_us: int) -> Text:
-    """As long as somebody would say it: to the tenth of a second below a minute, else in minutes."""
+    """Format a duration, with tenths of a second below one minute."""
     tenths = max(0, took_us) // 100_000
     if tenths < 600:
         return SECONDS.format(seconds=tenths / 10)
@@ -227,7 +222,7 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
 
 
 def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
-    """*story*: all its events, in order, at least one. *problems*: of those that are not as they were written."""
+    """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
     reader = replace(reader, names={**reader.names, **_recorded_names(story)})
     plan = _plan(story)
     altered = tuple(
@@ -244,7 +239,7 @@ def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, 
 
 
 def _output_hints(story: Sequence[Entry]) -> list[Text]:
-    """Where to read what its steps printed."""
+    """Return a hint on how to read the steps' output, if there is any."""
     seqs = [str(entry.seq) for entry in story if has_output(entry)]
     return [SEE_OUTPUT.format(seqs=truncate(", ".join(seqs), MAX_DETAIL_LENGTH))] if seqs else []
 
@@ -274,7 +269,7 @@ def _state(word: str) -> Text:
 
 
 def _timeline(story: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
-    """The day only where it changes."""
+    """Return a line per event, showing the date only when it changes."""
     found: list[tuple[Text, Cell]] = []
     day = ""
     for entry in story:
@@ -287,7 +282,7 @@ def _timeline(story: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text
 
 
 def _recorded_names(story: Sequence[Entry]) -> dict[str, str]:
-    """As people were called at that time."""
+    """Return the actors' names as recorded at the time."""
     said = {entry.actor: entry.detail.get("name") for entry in story}
     return {actor: name for actor, name in said.items() if isinstance(name, str) and name}
 
@@ -296,7 +291,7 @@ def _plan(story: Sequence[Entry]) -> Plan | None:
     created = next((entry for entry in story if entry.kind == EventType.REQUEST_CREATED), None)
     try:
         return parse_plan(str(created.detail.get("plan"))) if created else None
-    except (ValueError, TypeError, LookupError, AttributeError):  # another version's, or somebody wrote it by hand
+    except (ValueError, TypeError, LookupError, AttributeError):  # from another version, or altered
         return None
 
 

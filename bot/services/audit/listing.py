@@ -1,9 +1,4 @@
-"""MERGED
-
-What a reader needs of an event beside its kind: the command and its end, the words of people, why. Pure.
-
-A page of the ledger, and one event of it, as they are told. Pure.
-"""
+"""Render a page of ledger events, or a single event. No I/O."""
 
 from __future__ import annotations
 
@@ -23,6 +18,7 @@ from bot.ledger.query import Entry, Page
 
 
 def summarize_detail(entry: Entry, longest: int) -> str:
+    """Summarize an event's command, exit code and reasons in at most `longest` characters."""
     detail = entry.detail
     argv = detail.get("argv")
     ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
@@ -38,7 +34,7 @@ MAX_OUTPUT_LENGTH = 2_000
 
 @dataclass(frozen=True)
 class DisplayContext:
-    """*zone* None: that of this machine. *names*: of the accounts."""
+    """The viewer's time zone (None for the system's) and the display names of accounts."""
 
     zone: tzinfo | None
     names: Mapping[str, str]
@@ -46,7 +42,7 @@ class DisplayContext:
     def time(self, at_us: int) -> str:
         try:
             return local_time(at_us, self.zone).strftime("%Y-%m-%d %H:%M:%S")
-        except (ValueError, ArithmeticError, OSError, TypeError):  # somebody wrote no time there
+        except (ValueError, ArithmeticError, OSError, TypeError):  # corrupt timestamp
             return str(at_us)
 
     def name(self, actor: str) -> str:
@@ -54,7 +50,11 @@ class DisplayContext:
 
 
 def page_report(page: Page, count: int | None, again: str, reader: DisplayContext) -> Report:
-    """*count*: of all that fit, more than COUNTED for more; None on later pages. *again*: the same question, as a line."""
+    """Build the report for one page.
+
+    `count` is the number of matches (above `MAX_COUNT` if capped), or None on later pages.
+    `again` is the command line that the navigation buttons repeat.
+    """
     shown = str(count) if count is not None and count <= MAX_COUNT else f"{MAX_COUNT}+"
     shown += "+" if page.looked_back_us is not None else ""
     headline = EVENTS.format(count=shown) if count is not None else OLDER_ONES.format(span=_span(page, reader))
@@ -77,7 +77,7 @@ def note_hidden_clusters(report: Report, closed: Mapping[ClusterName, Text]) -> 
 
 
 def event_report(entry: Entry, problem: str | None, reader: DisplayContext, printed: str | None = "") -> Report:
-    """*printed*: by the step whose end it tells."""
+    """Build the report for one event. `printed` is the output of the step that it ends."""
     pairs: list[tuple[Text, Cell]] = [
         (WHEN.format(zone=zone_name(reader.zone)), reader.time(entry.at_us)),
         (WHO, format_actor(entry.actor, reader)),
@@ -102,7 +102,7 @@ def event_report(entry: Entry, problem: str | None, reader: DisplayContext, prin
 
 
 def has_output(entry: Entry) -> bool:
-    """Whether it tells the end of a step that printed something."""
+    """Return whether the event ends a step that produced output."""
     output = entry.detail.get("output")
     return isinstance(output, dict) and bool(output.get("digest") and output.get("bytes"))
 
@@ -121,7 +121,7 @@ def format_actor(actor: str, reader: DisplayContext) -> str:
 
 
 def event_data(entry: Entry) -> dict[str, Json]:
-    """As the body has it."""
+    """Return the event as JSON, with the keys of its stored body."""
     return {
         "seq": entry.seq,
         "at_us": entry.at_us,

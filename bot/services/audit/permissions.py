@@ -1,4 +1,4 @@
-"""Who may read how much of the ledger. Pure."""
+"""Read permissions for the ledger. No I/O."""
 
 from __future__ import annotations
 
@@ -13,13 +13,13 @@ _WIDTH = {Scope.OWN: 0, Scope.CLUSTERS: 1, Scope.ALL: 2}
 
 @dataclass(frozen=True)
 class ReadPermissions:
-    """`[audit.reading]`: what everybody may read, and, in its place, what the members of a group may."""
+    """The `[audit.reading]` table: a default scope, and overrides by group."""
 
     everybody: Scope = Scope.CLUSTERS
     groups: Mapping[str, Scope] = field(default_factory=dict)
 
     def scope(self, who: User) -> Scope:
-        """Of several groups the widest; a group of which nobody says now who is in it never widens anything."""
+        """Return the widest scope among the user's groups. A group with unknown membership never widens it."""
         theirs = [scope for group, scope in self.groups.items() if group in who.groups]
         if theirs:
             return max(theirs, key=_WIDTH.__getitem__)
@@ -30,7 +30,7 @@ class ReadPermissions:
 def resolve_access(
     scope: Scope, accounts: Collection[str], clusters: Collection[str], closed: Collection[str]
 ) -> ReadAccess:
-    """*accounts*: all of that person. *clusters*: all there are; *closed*: those that the policy closes to them."""
+    """Return the access of the person with these `accounts`. `closed` lists the clusters the policy hides."""
     if scope is Scope.ALL:
         return ReadAccess(is_all=True, accounts=frozenset(accounts), but=frozenset(closed))
     of_clusters = frozenset(clusters) - frozenset(closed) if scope is Scope.CLUSTERS else frozenset[str]()
@@ -38,5 +38,5 @@ def resolve_access(
 
 
 def may_read_history(how_far: ReadAccess, story: Collection[Entry]) -> bool:
-    """All of a request that they may read of its cluster, or in which they did something themselves."""
+    """Allow a request's whole history to anyone who may read one of its events, such as a participant."""
     return any(how_far.permits(entry) for entry in story)

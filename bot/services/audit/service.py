@@ -1,4 +1,4 @@
-"""Answers `audit` from the ledger: who asks, how far they may read, what they mean, and that they asked is recorded first."""
+"""Answer `audit` commands: authorize the caller, record the read, then query the ledger."""
 
 from __future__ import annotations
 
@@ -32,9 +32,12 @@ MAX_HISTORY_EVENTS = 500
 
 @dataclass(frozen=True)
 class AuditSettings:
-    """What the configuration says. *people*: the accounts of each by name. *zone*: for whom Slack does not say theirs.
+    """The configuration that `audit` needs.
 
-    *channels*: where it may be read by all.
+    Attributes:
+        people: Each person's accounts, by name.
+        zone: The time zone for users who have none in Slack.
+        channels: The channels where `--public` is allowed.
     """
 
     clusters: frozenset[str] = frozenset()
@@ -48,7 +51,7 @@ class AuditSettings:
 
 @dataclass(frozen=True)
 class KnownFilterValues:
-    """What filters may name: what is configured, and what ever was."""
+    """The valid filter values: everything in the configuration or in the ledger."""
 
     records: LedgerReader
     setting: AuditSettings
@@ -72,7 +75,7 @@ class KnownFilterValues:
 
 @dataclass(frozen=True)
 class RecentEvents:
-    """The newest first, and how their reader is told of them."""
+    """Events, newest first, with the context needed to display them."""
 
     entries: tuple[Entry, ...]
     reader: DisplayContext
@@ -80,9 +83,12 @@ class RecentEvents:
 
 @dataclass(frozen=True)
 class AuditService:
-    """*record*: writes one event down, or raises. *require_ours*: raises where another organisation reads the channel.
+    """The read-only `audit` subcommands.
 
-    *verify*: reads it all again, and says whether it is as it was written.
+    Attributes:
+        record: Appends an event to the ledger, or raises.
+        require_ours: Raises if a channel is shared with another organization.
+        verify: Verifies the whole ledger.
     """
 
     records: LedgerReader
@@ -93,7 +99,7 @@ class AuditService:
     verify: Callable[[], Report]
 
     def answer(self, command: Command, who: User, channel: str | None) -> Report:
-        """Raise `Refused`, with the reason, for what may not be read, makes no sense, or is not there."""
+        """Run a subcommand. Raise `UserError` if it is forbidden or invalid, or its subject does not exist."""
         if command.verb.change is not None:
             raise UserError(AT_SHELL)
         if command.args.public:
@@ -114,7 +120,7 @@ class AuditService:
         return replace(told, is_public=command.args.public)
 
     def recent(self, who: User, kinds: Collection[str], most: int, *, is_opened: bool) -> RecentEvents:
-        """The newest that they may read. *is_opened*: they asked for it; else it is what they look at, drawn anew."""
+        """Return the newest events the user may read. Record the read if `is_opened`, but not on a refresh."""
         asker = self._caller(who)
         if is_opened:
             self.record_read(who, "home", None)
@@ -122,20 +128,20 @@ class AuditService:
         return RecentEvents(page.entries, self._display(asker, page.entries))
 
     def forbidden_clusters(self, who: User) -> Mapping[ClusterName, Text]:
-        """The clusters of which they may read nothing, each with the reason; whatever they do with what they read."""
+        """Return the clusters hidden from the user in every subcommand, with the reasons."""
         return policy.forbidden_clusters(who, READING, self.setting.rules)
 
     def access_for(self, who: User) -> ReadAccess:
-        """How far they may read now. Raise `Refused` if they may not at all."""
+        """Return the user's current read access. Raise `UserError` if they have none."""
         policy.authorize(who, READING, None, self.setting.rules)
         return self._caller(who).reach
 
     def build_query(self, which: ListArgs, cluster: ClusterName | None, who: User) -> AuditQuery:
-        """What they mean. Raise `Refused` for what is unknown, or makes no sense."""
+        """Turn filters into a query. Raise `UserError` for unknown or contradictory values."""
         return resolve_filters(which, cluster, self._caller(who), KnownFilterValues(self.records, self.setting))
 
     def require_channel(self, channel: str | None) -> None:
-        """Raise `Refused` unless the ledger may be shown to all there."""
+        """Raise `UserError` unless the ledger may be shown publicly in the channel."""
         if channel is None:
             raise UserError(NO_CHANNEL)
         if channel not in self.setting.channels:
@@ -173,7 +179,7 @@ class AuditService:
         return note_hidden_clusters(told, {name: why for name, why in closed.items() if inquiry.cluster in {"", name}})
 
     def _count(self, inquiry: AuditQuery, page: Page) -> int:
-        """Where not all was looked at, as many as were found; to count them would be to look through it again."""
+        """Count the matches. After a truncated scan, count only those found rather than scan again."""
         is_all_there_is = page.older is None or page.looked_back_us is not None
         return len(page.entries) if is_all_there_is else self.records.count(inquiry, MAX_COUNT)
 
@@ -206,7 +212,7 @@ class AuditService:
         )
 
     def _took_part(self, entry: Entry, how_far: ReadAccess) -> bool:
-        """An event of a request in which they did something."""
+        """Return whether the event belongs to a request in which the caller took part."""
         if not entry.request_id or entry.cluster in how_far.but:
             return False
         return may_read_history(how_far, self.records.story(entry.request_id, MAX_HISTORY_EVENTS))
@@ -225,13 +231,13 @@ class AuditService:
         return DisplayContext(asker.calendar.zone, self.records.names({entry.actor for entry in entries}))
 
     def record_read(self, who: User, what: str, cluster: str | None) -> None:
-        """What was asked, never what was found; if that cannot be written down, nothing is read."""
+        """Record the query, never its results. If this fails, so does the read."""
         detail: dict[str, Json] = {"what": what, "name": who.name, "via": "slack"}
         self.record(Event(EventType.AUDIT_READ, str(who.account), cluster, "audit", outcome="answered", detail=detail))
 
 
 def format_command(which: ListArgs, cluster: str | None, inquiry: AuditQuery, verb: str = "audit") -> str:
-    """The same question at any later time: its times as they are now."""
+    """Format the query as a command line with absolute times, so that it can be repeated later."""
     words = [_format_filter(one.name, one.value) for one in which.filters if one.name not in {"since", "until"}]
     words += [f"cluster:{cluster}"] if cluster else []
     times = (("since", inquiry.since_us), ("until", inquiry.until_us))

@@ -1,4 +1,4 @@
-"""Time in equal parts, as many as a picture has room for: hours, days, weeks or months of somebody's calendar. Pure."""
+"""Divide a time range into hours, days, weeks or months to fit a chart. No I/O."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.core.i18n import Text, format_date, format_date_range, literal, per_lan
 
 
 class BucketSize(Enum):
-    """The value: how long a time may be to be shown in such parts."""
+    """A calendar unit. Its value is the longest range for which it is used."""
 
     HOUR = timedelta(days=2)
     DAY = timedelta(days=62)
@@ -18,7 +18,7 @@ class BucketSize(Enum):
     MONTH = timedelta.max
 
     def start_of(self, at: datetime) -> datetime:
-        """When the part began in which *at* is."""
+        """Return the start of the bucket that contains `at`."""
         if self is BucketSize.HOUR:
             return at.replace(minute=0, second=0, microsecond=0)
         day = at.replace(hour=0, minute=0, second=0, microsecond=0)
@@ -27,7 +27,7 @@ class BucketSize(Enum):
         return day - timedelta(days=day.weekday()) if self is BucketSize.WEEK else day
 
     def next_start(self, begun: datetime) -> datetime:
-        """When the next one begins."""
+        """Return the start of the following bucket."""
         longest = {
             BucketSize.HOUR: timedelta(hours=1),
             BucketSize.DAY: timedelta(days=1),
@@ -44,14 +44,14 @@ class BucketSize(Enum):
 
 @dataclass(frozen=True)
 class TimeBuckets:
-    """*starts*: of each part, in order; wall clocks without a zone."""
+    """Consecutive buckets of one size. `starts` are naive local times."""
 
     part: BucketSize
     starts: tuple[datetime, ...]
 
     @classmethod
     def between(cls, first: datetime, last: datetime) -> TimeBuckets:
-        """Those that it takes to hold both."""
+        """Return the buckets that cover the range."""
         part = next(part for part in BucketSize if last - first <= part.value)
         starts = [part.start_of(first)]
         while (after := part.next_start(starts[-1])) <= last:

@@ -1,6 +1,6 @@
-"""Runs approved requests in this process, which is the only one: a lock beside the database file sees to that.
+"""Dispatch approved requests on SQLite, where a lock file allows only one bot process.
 
-So nothing here needs a lease or a clock to know who lives: whatever is running in the database and not here is an orphan.
+No leases are needed: a request that is running in the database but not in this process is an orphan.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from bot.services.periodic import InterruptibleSleep, PeriodicTask
 
 @dataclass
 class LocalDispatcher:
-    """*sweep*: what time made due. *pause*: how runs wait; ended when this is closed."""
+    """A thread pool for runs. `sweep` fires due request timers; `pause` interrupts the runs on close."""
 
     docket: RequestRepository
     attempts: RetryScheduler
@@ -45,7 +45,7 @@ class LocalDispatcher:
         self._rounds.end()
 
     def close(self) -> None:
-        """Take nothing new. What runs is left to its node: who starts next follows it there."""
+        """Stop dispatching. Running steps continue on their nodes and are picked up after the next start."""
         self._rounds.close()
         self.pause.end()
         self._pool.shutdown(wait=True, cancel_futures=True)

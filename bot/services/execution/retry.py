@@ -1,4 +1,4 @@
-"""Attempts to run requests: whatever goes wrong, the next one comes later, and no other request suffers from it."""
+"""Retry requests that could not run, without affecting other requests."""
 
 from __future__ import annotations
 
@@ -16,9 +16,12 @@ log = structlog.get_logger()
 
 @dataclass
 class RetryScheduler:
-    """*run* brings one request to its end, or says False: then it rests for *rest_s* seconds.
+    """The schedule of attempts to run each request.
 
-    After a mistake in the bot it rests twice as long each time, up to *rest_most_s*.
+    Attributes:
+        run: Runs a request, or returns False to be retried.
+        rest_s: The delay before a retry. It doubles after each unexpected exception.
+        rest_most_s: The longest delay.
     """
 
     run: Callable[[str], bool]
@@ -29,7 +32,7 @@ class RetryScheduler:
     _failures: dict[str, int] = field(default_factory=dict, init=False)
 
     def attempt(self, id_: str) -> None:
-        """Once. Raise nothing."""
+        """Try to run a request once. Never raises."""
         try:
             is_done = self.run(id_)
         except ShutdownRequestedError:

@@ -1,14 +1,6 @@
-"""MERGED
+"""Execute an approved request: recheck it, claim it, run each step at most once, and report the result.
 
-After a run its cluster is another one: what waits for approval there is looked at again, and superseded if overtaken.
-
-Only outside of any lock: looking may take as long as a node lets it.
-
-What a run did comes to rest a moment after it: looked at until it is good, or until two looks say the same.
-
-Carries out one approved request: looks again, claims it, runs its steps, each at most once, and tells what is seen.
-
-Whoever picks up a run that another left behind reads on the node what became of it; nothing is repeated, ever.
+A worker that takes over a run reads each started step's outcome from the node. It never repeats the step.
 """
 
 from __future__ import annotations
@@ -48,7 +40,11 @@ MAX_RECHECKED = 10_000
 def recheck_pending(
     docket: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
 ) -> None:
-    """Raise nothing: what cannot be seen now, or not before the bot ends, is looked at before it runs. *sleep*: a runner's."""
+    """Supersede the cluster's pending requests that a run has made stale.
+
+    Call this outside any lock, since nodes may be slow. A request that cannot be checked now is skipped, because
+    it is checked again before it runs. `sleep` is used to detect shutdown.
+    """
     with suppress(ShutdownRequestedError):
         for request in docket.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
             sleep(0)
@@ -82,7 +78,7 @@ SETTLE_POLL_S = 2.0
 def poll_until_good(
     look: Callable[[], Report], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
 ) -> Report:
-    """The first good report, else the last within *limit_s*."""
+    """Return the first good report, or the last one within `limit_s`. A cluster takes a moment to settle."""
     for report in _poll(look, limit_s, sleep, now_us):
         if report.level is Severity.GOOD:
             break
@@ -92,9 +88,9 @@ def poll_until_good(
 def poll_until_stable(
     look: Callable[[], Report | None], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
 ) -> Report | None:
-    """The first report that is also the next one, else the last within *limit_s*; None where the action tells none.
+    """Return the first report seen twice in a row, or the last within `limit_s`; None if the action has none.
 
-    What a step gave up, systemd goes on trying: a daemon that did not start may run a second later, or not.
+    systemd keeps retrying after a step fails, so a daemon that did not start may be running a second later.
     """
     last: Report | None = None
     for report in _poll(look, limit_s, sleep, now_us):
@@ -105,7 +101,7 @@ def poll_until_stable(
 
 
 def _poll(look: Callable[[], R], limit_s: float, sleep: Callable[[float], object], now_us: Clock) -> Iterator[R]:
-    """One at once, and one after each pause. The first look that starts after the deadline is the last."""
+    """Yield a report now and after each pause. The first poll that starts after the deadline is the last."""
     deadline_us = now_us() + limit_s * SECOND_US
     yield look()
     for _ in range(int(limit_s / SETTLE_POLL_S)):
@@ -117,17 +113,20 @@ def _poll(look: Callable[[], R], limit_s: float, sleep: Callable[[float], object
 
 
 ResultRenderer = Callable[[Request, Report], tuple[OutboundMessage, ...]]
-"""The messages that bring the report of a run."""
+"""Render a run's report as messages."""
 
 
 class ClaimLostError(Exception):
-    """Another worker has this request now: it is theirs to tell."""
+    """Another worker has taken over the request and will report its result."""
 
 
 @dataclass(frozen=True)
 class Runner:
-    """*owner*: this worker, for the record. *sleep* waits that many seconds. *glass_group*: who may break the glass,
-    "" for nobody.
+    """The executor of approved requests.
+
+    Attributes:
+        owner: This worker's ID, recorded with each claim.
+        glass_group: The group allowed to use break-glass, or "" for none.
     """
 
     docket: RequestRepository
@@ -141,11 +140,11 @@ class Runner:
     look_up: LookupFactory | None = None
 
     def run(self, id_: str) -> bool:
-        """Bring it to an end if it can be now; False: it must wait, for its turn or for somebody who does not answer."""
+        """Run a request to its end. Return False if it must wait for its turn or for an unavailable service."""
         try:
             request = self.docket.get(id_)
         except CorruptRequestError:
-            return False  # nobody can say what it would run; its log has been told
+            return False  # the plan is unreadable; already logged
         if request is None or request.state not in {State.APPROVED, State.RUNNING}:
             return True
         try:
@@ -186,18 +185,18 @@ class Runner:
         self.docket.change(request.id, edit)
 
     def _precheck(self, request: Request) -> Transition | None:
-        """What ends it before its cluster is looked at. Raise `Refused` if Slack does not say."""
+        """Return a transition that ends the request without querying nodes. Raise `UserError` if Slack fails."""
         if tampered := integrity_error(request, self.docket.story(request.id)):
             return Transition(Trigger.SUPERSEDE if request.state is State.APPROVED else Trigger.LOSE, tampered)
         if request.state is State.RUNNING and not self.follower.can_execute(request):
             return outcomes.transition_for_removed_cluster(request)
         if ended := outcomes.transition_for_orphan(request, self.docket.clock_us()):
-            return ended  # before anybody is asked: who never answers must not keep its cluster locked
+            return ended  # before any lookup, so that an outage cannot keep the cluster locked
         overtaken_by = self._approval_error(request) if request.is_unstarted else None
         return outcomes.transition_for_unstarted(request, overtaken_by) if overtaken_by else None
 
     def _approval_error(self, request: Request) -> Text | None:
-        """Why its approvals no longer stand. Raise `Refused` if Slack does not say."""
+        """Return why the approvals are no longer valid. Raise `UserError` if a Slack lookup fails."""
         if self.workflow.demand_now(request.plan) != request.demand:
             return POLICY_CHANGED
         votes = request.votes_for(Verdict.APPROVE)
@@ -208,7 +207,7 @@ class Runner:
         if why := requester_error(request, asker, self.workflow):
             return why
         voters = [who_now(vote.account) for vote in votes]
-        if request.by_glass:  # asked for at the shell, perhaps; broken in Slack
+        if request.by_glass:  # Check the Slack voter, since the request may come from the shell.
             may = lambda who: who.is_member and self.glass_group in who.groups and can_view(who, request.demand)  # noqa: E731 - one use
             return None if check_membership(may, voters[-1]) else NO_LONGER.format(name=voters[-1].name)
         if has_enough_approvers(request, voters):
@@ -219,7 +218,7 @@ class Runner:
         return NOT_ENOUGH.format(names=", ".join(vote.name for vote in votes))
 
     def _claim(self, request: Request) -> Request:
-        """Raise `Busy` if its cluster is taken, `Refused` if its time has not come."""
+        """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
 
         def edit(now: Request, at_us: int) -> RequestUpdate | None:
             if now.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(now, request):
@@ -244,7 +243,7 @@ class Runner:
         self._finish(request, before)
 
     def _run_step(self, request: Request, number: int, before: Any) -> Request:
-        """A step that was started before, by whomever, is followed; it is never started again."""
+        """Start a step unless any worker already has, then follow it to its end."""
         if request.steps[number].progress is Progress.TODO:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
@@ -255,7 +254,7 @@ class Runner:
         return self._record_result(request, ended, self._failure_report(request, ended, before))
 
     def _record_start(self, request: Request, number: int, before: Any) -> Request:
-        """The row "about to run", before the first remote byte; or the end, if it was stopped or cannot be started."""
+        """Record the start before sending the step, or abort if the run was stopped or the step cannot start."""
         try:
             boot_id = self.follower.boot_id(request, number)
         except UserError as reason:
@@ -277,7 +276,7 @@ class Runner:
         return begun
 
     def _abort_before_step(self, request: Request, number: int, before: Any, why: Text) -> Request:
-        """The step of that number was never begun; those before it may have left something."""
+        """Abort the run and report the state that earlier steps left."""
         left = self._stable_failure_report(request, number, before) if number else None
 
         def edit(now: Request, _at_us: int) -> RequestUpdate:
@@ -294,10 +293,10 @@ class Runner:
         try:
             return self.docket.change(request.id, edit)
         except UserError:
-            return request  # a database that is away; the end of the step will be written
+            return request  # database outage; the output is stored when the step ends
 
     def _failure_report(self, request: Request, ended: StepRun, before: Any) -> Report | None:
-        """Looked at before the end is written, so that whoever takes over from here tells it as well."""
+        """Build the report before the failure is stored, so that a worker taking over here also reports it."""
         if outcomes.transition_for_step(request, ended) is None:
             return None
         return self._stable_failure_report(request, ended.number, before)
@@ -315,7 +314,7 @@ class Runner:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
     def _record_result(self, request: Request, ended: StepRun, left: Report | None) -> Request:
-        """Only this process knows what became of it: a database that is away for a while is waited for."""
+        """Store a step's result, waiting out a database outage because only this process knows it."""
 
         def edit(now: Request, at_us: int) -> RequestUpdate:
             self._require_claim(now, request)
@@ -355,12 +354,12 @@ class Runner:
 
 
 def _progress_key(request: Request) -> tuple[object, ...]:
-    """How far it is, and whose: who is slow must not end what another has begun meanwhile."""
+    """Return a key for a run's progress and claim, so that a slow worker cannot end what another has started."""
     return (request.state, request.fence, *(step.progress for step in request.steps))
 
 
 def _holds_claim(now: Request, mine: Request) -> bool:
-    """Whether it is still this worker's, and the plan that was compared with the ledger."""
+    """Return whether this worker still holds the claim, and the plan is the one checked against the ledger."""
     return (now.fence, now.plan_text) == (mine.fence, mine.plan_text)
 
 
@@ -370,7 +369,7 @@ def _never_started(request: Request, number: int, reason: UserError) -> Text:
 
 
 def _may_start(request: Request, at_us: int) -> bool:
-    """Who broke the glass waits for no hours."""
+    """Check the cooldown and the allowed hours. Break-glass ignores the hours."""
     within = request.by_glass or all(is_within(hours, at_us) for hours in request.demand.hours)
     return within and at_us >= (request.not_before_us or 0)
 

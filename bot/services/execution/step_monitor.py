@@ -1,4 +1,4 @@
-"""Starts one step on its node and follows it to its end, through lost connections, until it is known or must be given up."""
+"""Start a step on its node and poll it, across lost connections, until it ends or its outcome is unknown."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ from bot.core.step_ticket import (
 from bot.core.units import SECOND_US
 
 T = TypeVar("T")
-# PostgreSQL keeps no NUL, and no terminal is to obey what a node printed.
+# PostgreSQL cannot store NUL, and node output must not control a terminal.
 _NO_TEXT = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f]")
 PROGRESS: Mapping[StepOutcome, Progress] = {
     StepOutcome.SUCCEEDED: Progress.DONE,
@@ -40,12 +40,16 @@ PROGRESS: Mapping[StepOutcome, Progress] = {
 
 @dataclass(frozen=True)
 class PollTiming:
-    """Seconds. *look_s*: between two looks at a running step, at first; *look_max_s*: when it takes long.
+    """Polling intervals and timeouts.
 
-    *silent_s*: after a look that nobody answered, twice that after the next, *silent_max_s* at most: sshd locks out who
-    fails to log in again and again (PerSourcePenalties, sshd_config(5)), as everybody does while a node joins.
-    *grace_s*: how long beyond its own limit a node may be silent before the outcome is called unknown.
-    *database_s*: how long a result waits for a database that is away.
+    Attributes:
+        look_s: The initial interval between polls of a running step.
+        look_max_s: The longest such interval.
+        silent_s: The delay after an unanswered poll. It doubles each time, because logins fail while a node joins
+            and sshd blocks repeated failures (PerSourcePenalties, sshd_config(5)).
+        silent_max_s: The longest such delay.
+        grace_s: How long past the step's timeout a node may be unreachable before the outcome is unknown.
+        database_s: How long to retry storing a result.
     """
 
     look_s: float = 0.1
@@ -58,9 +62,13 @@ class PollTiming:
 
 @dataclass(frozen=True)
 class StepMonitor:
-    """*hands*: of each cluster. *now_us*: of a clock that nobody sets, for how long nodes and the database are silent.
-    *sleep* waits that many seconds. *secret*: what a reference stands for. *language*: of what is kept in place of what a
-    node prints.
+    """The runner's interface to steps on nodes.
+
+    Attributes:
+        hands: Each cluster's step executor.
+        now_us: A monotonic clock, for timeouts.
+        secret: Resolves a secret reference.
+        language: The language of notes stored in place of a step's output.
     """
 
     hands: Mapping[ClusterName, StepExecutor]
@@ -71,18 +79,16 @@ class StepMonitor:
     language: Language = "en"
 
     def boot_id(self, request: Request, number: int) -> str:
-        """Of the node that the step is to run on. Raise `Unreachable`, or `Refused` if its secret is not to be had."""
+        """Return the boot ID of the step's node. Raise `UserError` if the node or the step's secret is unavailable."""
         self._secret(request, number)
         return self._executor(request).boot_id(request.plan.steps[number].on)
 
     def can_execute(self, request: Request) -> bool:
-        """Whether its cluster is one that this bot may change, as it is configured now; where none takes part, it does."""
+        """Return whether the request needs no cluster, or one that the configuration lets the bot change."""
         return not request.cluster or request.cluster in self.hands
 
     def start(self, request: Request, number: int) -> str:
-        """What its node objected, "" for nothing. An answer that does not come is not an error here either: `follow`
-        reads on the node what became of it.
-        """
+        """Start a step and return the node's error, or "". After a lost reply, `follow` finds the outcome."""
         try:
             ticket = replace(self._ticket(request, number), secret=self._secret(request, number))
             return self._sanitize(request, self._executor(request).start(ticket))
@@ -91,7 +97,7 @@ class StepMonitor:
             return NO_ANSWER.format(node=node).render(self.language)
 
     def follow(self, request: Request, number: int, heard: Callable[[str], object]) -> StepRun:
-        """The step as it ended. *heard* is told what it prints, each time that there is more."""
+        """Poll a step until it ends, passing its output to `heard` whenever it grows."""
         ticket, run = self._ticket(request, number), request.steps[number]
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         printed, wait_s, failures = "", self.pace.look_s, 0
@@ -114,7 +120,7 @@ class StepMonitor:
             failures = failures + 1 if trace is None else 0
 
     def retry_write(self, write: Callable[[], T]) -> T:
-        """Write, and try again while the database is away: nobody else knows what is to be written."""
+        """Retry a write during a database outage, since no other process has the data."""
         until_us = self._deadline(self.pace.database_s)
         while True:
             try:
@@ -127,13 +133,13 @@ class StepMonitor:
     def _outcome(
         self, request: Request, ticket: StepTicket, trace: StepStatus | None, boot_id: str
     ) -> StepResult | None:
-        """None: it cannot be told yet."""
+        """Return the step's outcome, or None if it is not yet known."""
         if trace is None:
             return None
         found = interpret_status(trace, boot_id)
         if found.fate is not StepOutcome.NEVER and (found.fate is not StepOutcome.UNKNOWN or trace.spent):
             return found
-        # A whole ticket is burnt also where nobody can tell what was: a worker that only slept must not start it yet.
+        # Void an unused ticket even if the outcome is unknown, so that a stalled worker cannot start it later.
         try:
             is_burnt = self._executor(request).burn(ticket)
         except NodeUnreachableError:
@@ -141,7 +147,7 @@ class StepMonitor:
         return found if is_burnt else None
 
     def _seconds_until(self, at_us: int) -> float:
-        """Seconds from now, a moment at least."""
+        """Return the time remaining, but at least one polling interval."""
         return max((at_us - self.now_us()) / SECOND_US, self.pace.look_s)
 
     def _deadline(self, seconds: float) -> int:
@@ -157,7 +163,7 @@ class StepMonitor:
         return self.hands[ClusterName(request.cluster)]
 
     def _ticket(self, request: Request, number: int) -> StepTicket:
-        """Everything in it comes from the stored bytes of the plan. Without its secret, which only a start needs."""
+        """Build a ticket from the stored plan, without the secret that only `start` needs."""
         plan = request.plan
         step = plan.steps[number]
         id_, fingerprint = ticket_id(request.id, number), plan.hosts[step.on].fingerprint
@@ -165,8 +171,9 @@ class StepMonitor:
         return StepTicket(id_, step.on, step.argv, step.guard, step.timeout_s, fingerprint, begun_s + START_WITHIN_S)
 
     def _sanitize(self, request: Request, printed: str) -> str:
-        """As people and databases may have it: this is the one door for what a step prints. Nothing of it where the
-        secrets that its steps were given are gone: nobody could take them out.
+        """Remove secrets and control characters. All step output must pass through here.
+
+        If a secret can no longer be resolved it cannot be redacted, so the whole output is withheld.
         """
         try:
             given = [self.secret(step.secret) for step in request.plan.steps if step.secret]

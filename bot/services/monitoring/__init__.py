@@ -1,0 +1,1 @@
+"""Background observation of clusters: health snapshots, incidents and checks after a change."""

@@ -1,4 +1,4 @@
-"""Looks at clusters now and then: one that is watched every minute, telling what is worse; any other when somebody wants to see it."""
+"""Poll watched clusters and announce incidents; refresh other clusters on demand."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ MAX_RECENT_REQUESTS = 20
 
 @dataclass(frozen=True)
 class WatchSettings:
-    """`[clusters.<name>.watch]`. *hours*: when a message may begin, "" for always."""
+    """The `[clusters.<name>.watch]` table. `hours` limits when new alerts are posted; "" means always."""
 
     channel: str
     every_s: float = 60
@@ -42,12 +42,17 @@ class WatchSettings:
 
 
 IncidentNotifier = Callable[[str, str, Incident], str]
-"""Has *channel* show what became of a cluster, as a new message or in the place of its own; its ts. Raise `Refused`."""
+"""Post or update an incident's message, given channel and cluster. Return its ts or raise `UserError`."""
 
 
 @dataclass
 class HealthMonitor:
-    """*seen*: called after each look. *why*: what keeps the watch from looking or telling, by cluster."""
+    """The poller of cluster health.
+
+    Attributes:
+        seen: Called after each poll.
+        why: The error that currently blocks polling or alerting, by cluster.
+    """
 
     clusters: Mapping[ClusterName, Cluster]
     watched: Mapping[ClusterName, WatchSettings]
@@ -59,7 +64,7 @@ class HealthMonitor:
     why: dict[str, Text] = field(default_factory=dict)
 
     def refresh(self, name: ClusterName) -> None:
-        """Look at it, unless that was done a moment ago. Nothing is judged: only the watch has seen what came before."""
+        """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
         turn = self.sights.take(name, round(STALE_AFTER_S * SECOND_US))
         if turn is not None:
             try:
@@ -69,7 +74,7 @@ class HealthMonitor:
             self.seen()
 
     def watch(self, name: ClusterName) -> None:
-        """If it is time, and nobody else does. Raise nothing that is no mistake: `why` says it."""
+        """Poll a cluster if it is due and no other replica is polling it. Record expected errors in `why`."""
         try:
             turn = self.sights.take(name, round(self.watched[name].every_s * SECOND_US))
             if turn is not None:
@@ -95,7 +100,7 @@ class HealthMonitor:
         return snapshot.build_snapshot(FactCollector(self.clusters[name].nodes).gather(snapshot.Facts), at_us)
 
     def _evaluate(self, turn: MonitorLease, now: HealthSnapshot) -> MonitorLease:
-        """Nothing is said of what one of the bot's own changes does meanwhile; only of what it leaves, and did not mean to."""
+        """Update the incidents, ignoring snapshots taken during a run and issues that a plan predicted."""
         if self.docket.find((State.RUNNING,), cluster=turn.cluster, limit=1):
             return turn
         ended = [one for one in self._finished_requests(turn.cluster) if (one.ended_us or 0) > turn.memory.judged_us]
@@ -108,7 +113,10 @@ class HealthMonitor:
         return self.docket.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
 
     def _notify(self, turn: MonitorLease, watched: WatchSettings) -> None:
-        """Each as soon as it can be; one that ended before anybody was to hear of it, never. A lost quorum waits for nothing."""
+        """Post or update incident messages.
+
+        During quiet hours only a loss of quorum is posted. An incident that ends before it is posted is skipped.
+        """
         is_quiet = bool(watched.hours) and not is_within(watched.hours, self.now_us())
         for one in turn.memory.incidents:
             waits = one.over_us is not None or (is_quiet and not one.has_open_issue(QUORUM))
@@ -128,6 +136,6 @@ def _replace_incident(memory: MonitorState, old: Incident, new: Incident) -> Mon
 
 
 def _drop_resolved(memory: MonitorState) -> MonitorState:
-    """What is over and needs no more telling is in the ledger."""
+    """Forget resolved incidents whose message needs no update. They remain in the ledger."""
     left = tuple(one for one in memory.incidents if one.over_us is None or (one.ts and not one.is_told))
     return replace(memory, incidents=left)

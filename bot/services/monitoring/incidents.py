@@ -1,4 +1,4 @@
-"""What became of a cluster from look to look: what is worse than before, told once; what is well again. Pure."""
+"""Derive incidents from successive health snapshots. No I/O."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _RANK = (Severity.BAD, Severity.WARNING)
 
 @dataclass(frozen=True)
 class IncidentEntry:
-    """A trouble that was told, or will be. *over_us*: since when it was not seen any more."""
+    """One issue in an incident. `over_us` is when it was resolved."""
 
     trouble: HealthIssue
     since_us: int
@@ -28,9 +28,12 @@ class IncidentEntry:
 
 @dataclass(frozen=True)
 class Incident:
-    """What went wrong together, and has one message. *verdict*: of the cluster, when the last of it changed.
+    """Issues that appeared together and share one Slack message.
 
-    *ts*: of the message, "" before there is one. *is_told*: whether it shows this.
+    Attributes:
+        verdict: The cluster's status headline when the incident last changed.
+        ts: The message's timestamp, or "" before it is posted.
+        is_told: Whether the message is up to date.
     """
 
     began_us: int
@@ -41,7 +44,7 @@ class Incident:
 
     @property
     def over_us(self) -> int | None:
-        """When the last of it was over; None: it is not."""
+        """When the last issue was resolved, or None while one is open."""
         ends = [line.over_us for line in self.lines if line.over_us is not None]
         return max(ends) if len(ends) == len(self.lines) else None
 
@@ -50,15 +53,19 @@ class Incident:
 
     @property
     def level(self) -> Severity:
-        """Of the worst that was ever in it."""
+        """The worst severity, including resolved issues."""
         return min((line.trouble.level for line in self.lines), key=rank)
 
 
 @dataclass(frozen=True)
 class MonitorState:
-    """*suspected*: what was seen once, and when. *missed*: what was told, and once not seen. *meant*: what a plan left so.
+    """The state carried from one poll of a cluster to the next.
 
-    *judged_us*: of the last look that counted.
+    Attributes:
+        judged_us: The time of the last evaluated snapshot.
+        suspected: Issues seen only once, with the time.
+        missed: Open issues that were absent once.
+        meant: Issues that an approved plan caused on purpose.
     """
 
     judged_us: int = 0
@@ -69,7 +76,7 @@ class MonitorState:
 
     @property
     def text(self) -> str:
-        """`read(memory.text) == memory`."""
+        """The JSON form that `decode_state` reads."""
         return json.dumps(asdict(self))
 
 
@@ -82,14 +89,14 @@ def decode_state(text: str) -> MonitorState:
 
 
 def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
-    """What those that were done to the end said would be so: it is no news to who approved them."""
+    """Return the issues that these completed plans predicted, which need no alert."""
     stopped = {f"{OFF} {plan.rests_on['node']}" for plan in plans if (plan.action, plan.verb) == ("corosync", "stop")}
     margins = {MARGIN for plan in plans if plan.after and plan.after.quorate and plan.after.survives == 0}
     return frozenset(stopped | margins)
 
 
 def update_incidents(memory: MonitorState, sight: HealthSnapshot, meant: Collection[str] = ()) -> MonitorState:
-    """After *sight*. A thing counts when it was seen twice, and is over when it was twice not seen."""
+    """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row."""
     told = [line.trouble.about for one in memory.incidents for line in one.lines if line.over_us is None]
     new = [trouble for trouble in sight.troubles if trouble.about not in {*told, *memory.meant}]
     unmeant = [trouble for trouble in new if trouble.about not in meant]
@@ -110,7 +117,7 @@ def update_incidents(memory: MonitorState, sight: HealthSnapshot, meant: Collect
 
 
 def transition_events(cluster: str, before: MonitorState, after: MonitorState) -> Iterator[Event]:
-    """What the ledger says of the way from one to the other."""
+    """Yield ledger events for the issues that opened or resolved between two states."""
     were = {(one.began_us, line.trouble.about): line.over_us for one in before.incidents for line in one.lines}
     for one in after.incidents:
         new = [line for line in one.lines if (one.began_us, line.trouble.about) not in were]
@@ -136,7 +143,7 @@ def _resolve(incident: Incident, over: Collection[str], sight: HealthSnapshot) -
 def _add_entries(
     incidents: tuple[Incident, ...], lines: tuple[IncidentEntry, ...], sight: HealthSnapshot
 ) -> tuple[Incident, ...]:
-    """A message that is only changed calls nobody: so only what was seen together is told together."""
+    """Open a new incident for unrelated issues, because editing an existing message notifies nobody."""
     verdict = sight.verdicts[STATUS].text
     of = [(line, _related_incident(incidents, line)) for line in lines]
     found = tuple(_extend(one, [line for line, cause in of if cause is one], verdict) for one in incidents)
@@ -145,7 +152,7 @@ def _add_entries(
 
 
 def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> Incident | None:
-    """The incident that had just begun when this was first seen, unless this is worse."""
+    """Return the open incident that began when this issue was first seen, unless this issue is more severe."""
     last = next((one for one in incidents if one.began_us == line.since_us and one.over_us is None), None)
     return last if last and rank(line.trouble.level) >= rank(last.level) else None
 
@@ -157,7 +164,7 @@ def _extend(incident: Incident, lines: list[IncidentEntry], verdict: Text) -> In
 
 
 def rank(level: Severity) -> int:
-    """The worst is 0."""
+    """Return a sort key that puts the worst severity first."""
     return _RANK.index(level) if level in _RANK else len(_RANK)
 
 

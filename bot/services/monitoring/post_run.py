@@ -1,10 +1,6 @@
-"""MERGED
+"""Periodic checks on finished requests: drift alerts and reminders.
 
-Looks at what was done for a while afterwards, and tells once when it no longer holds: a removed node that came back.
-
-Reminds people of what lasts until somebody ends it, as long as its cluster says that it does: a node in maintenance.
-
-What was told stands in the ledger, so a restart of the bot forgets nothing and repeats nothing.
+Notifications are recorded in the ledger, so a restart neither loses nor repeats them.
 """
 
 from __future__ import annotations
@@ -28,7 +24,7 @@ from bot.core.units import SECOND_US
 
 log = structlog.get_logger()
 INTERVAL_S = 300.0
-MAX_WATCHED = 2_000  # of the newest
+MAX_WATCHED = 2_000  # newest requests
 HOUR_US, DAY_US = 3600 * SECOND_US, 24 * 3600 * SECOND_US
 MAX_REMINDED = 10_000
 ENDED = (State.SUCCEEDED, State.FAILED, State.RECONCILED)  # A failed run may still have taken effect.
@@ -102,19 +98,19 @@ class DriftCheck(_PostRunCheck):
 
 
 def _is_check_due(passed_us: int) -> bool:
-    """At each round on the first day, then once or twice an hour."""
+    """Check on every round during the first day, then once or twice an hour."""
     return passed_us < DAY_US or passed_us % HOUR_US < 2 * INTERVAL_S * SECOND_US
 
 
 @dataclass(frozen=True)
 class ReminderSchedule:
-    """When people are reminded: so many seconds after the run ended, then every so many."""
+    """The delay from the end of a run to the first reminder, and the interval between later ones."""
 
     first_s: float
     then_s: float
 
     def due(self, passed_us: int) -> int:
-        """How many reminders there should have been by then."""
+        """Return how many reminders should have been sent after `passed_us`."""
         since_us = passed_us - self.first_s * SECOND_US
         return 0 if since_us < 0 else 1 + int(since_us // (self.then_s * SECOND_US))
 
@@ -133,7 +129,7 @@ class Reminders(_PostRunCheck):
     sleep: Callable[[float], object] = lambda _s: None
 
     def _candidates(self) -> Iterator[Request]:
-        """Of those that did the same to the same cluster, the last."""
+        """Yield the newest request for each cluster, action and reminder key."""
         seen: set[tuple[str, str, str]] = set()
         for request in self.docket.find(REMINDED_STATES, limit=MAX_REMINDED):
             what = self.workflow.reminder_key(request.plan) if request.may_have_begun else None

@@ -1,4 +1,4 @@
-"""How each cluster was last seen, and what the watch remembers of it. A port: the database keeps it."""
+"""The storage protocol for health snapshots and monitor state."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bot.services.monitoring.snapshot import HealthSnapshot
 
 @dataclass(frozen=True)
 class MonitorLease:
-    """Somebody's turn to look at *cluster*; until *until_us* it is nobody else's."""
+    """The exclusive right to poll a cluster until `until_us`, with the stored monitor state."""
 
     cluster: str
     until_us: int
@@ -21,16 +21,16 @@ class MonitorLease:
 
 
 class SnapshotRepository(Protocol):
-    """What all bots on one database share of their looks, so that each cluster is looked at by one."""
+    """Snapshots and leases shared between replicas, so that only one polls each cluster."""
 
     def last(self) -> dict[str, HealthSnapshot]:
-        """Of every cluster that was ever looked at."""
+        """Return the latest snapshot of every cluster ever polled."""
 
     def take(self, cluster: str, every_us: int) -> MonitorLease | None:
-        """None: somebody looks now, or did so less than *every_us* ago."""
+        """Acquire the lease. Return None if it is held or the last poll was less than `every_us` ago."""
 
     def keep(self, turn: MonitorLease, sight: HealthSnapshot | None = None, events: Collection[Event] = ()) -> bool:
-        """What was seen, and the turn's memory, with what the ledger says of it; False if it is another's turn by now."""
+        """Store the lease's state, a snapshot and ledger events. Return False if the lease was lost."""
 
     def give_back(self, turn: MonitorLease) -> None:
-        """Nothing came of it: anybody may look now."""
+        """Release the lease."""

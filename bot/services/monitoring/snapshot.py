@@ -1,4 +1,4 @@
-"""What one look at a cluster says: the verdicts of `status`, `links` and `certs`, and, by name, what is wrong. Pure."""
+"""Reduce the `status`, `links` and `certs` reports to verdicts and issues with stable keys. No I/O."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ STATUS, LINKS, CERTS = "status", "links status", "certs status"
 
 @dataclass(frozen=True)
 class Facts:
-    """As little as the three verdicts rest on: it is asked every minute."""
+    """The facts behind the three verdicts, kept to a minimum because they are read every minute."""
 
     quorum: PerNode[Quorum]
     members: PerNode[Members]
@@ -72,7 +72,12 @@ class Verdict:
 
 @dataclass(frozen=True)
 class HealthIssue:
-    """*about*: what it is and of whom, the same words in each look: `link 0 pve01 pve02`. *by*: the command that tells it."""
+    """A monitored problem.
+
+    Attributes:
+        about: A key that is stable across polls: the kind, then the subjects, as in `link 0 pve01 pve02`.
+        by: The command that reports it.
+    """
 
     about: str
     level: Severity
@@ -83,9 +88,12 @@ class HealthIssue:
 
 @dataclass(frozen=True)
 class HealthSnapshot:
-    """*verdicts*: by the command that says more. *mute*: the nodes that left something unanswered.
+    """The result of one poll of a cluster.
 
-    *unchecked*: the health checks that could not run, as `disk pve03`, or `ha` for the whole cluster.
+    Attributes:
+        verdicts: The headline of each command.
+        mute: The nodes that failed to answer a read.
+        unchecked: The checks that could not run, such as `disk pve03`, or `ha` for the whole cluster.
     """
 
     at_us: int
@@ -95,7 +103,7 @@ class HealthSnapshot:
     unchecked: tuple[str, ...] = ()
 
     def may_still_have(self, about: str) -> bool:
-        """Whether that is still so, or worse, or cannot be told: what nobody says is not well again."""
+        """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it."""
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
         is_seen = any(_covers(trouble.about, kind, names) for trouble in self.troubles)
@@ -104,13 +112,13 @@ class HealthSnapshot:
         return is_blind or is_seen or is_explained or is_unchecked or self._is_unverified(kind, names)
 
     def _is_unverified(self, kind: str, names: list[str]) -> bool:
-        """Whether somebody was silent who could say it: of a whole link that is anybody."""
+        """Return whether a node involved did not answer. An issue with a whole link involves every node."""
         is_whole_link = kind in {"link", "cut", "mtu"} and len(names) == 1
         return bool(self.mute) if is_whole_link else not {*names}.isdisjoint(self.mute)
 
     @property
     def text(self) -> str:
-        """`read(sight.text) == sight`."""
+        """The JSON form that `decode_snapshot` reads."""
         return json.dumps(asdict(self))
 
 
@@ -133,7 +141,7 @@ def decode_issue(document: dict[str, Any]) -> HealthIssue:
 
 
 def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
-    """As the three commands would say it now."""
+    """Build a snapshot from the same reports that the three commands show."""
     views_of = status.Facts(
         facts.quorum,
         facts.members,
@@ -175,18 +183,18 @@ def _unchecked(facts: Facts, health: NodeHealth, found: ClusterViews) -> Iterato
 
 
 def _unresponsive_nodes(facts: Facts, found: ClusterViews) -> tuple[str, ...]:
-    """Of the cluster's own: one that was taken out of it may be silent for ever."""
+    """Return the members that did not answer. Removed nodes are excluded, as they may never answer again."""
     silent = {*facts.quorum.silent, *facts.stats.silent, *facts.certificates.silent}
     return tuple(sorted(silent & found.ids.keys() if found.ids else silent))
 
 
 def freeze_text(text: Text) -> Text:
-    """As it will be read: its values are in it."""
+    """Substitute a text's values in both languages, so that it can be stored."""
     return literal(text.render("en"), text.render("fr")).with_code(text.code)
 
 
 def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], found: ClusterViews) -> tuple[HealthIssue, ...]:
-    """Each once, the first that tells of it; nothing that only leads up to something worse, or is of no node of the cluster."""
+    """Return each issue once, without those that another issue explains or that concern a non-member."""
     once: dict[str, HealthIssue] = {}
     for line, reported in findings.items():
         for trouble in _issues_from(reported, found):
@@ -195,7 +203,7 @@ def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], found: Cluster
 
 
 def _explanations(about: str) -> Iterator[str]:
-    """Name the troubles that make this one redundant."""
+    """Yield the keys of the issues that make this one redundant."""
     kind, names = _split(about)
     yield _worse(kind, names)
     if kind == "daemons" and names[1] == "pve-ha-crm":
@@ -227,7 +235,7 @@ def _split(about: str) -> tuple[str, list[str]]:
 
 
 def _covers(about: str, kind: str, names: list[str]) -> bool:
-    """Whether that is the same or worse, of the same or of more: `link 0` is of each node, `link 0 pve01` of each of its peers."""
+    """Return whether `about` is as severe and as broad as the given issue: `link 0` covers `link 0 pve01`."""
     seen, of = _split(about)
     return seen in {kind, WORSE.get(kind)} and {*of} <= {*names}
 
@@ -289,6 +297,6 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     (ENDS, ("file",), (checks.CA_EXPIRING,)),
     ("expired", ("file",), (checks.CA_EXPIRED,)),
 )
-# Which of all findings are watched, by their codes, and which of their values say of whom they are. The others come and go
-# with a measurement, or are no sudden thing.
+# The monitored findings by code, each with its issue kind and the values that identify its subject.
+# Other findings fluctuate with measurements or do not appear suddenly.
 WATCHED = {text.code: (kind, names) for kind, names, texts in _OF for text in texts}

@@ -1,4 +1,4 @@
-"""The databases of the store's tests."""
+"""Database fixtures shared with the store tests."""
 
 from tests.store.conftest import empty_url, file_at_head, postgres_at_head, postgres_server, url
 

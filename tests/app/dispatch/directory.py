@@ -1,4 +1,4 @@
-"""Everybody there is, for processes that have no Slack: whoever speaks is a full member and may approve."""
+"""A user directory in which everyone is a full member and may approve."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.services.request_timers import GroupMembers
 
 
 class OpenDirectory:
-    """As `SlackDirectory`."""
+    """A stand-in for `SlackDirectory`."""
 
     def who(self, account: Account) -> User:
         return User(account, account.user, account.user, MembershipStatus.MEMBER, "en", frozenset({"ops"}))

@@ -1,4 +1,4 @@
-"""The outside of bots that run in processes of their own: what people ask and click, what becomes of it, and violence."""
+"""Drive bot processes from outside: create requests, click buttons, kill workers and await results."""
 
 from __future__ import annotations
 
@@ -46,7 +46,7 @@ STANDS_MOST = 20_000
 
 @dataclass
 class Worker:
-    """A bot process. *log*: what it prints. *owner*: the name under which it takes commands."""
+    """A bot process. `owner` is the name under which it claims commands."""
 
     process: BaseProcess
     log: Path
@@ -63,7 +63,7 @@ class Worker:
         return self.process.exitcode
 
     def stands(self) -> str:
-        """Where each of its threads is, after the last that it said."""
+        """Return the end of the log, with a stack dump of every thread."""
         self.send(signal.SIGUSR1)
         time.sleep(STANDS_S)
         return self.log.read_text()[-STANDS_MOST:]
@@ -71,7 +71,7 @@ class Worker:
 
 @dataclass
 class DispatchHarness:
-    """One database, clusters of one node each, and the bots at work on them."""
+    """A database, one-node clusters and their bot processes."""
 
     task: WorkerSpec
     engine: Engine
@@ -79,7 +79,7 @@ class DispatchHarness:
     _numbers: Iterator[int] = field(default_factory=lambda: count(1))
 
     def __post_init__(self) -> None:
-        self._name = uuid4().hex[:6]  # a real node knows the tickets of all tests before
+        self._name = uuid4().hex[:6]  # a real node keeps the tickets of earlier tests
         self.docket = SqlRequestRepository(self.engine, now_us)
         self.inbox = SqlInbox(self.engine, now_us, owner="nobody")
 
@@ -89,7 +89,7 @@ class DispatchHarness:
         return self.engine.dialect.name == "sqlite"
 
     def starts(self, run: Callable[..., None] = main, *more: object) -> Worker:
-        """A bot, not ready yet."""
+        """Start a worker and wait until it reports ready or exits."""
         here, there = FORKS.Pipe(duplex=False)
         process = FORKS.Process(target=run, args=(self.task, there, *more))
         process.start()
@@ -104,7 +104,7 @@ class DispatchHarness:
         return worker
 
     def kills(self, worker: Worker) -> None:
-        """At once; what it had taken from the inbox is free, as a minute later."""
+        """Kill a worker and expire its inbox claims, as if a minute had passed."""
         worker.process.kill()
         worker.ends()
         self.forgets(worker)
@@ -115,13 +115,13 @@ class DispatchHarness:
             connection.execute(update(inbox).where(own).values(claimed_us=0))
 
     def minute_passes(self) -> None:
-        """For what no bot says it works on."""
+        """Expire the inbox claims that have no recent heartbeat."""
         silent = inbox.c.done_us.is_(None) & (inbox.c.claimed_us < now_us() - SILENT_US)
         with write_tx(self.engine) as connection:
             connection.execute(update(inbox).where(silent).values(claimed_us=0))
 
     def asked(self, cluster: str = "a") -> str:
-        """A new request, as if the bot had just made it: its number."""
+        """Create a pending request and return its ID."""
         who = OpenDirectory().who(ALICE)
         with self.task.reached(cluster) as known:
             workflow = CommandProcessor({known.name: known}, {WORK.name: WORK}, self.task.rules)
@@ -136,7 +136,7 @@ class DispatchHarness:
         return id_
 
     def clicks(self, id_: str, deed: InteractionType = InteractionType.APPROVE, who: Account = BOB) -> str:
-        """As Slack's edge records it, before anything is done: its key."""
+        """Put a button click in the inbox and return its key."""
         key = f"click-{next(self._numbers)}"
         act = Interaction(deed, id_, "button", self.request(id_).plan_hash, reason="because")
         self.inbox.put(InboundCommand(key, deed, who, "slack", now_us(), "C1", act=act))
@@ -148,20 +148,20 @@ class DispatchHarness:
         return found
 
     def approved(self, *clusters: str) -> list[str]:
-        """A request for each of *clusters*, all approved as soon as a bot looks."""
+        """Create a request on each cluster and queue its approval."""
         ids = [self.asked(cluster) for cluster in clusters]
         for id_ in ids:
             self.clicks(id_)
         return ids
 
     def approves(self, cluster: str) -> str:
-        """One, until it is approved."""
+        """Create a request and wait until it is approved."""
         (id_,) = self.approved(cluster)
         until(lambda: self.request(id_).approved_us is not None, DONE_S)
         return id_
 
     def follows(self, id_: str, ticket: str) -> Request:
-        """Until another bot has taken it over; then *ticket* ends well, and so does all."""
+        """Wait for another worker to take over, then finish the ticket and wait for the request to end."""
         until(lambda: self.request(id_).fence == 2, DONE_S)
         self.task.nodes("a").ends(ticket)
         return self.ends(id_)
@@ -174,17 +174,17 @@ class DispatchHarness:
         return self.comes(id_, *(set(State) - OPEN), State.INDETERMINATE, within_s=within_s)
 
     def begins(self, ticket: str) -> None:
-        """Until it runs on the node of cluster a. What comes after it takes no time."""
+        """Wait until the ticket runs on cluster a, and make later steps fast."""
         nodes = self.task.nodes("a")
         until(lambda: ticket in nodes.runs(), DONE_S)
         nodes.changes(NodeBehavior())
 
     def answers(self) -> None:
-        """Until no click waits any more."""
+        """Wait until every click is processed."""
         until(lambda: self.waiting() == 0, DONE_S)
 
     def waiting(self) -> int:
-        """Clicks that have no answer yet."""
+        """Return the number of unprocessed clicks."""
         with read_tx(self.engine) as connection:
             return int(connection.execute(select(func.count()).where(inbox.c.done_us.is_(None))).scalar_one())
 

@@ -1,6 +1,6 @@
-"""A cluster of one node, kept in a directory: it outlives whoever talks to it, as a node does.
+"""A one-node cluster stored in a directory, so that it outlives the bot processes.
 
-A ticket is a directory that comes to be whole or not at all, once. A command runs by the clock: it needs no process.
+A ticket is a directory created atomically, once. Commands are simulated by the clock and need no process.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ from tests.support.counter_action import PVE01
 
 @dataclass(frozen=True)
 class NodeBehavior:
-    """Seconds. *lasts_s*: a command takes one of these. *delay_s*: each question takes up to this long on its way."""
+    """Simulated timing: the possible durations of a command, and the longest network delay."""
 
     lasts_s: tuple[float, ...] = (0.05,)
     delay_s: float = 0.0
@@ -33,7 +33,7 @@ class NodeBehavior:
 
 @dataclass(frozen=True)
 class TicketRecord:
-    """What a node keeps of a ticket. *is_burnt*: whoever burnt it did not run it. *boot*: of the node at that time."""
+    """A ticket on the node. `is_burnt` means voided without running; `boot` is the boot ID at the time."""
 
     at_s: float
     lasts_s: float
@@ -48,7 +48,7 @@ class TicketRecord:
 
 @dataclass(frozen=True)
 class FileNodes:
-    """`Nodes` and `Hands`. What is sent is noted before it is done, so nothing is done that was not noted."""
+    """A `NodeReader` and `StepExecutor` that logs every start before acting on it."""
 
     folder: Path
     names: tuple[NodeName, ...] = (PVE01,)
@@ -63,14 +63,14 @@ class FileNodes:
         _write(self.folder / "habits", json.dumps(asdict(habits)))
 
     def ends(self, id_: str) -> None:
-        """Now, and well."""
+        """Finish a ticket successfully now."""
         begun = self.kept(id_)
         assert begun is not None
         lasted = replace(begun, lasts_s=time.time() - begun.at_s)
         _write(self.folder / "tickets" / id_ / "begun", json.dumps(asdict(lasted)))
 
     def boots(self) -> None:
-        """Whatever runs there dies in the middle."""
+        """Reboot the node, killing any running command."""
         _write(self.folder / "boot", json.dumps({"id": uuid4().hex, "since_s": time.time()}))
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
@@ -111,19 +111,19 @@ class FileNodes:
             return None
 
     def sent(self) -> list[str]:
-        """The tickets that somebody wanted started, each time."""
+        """Return the ticket ID of every start attempt."""
         try:
             return (self.folder / "sent").read_text().split()
         except FileNotFoundError:
             return []
 
     def runs(self) -> dict[str, TicketRecord]:
-        """The tickets that ran."""
+        """Return the tickets that ran."""
         kept = {path.name: self.kept(path.name) for path in (self.folder / "tickets").iterdir() if path.suffix == ""}
         return {id_: begun for id_, begun in kept.items() if begun and not (begun.is_burnt or begun.is_refused)}
 
     def _keep(self, ticket: StepTicket, begun: TicketRecord) -> bool:
-        """Whether it was whole until now."""
+        """Store the record and return whether the ticket was still unused."""
         new = self.folder / "tickets" / f"{uuid4().hex}.new"
         new.mkdir()
         (new / "begun").write_text(json.dumps(asdict(begun)))
@@ -152,7 +152,7 @@ class FileNodes:
 
 
 def _ended(begun: TicketRecord, boot: str, since_s: float) -> str | None:
-    """As systemd writes it; "" if nobody wrote it, None if it runs."""
+    """Return the result in systemd's format, "" if none was written, or None while the command runs."""
     if begun.is_burnt:
         return ""
     if begun.is_refused:

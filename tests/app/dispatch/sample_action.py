@@ -1,4 +1,4 @@
-"""An action for tests of those who run requests: two steps on one node, resting on one number."""
+"""An action for execution tests: two steps on one node, with one number as the precondition."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Bots that are told to end while their worker is about to begin, on a PostgreSQL which takes its time."""
+"""Workers that receive SIGTERM while starting against a slow PostgreSQL server."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def ends_while_connecting(task: WorkerSpec, said: Connection) -> None:
 
 
 def ends_while_registering(task: WorkerSpec, said: Connection) -> None:
-    """And just then the answer comes: a cancellation is lost where `asyncio.wait_for` of Python 3.11 gets both."""
+    """Lose a cancellation, as `asyncio.wait_for` in Python 3.11 does when the result arrives with it."""
     register = JobManager.register_worker
 
     async def registered(jobs: JobManager) -> int:

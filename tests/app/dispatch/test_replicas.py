@@ -1,4 +1,4 @@
-"""Several bots on one PostgreSQL: whoever dies or sleeps, another goes on, and nothing is done twice."""
+"""Replicas on PostgreSQL take over from dead or frozen workers without repeating steps."""
 
 from __future__ import annotations
 

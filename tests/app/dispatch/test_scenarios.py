@@ -1,4 +1,4 @@
-"""What must hold whoever runs approved requests, the dispatcher of SQLite or that of PostgreSQL, in real processes."""
+"""Guarantees shared by the SQLite and PostgreSQL dispatchers, tested with real processes."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One bot process with all its parts but Slack: it works off the inbox, and runs what is approved."""
+"""A bot process without Slack, which processes the inbox and runs approved requests."""
 
 from __future__ import annotations
 
@@ -39,7 +39,7 @@ LOOK_S = 0.05
 
 @dataclass(frozen=True)
 class WorkerSpec:
-    """*folder*: a directory for each cluster in it. *dead_s*: how long a worker is silent before it counts as dead."""
+    """A worker's settings. `folder` has a directory per cluster; `dead_s` is the heartbeat timeout."""
 
     folder: Path
     url: str
@@ -57,7 +57,7 @@ class WorkerSpec:
 
     @property
     def log(self) -> Path:
-        """What its bots print."""
+        """The log file shared by all workers."""
         return self.folder / "log"
 
     def nodes(self, cluster: str) -> FileNodes:
@@ -70,7 +70,7 @@ class WorkerSpec:
 
 
 def main(task: WorkerSpec, said: Connection) -> None:
-    """Until SIGTERM. *said*: is told when it is ready, and under what name it takes commands."""
+    """Run until SIGTERM. Once ready, send the inbox owner name through `said`."""
     told: list[int] = []  # no `Event`: this thread may hold its lock when the signal comes
     signal.signal(signal.SIGTERM, lambda number, _frame: told.append(number))
     _log_to(task.log)

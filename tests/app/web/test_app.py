@@ -1,4 +1,4 @@
-"""The HTTP side of a running bot: what is not Slack's gets nowhere, and leaves nothing in a log."""
+"""The HTTP endpoints. Unsigned requests are rejected and not logged."""
 
 import hashlib
 import hmac

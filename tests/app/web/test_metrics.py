@@ -1,4 +1,4 @@
-"""What is counted as it happens."""
+"""Prometheus counters and histograms."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What answers over HTTP is replaced, and nobody who asked before that is left without an answer."""
+"""Replacing the web app drops no pending request."""
 
 from __future__ import annotations
 

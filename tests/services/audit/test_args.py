@@ -1,4 +1,4 @@
-"""The filters of `audit` in Slack, also as somebody types them who comes from the shell."""
+"""Parsing of `audit` filters in Slack, including shell-style input."""
 
 from __future__ import annotations
 

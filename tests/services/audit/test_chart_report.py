@@ -1,4 +1,4 @@
-"""A chart of activity: whatever was done by whom and when, every event is in it once, and the words say what the picture shows."""
+"""The activity chart counts each event once, and its text matches its image."""
 
 from __future__ import annotations
 

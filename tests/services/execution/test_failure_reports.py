@@ -1,4 +1,4 @@
-"""When a step does not succeed, what it left is looked at and told; and what succeeded is watched for a while."""
+"""Reports after failed steps, and drift checks after finished runs."""
 
 from __future__ import annotations
 

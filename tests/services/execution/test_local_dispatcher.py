@@ -1,4 +1,4 @@
-"""The dispatcher of one process: orphans first, in line, one per cluster; it survives its database and ends at once."""
+"""The local dispatcher: ordering, one run per cluster, database outages and prompt shutdown."""
 
 from __future__ import annotations
 

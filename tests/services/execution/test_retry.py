@@ -1,4 +1,4 @@
-"""Whatever goes wrong with one request, it is tried again later and less often, and nothing rises."""
+"""Failed attempts are retried with backoff and never raise."""
 
 from __future__ import annotations
 

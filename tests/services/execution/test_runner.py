@@ -1,4 +1,4 @@
-"""An approved request is run once, if it still may be, and told as it ended; whatever forbids it is said."""
+"""The runner rechecks an approved request, runs it once and reports the outcome."""
 
 from __future__ import annotations
 

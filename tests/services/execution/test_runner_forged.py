@@ -1,4 +1,4 @@
-"""The database says that a request may run, and the ledger knows nothing of it: nothing runs."""
+"""A request does not run if its approval is missing from the ledger."""
 
 from __future__ import annotations
 

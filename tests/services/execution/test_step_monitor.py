@@ -1,4 +1,4 @@
-"""A step is followed to an end that is known, however long its node is silent, or given up as unknown in time."""
+"""Steps are followed through outages until they end or time out as unknown."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a run prints, from its node to the database: without its secrets, whole, and no step further while it cannot be kept."""
+"""Step output is redacted and stored in full before the next step starts."""
 
 from __future__ import annotations
 

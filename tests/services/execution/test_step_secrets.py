@@ -1,4 +1,4 @@
-"""A secret goes to its node once, with the start; whoever only follows the step needs none."""
+"""A secret is sent only when its step starts, and is not needed to follow it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The watch over a real database and simulated nodes: one message per incident, over restarts, and at the right time."""
+"""The health monitor posts one timely message per incident, across restarts."""
 
 from __future__ import annotations
 

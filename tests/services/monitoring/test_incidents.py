@@ -1,4 +1,4 @@
-"""What is worse than before is told once, when it was seen twice; and so is that it is over."""
+"""Incidents open and resolve after two consecutive snapshots, and are reported once."""
 
 from __future__ import annotations
 

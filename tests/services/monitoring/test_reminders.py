@@ -1,4 +1,4 @@
-"""What lasts until somebody ends it: people are reminded as long as the cluster says that it does, and over a restart."""
+"""Reminders continue, across restarts, until the cluster leaves the temporary state."""
 
 from __future__ import annotations
 

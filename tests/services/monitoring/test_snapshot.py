@@ -1,4 +1,4 @@
-"""What one look says is what `status`, `links` and `certs` say; and what is wrong has a name that stays the same."""
+"""Snapshots agree with `status`, `links` and `certs`, and issues have stable keys."""
 
 from __future__ import annotations
 
