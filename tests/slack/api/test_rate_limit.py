@@ -62,6 +62,7 @@ async def test_who_was_refused_asks_nothing_before_slack_has_said_to(office: Sla
         await runs(office)
         office.fault("rate_limited", times=len(PLACES))
         await progresses(office, 0)
+        office.fault("rate_limited", on=False)  # the first 429 may have paused the other cards before their calls
         refused = updates(office)
         for number in range(5):
             office.docket.change("req1", because(number))
