@@ -10,6 +10,7 @@ from typing import Protocol
 import structlog
 
 from bot.connectors.event_sinks.errors import SinkError
+from bot.core.backoff import backoff_s
 from bot.core.i18n import UserError
 from bot.ledger.formats import Record
 from bot.ledger.formats.cursor import FeedCursor
@@ -17,6 +18,7 @@ from bot.ledger.formats.cursor import FeedCursor
 log = structlog.get_logger()
 MAX_BATCH_EVENTS = 200
 MAX_BATCH_BYTES = 256 * 1024  # of event bodies; a larger event is sent alone
+FIRST_BACKOFF_S = 2.0
 MAX_BACKOFF_S = 300.0
 
 
@@ -98,7 +100,7 @@ class EventForwarder:
         if why != self.why:
             log.warning("events of the ledger wait: they cannot be sent", feed=self.name, why=why)
         self.why, self._failures = why, self._failures + 1
-        self._retry_at = self.monotonic() + min(MAX_BACKOFF_S, 2.0 ** min(self._failures, 10))
+        self._retry_at = self.monotonic() + backoff_s(self._failures - 1, first_s=FIRST_BACKOFF_S, max_s=MAX_BACKOFF_S)
 
 
 def _limit_batch(records: Sequence[Record]) -> Sequence[Record]:

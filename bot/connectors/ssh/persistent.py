@@ -23,11 +23,12 @@ from bot.connectors.ssh.session import ConnectionLostError, Session, SessionTime
 from bot.connectors.ssh.transport import Transport
 from bot.connectors.ssh.tunnel import open_tunnel
 from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
+from bot.core.backoff import backoff_s
 
 FAST_FAILURE_S = 0.5
 # Pauses after consecutive failed logins. By default each costs up to 5 s of penalty, which runs down in real time, and
 # sshd blocks an address that has over 15 s (PerSourcePenalties in sshd_config(5); srclimit_penalise in srclimit.c).
-LOGIN_PAUSES_S = (6, 12, 15)
+FIRST_LOGIN_PAUSE_S, MAX_LOGIN_PAUSE_S = 6, 15
 
 
 @dataclass(frozen=True)
@@ -218,7 +219,7 @@ class PersistentConnection:
         now = time.monotonic()
         if not isinstance(error, LoginAbortedError):
             return _failure_expiry(started, now)
-        pause_s = LOGIN_PAUSES_S[min(self._failed_logins, len(LOGIN_PAUSES_S) - 1)]
+        pause_s = backoff_s(self._failed_logins, first_s=FIRST_LOGIN_PAUSE_S, max_s=MAX_LOGIN_PAUSE_S)
         self._failed_logins += 1
         return max(now + pause_s, _failure_expiry(started, now))
 

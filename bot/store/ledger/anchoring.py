@@ -9,6 +9,7 @@ import structlog
 from sqlalchemy import Engine, ScalarSelect, func, insert, select, update
 
 from bot.approvals.messages import OutboundMessage
+from bot.core.backoff import backoff_s
 from bot.core.events import EventType
 from bot.core.i18n import Text
 from bot.core.units import SECOND_US
@@ -92,8 +93,8 @@ class SqlAnchoring:
     def back_off(self, target: str) -> None:
         """Postpone the target after a failure, doubling the delay each time."""
         failures, _ = self._backoff.get(target, (0, 0))
-        wait_s = min(FIRST_WAIT_S * 2 ** min(failures, 10), MAX_WAIT_S)
-        self._backoff[target] = (failures + 1, self.now_us() + wait_s * SECOND_US)
+        wait_s = backoff_s(failures, first_s=FIRST_WAIT_S, max_s=MAX_WAIT_S)
+        self._backoff[target] = (failures + 1, self.now_us() + int(wait_s * SECOND_US))
 
     def run_ends(self, after: int) -> tuple[list[RunEnd], int]:
         """Return the runs that ended after event `after`, and the number of the newest event."""
