@@ -118,9 +118,9 @@ def perform_handshake(login: Login, connect: Connect) -> Handshake:
     algorithms = known.preferred(HOST_KEY_ALGORITHMS)
     first = latest = _attempt_handshake(login, connect, known, algorithms)
     while latest.refusal and not known.is_revoked(latest.offered):
-        algorithms = _untried(known, algorithms, latest.offered)
+        proposed, algorithms = algorithms, _untried(known, algorithms, latest.offered)
         close_transport(latest.transport)
-        if not algorithms:
+        if not algorithms or algorithms == proposed:  # the same proposal would get the same key
             return first
         try:
             latest = _attempt_handshake(login, connect, known, algorithms)

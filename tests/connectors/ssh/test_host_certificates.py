@@ -100,3 +100,16 @@ def test_any_key_type_can_be_pinned_and_is_searched_for_once(server, type_):
     assert code(ask(login)) == "ok"
     assert code(ask(login, connect)) == "ok"
     assert len(connect.sockets) == 1
+
+
+def test_the_search_for_a_pinned_key_ends_if_the_server_repeats_a_key(server, monkeypatch):
+    # One RSA algorithm remains after the RSA key is rejected, as ssh-rsa does with paramiko 3.5.
+    monkeypatch.setattr("bot.connectors.ssh.host_keys.RSA_SIGNATURES", ("rsa-sha2-512",))
+    recorder = RecordingConnector()
+
+    def connect(*address):
+        assert len(recorder.sockets) < 6
+        return recorder(*address)
+
+    login = server.login(known_hosts=None, fingerprints=frozenset({"SHA256:other"}))
+    assert code(ask(login, connect)) == "ssh.host-key-changed"
