@@ -81,7 +81,9 @@ def _private_key(login: Login) -> paramiko.PKey:
     except TypeError as error:  # cryptography's error for a missing password
         raise unreachable_error(messages.KEY_UNUSABLE, login, error=ENCRYPTED) from error
     except (paramiko.SSHException, ValueError, UnsupportedAlgorithm) as error:
-        raise unreachable_error(messages.KEY_UNUSABLE, login, error=UNKNOWN_FORMAT) from error
+        # cryptography 43 reports an encrypted OpenSSH key as a ValueError.
+        reason = ENCRYPTED if "password-protected" in str(error) else UNKNOWN_FORMAT
+        raise unreachable_error(messages.KEY_UNUSABLE, login, error=reason) from error
 
 
 def _parse_private_key(content: bytes) -> paramiko.PKey:

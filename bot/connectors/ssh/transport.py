@@ -1,4 +1,7 @@
-"""Extensions to paramiko's transport. All use of its private attributes is here (read in paramiko 5.1 transport.py)."""
+"""Extensions to paramiko's transport. All use of its private attributes is here.
+
+Written against transport.py of paramiko 5.1, and also tested with 3.5.0, the oldest supported version.
+"""
 
 # mypy: disable-error-code = "attr-defined, misc"
 
