@@ -48,6 +48,7 @@ def open_engine(url: str) -> Engine:
         return _open_sqlite(parsed)
     if None in map(find_spec, ("psycopg", "procrastinate")):
         raise UserError(NO_DRIVER)
+    connector = postgres.Connector()
     engine = create_engine(
         parsed,
         pool_size=MAX_CONNECTIONS // 2,
@@ -57,7 +58,9 @@ def open_engine(url: str) -> Engine:
         isolation_level="READ COMMITTED",
         hide_parameters=True,
         connect_args=dict(postgres.connect_arguments(parsed)),
+        execution_options={"connector": connector},
     )
+    event.listen(engine, "do_connect", lambda _dialect, _entry, _args, kwargs: connector.connect(kwargs))
     event.listen(engine, "connect", lambda connection, _entry: postgres.configure(connection, parsed), insert=True)
     return engine
 
@@ -76,10 +79,17 @@ def parse_url(url: str) -> URL:
 
 
 def driver_arguments(engine: Engine) -> tuple[Sequence[Any], dict[str, Any]]:
-    """Return the driver's positional and keyword arguments, for code that opens its own connections."""
+    """Return the driver's positional and keyword arguments, for code that opens its own connections.
+
+    Call this after the engine has connected, which settles the PostgreSQL search path.
+    """
     args, kwargs = engine.dialect.create_connect_args(engine.url)
     kwargs.pop("context", None)  # SQLAlchemy's own types
-    return args, {**kwargs, **(postgres.connect_arguments(engine.url) if engine.dialect.name == "postgresql" else {})}
+    if engine.dialect.name == "postgresql":
+        kwargs.update(postgres.connect_arguments(engine.url))
+    if connector := engine.get_execution_options().get("connector"):
+        kwargs.update(connector.overrides)
+    return args, dict(kwargs)
 
 
 @contextmanager

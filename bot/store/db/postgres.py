@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
+from functools import cache
 from typing import TYPE_CHECKING, Any, Final
 
+import structlog
 from sqlalchemy import URL, Connection
 
 from bot.core.i18n import Text
@@ -12,6 +15,8 @@ from bot.store.db.errors import StorageError, display_url
 
 if TYPE_CHECKING:
     import psycopg
+
+log = structlog.get_logger()
 
 APPLICATION = "pve-cluster-bot"
 WRITE_IDLE_S = 8
@@ -48,6 +53,52 @@ STALLED_SQL: Final = "SELECT pid" + _STALLED
 # A client that freezes in the middle of a batch (psycopg's executemany) leaves its session 'active'.
 # PostgreSQL 15 then applies neither idle_in_transaction_session_timeout nor statement_timeout.
 TERMINATE_STALLED_SQL: Final = "SELECT pid, pg_terminate_backend(pid)" + _STALLED + "AND state = 'active'"
+
+# In libpq's `options`, whitespace separates arguments unless a backslash escapes it.
+_SEARCH_PATH_OPTION = re.compile(r"(?<!\S)(?:-c\s*|--)search[_-]path=(?:\\.|\S)*", re.IGNORECASE)
+_FIND_LEDGER: Final = (
+    "SELECT schemaname FROM pg_tables WHERE schemaname = current_schema() AND tablename = 'audit_head'"
+)
+
+
+class Connector:
+    """The connection factory of one engine.
+
+    Version 0.1.0 ignored `options` in the URL and PGOPTIONS, and always created its tables in the login's default
+    schema. A `search_path` option is therefore dropped if the ledger is there and not in the requested schema.
+
+    Attributes:
+        overrides: The libpq parameters that replace the configured ones, known after the first connection.
+    """
+
+    def __init__(self) -> None:
+        self.overrides: dict[str, Any] = {}
+        self._is_resolved = False
+
+    def connect(self, arguments: Mapping[str, Any]) -> psycopg.Connection[Any]:
+        """Open a connection whose current schema holds the existing ledger, if there is one."""
+        import psycopg  # an optional dependency
+
+        was_resolved = self._is_resolved  # read before `overrides`, which another thread may be setting
+        arguments = {**arguments, **self.overrides}
+        connection = psycopg.connect(**arguments)
+        other_options, has_search_path = _SEARCH_PATH_OPTION.subn("", connection.info.options)
+        if was_resolved or not has_search_path:
+            return connection
+        with connection:
+            is_found = connection.execute(_FIND_LEDGER).fetchone() is not None
+        if not is_found:
+            with psycopg.connect(**{**arguments, "options": other_options}) as default:
+                if row := default.execute(_FIND_LEDGER).fetchone():
+                    _warn_once(row[0])
+                    self.overrides = {"options": other_options}
+        self._is_resolved = True
+        return psycopg.connect(**{**arguments, **self.overrides})
+
+
+@cache
+def _warn_once(schema: str) -> None:
+    log.warning("ignoring the search_path option because the bot's tables are in the default schema", schema=schema)
 
 
 def connect_arguments(url: URL) -> Mapping[str, int | str]:

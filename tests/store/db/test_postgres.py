@@ -4,6 +4,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from threading import Event as Flag
+from urllib.parse import quote
 
 import psycopg
 import pytest
@@ -73,6 +74,41 @@ def test_url_options_are_kept_but_cannot_weaken_writes(empty_url):
             assert show(connection, "statement_timeout") == ["99s"]
         with write_tx(engine) as connection:
             assert show(connection, "statement_timeout", "synchronous_commit") == ["15s", "on"]
+
+
+@pytest.mark.parametrize(
+    ("source", "option"),
+    [
+        ("url", "-csearch_path=pve"),
+        ("url", r"-c search_path=pve,\ public"),
+        ("url", "--search-path=absent"),
+        ("environment", "-csearch_path=pve"),
+    ],
+)
+def test_a_search_path_does_not_hide_tables_in_the_default_schema(ledger, url, monkeypatch, source, option):
+    seq = ledger.record(EVENT)
+    with psycopg.connect(url) as admin:
+        admin.execute("CREATE SCHEMA pve")
+    options = f"{option} -cwork_mem=9MB"
+    if source == "url":
+        url = f"{url}?options={quote(options)}"
+    else:
+        monkeypatch.setenv("PGOPTIONS", options)
+    store.upgrade(url, now_us)
+    with opened(url) as engine, psycopg.connect(**driver_arguments(engine)[1]) as worker:
+        assert store.SqlLedger(engine, now_us).record(EVENT) == seq + 1
+        assert inspect(engine).get_table_names("pve") == []
+        assert worker.execute("SELECT current_schema(), current_setting('work_mem')").fetchone() == ("public", "9MB")
+
+
+def test_tables_in_the_requested_schema_take_precedence(empty_url):
+    with psycopg.connect(empty_url) as admin:
+        admin.execute("CREATE SCHEMA pve")
+    url = f"{empty_url}?options=-csearch_path%3Dpve"
+    store.upgrade(url, now_us)
+    store.upgrade(empty_url, now_us)
+    with opened(url) as engine, read_tx(engine) as connection:
+        assert show(connection, "search_path") == ["pve"]
 
 
 def test_options_rejected_by_pgbouncer_are_explained(empty_url):
