@@ -1,4 +1,4 @@
-"""Three simulated members on two links, all well: what changes a live cluster is asked of them."""
+"""A healthy simulated cluster with three nodes and two links, and helpers that gather its facts."""
 
 from __future__ import annotations
 
@@ -11,22 +11,22 @@ from bot.actions import load_actions
 from bot.cluster.conf.packed import PackedConf
 from bot.commands.gather import FactCollector
 from bot.commands.parser import parse
-from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand, Report
+from bot.core.action import CommandResult, NodeUnreachableError, PerNode, RemoteCommand, Report
 from bot.core.i18n import verbatim
 from bot.core.names import NodeName
-from bot.demo.cluster.model.state import ClusterState, Layout
+from bot.demo.cluster.model.state import ClusterState, Layout, Power
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.clock import now_us
 
 THREE = Layout("pve-lab", ("pve01", "pve02", "pve03"), has_qdevice=False, version=3)
 
 ADD = "links add 2 pve01=10.0.0.11 pve02=10.0.0.12 pve03=10.0.0.13"
-"""A third link, over the network of the host names."""
+"""A command that adds a third link on the management network."""
 
 
 @dataclass
 class HealthyNodes:
-    """*silent*: nodes that do not answer the bot."""
+    """A connector to the simulated cluster. The nodes in `silent` are unreachable."""
 
     cluster: SimulatedCluster = field(default_factory=lambda: SimulatedCluster(ClusterState(THREE)))
     silent: frozenset[str] = frozenset()
@@ -38,7 +38,7 @@ class HealthyNodes:
     def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         if call.node in self.silent:
             return NodeUnreachableError(verbatim("no route"))
-        said = self.cluster.run(str(call.node), call.argv)  # a plain word, as it comes over SSH
+        said = self.cluster.run(str(call.node), call.argv)  # a plain string, as over SSH
         return CommandResult(call.node, said.exit, said.stdout, said.stderr, sent_at_us=now_us())
 
 
@@ -50,7 +50,7 @@ def without_corosync(*stopped: str) -> HealthyNodes:
 
 
 def replace_command(old: str, new: str) -> str:
-    """What the form of `corosync edit` sends when *old* was made *new* in it."""
+    """Return the command that the corosync.conf editor submits after replacing `old` with `new`."""
     report = _edit(HealthyNodes())
     text, since = str(report.data["text"]), report.data["since"]
     assert old in text
@@ -65,7 +65,7 @@ def _edit(nodes: HealthyNodes) -> Report:
 
 
 def gather_facts(line: str, nodes: HealthyNodes | None = None) -> Any:
-    """The facts of what *line* asks for."""
+    """Gather the facts for a command line."""
     command = parse(line, load_actions())
     return FactCollector(nodes or HealthyNodes(), on=command.verb.on(command.args)).gather(
         command.verb.facts, partial(command.verb.further, command.args)
@@ -88,6 +88,25 @@ ACME_FILES = (
 
 
 def with_acme(line: str, *, without: str = "") -> Any:
-    """The facts where there is an account, a plugin, and a domain of pve03; but for the file *without*."""
+    """Gather facts with an ACME account, a plugin and a domain for pve03, omitting the file `without`."""
     files = (*THREE.files, *(pair for pair in ACME_FILES if pair[0] != without))
     return gather_facts(line, HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, files=files)))))
+
+
+def with_answer(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
+    return PerNode({**others.by_node, node: answer}, {})
+
+
+def without_answer(node: NodeName, others: PerNode[Any]) -> PerNode[Any]:
+    return PerNode({name: one for name, one in others.by_node.items() if name != node}, {node: verbatim("no route")})
+
+
+def everywhere(answer: Any) -> PerNode[Any]:
+    return PerNode(dict.fromkeys(map(NodeName, THREE.nodes), answer), {})
+
+
+def powered_off(*nodes: str) -> HealthyNodes:
+    live = HealthyNodes()
+    for node in nodes:
+        live.cluster.power(node, Power.OFF)
+    return live

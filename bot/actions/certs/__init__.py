@@ -1,4 +1,7 @@
-"""/pve-cluster certs: every node's certificates, how long they last, which one is shown; and new ones."""
+"""The `certs` command: inspect, back up and renew node certificates and the cluster CA.
+
+Each subcommand has its own module. The others hold the facts, checks, steps and messages they share.
+"""
 
 from __future__ import annotations
 

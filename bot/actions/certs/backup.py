@@ -1,4 +1,4 @@
-"""certs backup: what of the certificates is worth keeping elsewhere. Reads only: no archive is made, and no private key is read."""
+"""`certs backup`: show the certificates to store elsewhere. Creates no archive and reads no private key."""
 
 from __future__ import annotations
 
@@ -43,20 +43,20 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    yield from (no_answer_finding(node, why) for node, why in facts.certificates.silent.items())
+    yield from (no_answer_finding(node, reason) for node, reason in facts.certificates.silent.items())
 
 
 def _table(facts: Facts) -> Table:
     rows = tuple(
-        (node, one.file, f"{format_date(one.not_before_us)} – {format_date(one.not_after_us)}", one.fingerprint)
+        (node, cert.file, f"{format_date(cert.not_before_us)} – {format_date(cert.not_after_us)}", cert.fingerprint)
         for node, found in facts.certificates.by_node.items()
-        for one in found.by_file.values()
+        for cert in found.by_file.values()
     )
     return Table((NODE_COLUMN, FILE, VALIDITY, FINGERPRINT), rows)
 
 
 def _pem_blocks(facts: Facts) -> Iterator[CodeBlock]:
-    """The CA once, as long as all see the same one."""
+    """Yield each distinct certificate once, so the shared CA is not repeated for every node."""
     seen: set[str] = set()
     for node, found in facts.texts.by_node.items():
         for file, text in found.by_file.items():
@@ -68,7 +68,7 @@ def _pem_blocks(facts: Facts) -> Iterator[CodeBlock]:
 
 
 def _backup_commands() -> str:
-    """All of it lies in /etc/pve, so on any one node; paths without a leading slash, as tar wants them."""
+    """Return the manual backup commands. They work on any node; the paths are relative, as tar expects."""
     kept = f"etc/pve/{CA} etc/pve/priv/pve-root-ca.key etc/pve/nodes/*/{NODE} etc/pve/nodes/*/pve-ssl.key"
     own = "$(ls -d etc/pve/nodes/*/pveproxy-ssl.* etc/pve/priv/acme 2>/dev/null)"
     return f"umask 077; cd /; tar -cf {ARCHIVE} {kept} {own}\ntar -tvf {ARCHIVE}"

@@ -1,9 +1,4 @@
-"""MERGED
-
-All that forbids a change of certificates.
-
-What forbids a change of certificates on some nodes: all of it at once.
-"""
+"""Checks and refusals shared by all certificate changes."""
 
 from __future__ import annotations
 
@@ -19,49 +14,6 @@ from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-SILENT = Text(code="cert.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
-NOT_KNOWN = Text(code="cert.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}")
-OTHER_HOST = Text(
-    code="cert.hostname-mismatch",
-    en="The host that answers as {node} is named {host}",
-    fr="L'hôte qui répond comme {node} s'appelle {host}",
-)
-NO_CLUSTER = Text(code="cert.no-cluster", en="{node} is in no cluster", fr="{node} n'est dans aucun cluster")
-OTHER_CLUSTER = Text(
-    code="cert.cluster-mismatch",
-    en="The nodes are not of one cluster: {views}",
-    fr="Les nœuds ne sont pas d'un seul cluster : {views}",
-)
-NOT_CONFIGURED = Text(
-    code="cert.node-not-configured",
-    en="{node} is a member of the cluster, but not in config.toml",
-    fr="{node} est membre du cluster, mais pas dans config.toml",
-)
-NOT_ALL_THERE = Text(
-    code="cert.node-offline",
-    en="{node} is not in the ring: it would keep a certificate of the old CA",
-    fr="{node} n'est pas dans l'anneau : il garderait un certificat de l'ancienne CA",
-)
-NO_COROSYNC = Text(
-    code="cert.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
-)
-NO_QUORUM = Text(
-    code="cert.no-quorum",
-    en="{node} has no quorum: updatecerts would wait 80 s for it, and exit with 4",
-    fr="{node} n'a pas le quorum : updatecerts l'attendrait 80 s, puis sortirait avec 4",
-)
-READ_ONLY = Text(
-    code="cert.pmxcfs-read-only",
-    en="/etc/pve takes no writes on {node}",
-    fr="/etc/pve n'accepte pas d'écriture sur {node}",
-)
-NO_CA = Text(
-    code="cert.ca-incomplete",
-    en="The cluster's CA is not whole, {missing} is missing: updatecerts would make a new one, which no other node's certificate "
-    "is signed by",
-    fr="La CA du cluster n'est pas entière, {missing} manque : updatecerts en ferait une nouvelle, qui n'a signé le certificat "
-    "d'aucun autre nœud",
-)
 CA_BROKEN, CA_ENDING, CA_EXPIRED = (
     ca_checks.CA_BROKEN,
     ca_checks.CA_EXPIRING,
@@ -70,26 +22,26 @@ CA_BROKEN, CA_ENDING, CA_EXPIRED = (
 
 
 def check_nodes(nodes: Sequence[NodeName], facts: Facts, reach: Text = messages.FIX_CONNECTION) -> Iterator[Finding]:
-    """That `pvecm updatecerts` can work on each of them."""
+    """Check that `pvecm updatecerts` can run on each node."""
     for node in nodes:
         yield from _check_node(node, facts, reach)
 
 
 def check_cluster(facts: Facts) -> Iterator[Finding]:
-    """That those that were asked are one cluster, and all of it."""
-    said = {node: identity.cluster for node, identity in facts.identity.by_node.items() if identity.conf}
-    if len(set(said.values())) > 1:
-        yield blocker(OTHER_CLUSTER.format(views=format_by_value(said)), messages.CHECK_CONFIG)
+    """Check that the queried nodes belong to one cluster and include all its members."""
+    cluster_names = {node: identity.cluster for node, identity in facts.identity.by_node.items() if identity.conf}
+    if len(set(cluster_names.values())) > 1:
+        yield blocker(OTHER_CLUSTER.format(views=format_by_value(cluster_names)), messages.CHECK_CONFIG)
         return
     for member in sorted(facts.member_names - {*facts.nodes}):
         yield blocker(NOT_CONFIGURED.format(node=member), messages.CONFIGURE)
 
 
 def check_ca_intact(facts: Facts) -> Iterator[Finding]:
-    """That no `updatecerts` would make a new one."""
+    """Check that the CA is intact, because `pvecm updatecerts` would otherwise create a new one."""
     for node, found in facts.authority.by_node.items():
         if node in facts.members.by_node and not facts.members.by_node[node].mounted:
-            continue  # every file looks missing there; `of_nodes` refuses such a node
+            continue  # every file looks missing there; `check_nodes` refuses such a node
         missing = ", ".join(file for file in FILES if file not in found.files)
         if missing:
             yield blocker(NO_CA.format(missing=missing), ca_checks.RENEW_CA)
@@ -98,13 +50,13 @@ def check_ca_intact(facts: Facts) -> Iterator[Finding]:
 
 
 def check_ca_expiry(facts: Facts) -> Iterator[Finding]:
-    """That it still signs."""
+    """Check that the CA remains valid long enough to sign certificates."""
     yield from ca_checks.check_ca_expiry(facts.certificates.by_node.values())
 
 
 def _check_node(node: NodeName, facts: Facts, reach: Text) -> Iterator[Finding]:
     if node not in facts.identity.by_node:
-        yield blocker(SILENT.format(node=node, why=facts.identity.silent[node]), reach)
+        yield blocker(UNREACHABLE.format(node=node, why=facts.identity.silent[node]), reach)
         return
     identity = facts.identity.by_node[node]
     if identity.host != node:
@@ -130,7 +82,7 @@ def _check_quorum(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_writable(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Without quorum that goes without saying."""
+    """Check that /etc/pve is writable. A node without quorum is reported separately."""
     view, writes = facts.view(node), facts.writable.by_node.get(node)
     if view is not None and view.quorate and writes is not None and not writes.writable:
         yield blocker(READ_ONLY.format(node=node), messages.WAIT.format(node=node))
@@ -138,6 +90,51 @@ def _check_writable(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
-    """No answer is no answer: nothing is done on a guess."""
+    """Refuse the change if a required fact could not be read from the node."""
     if node in asked.silent:
         yield blocker(NOT_KNOWN.format(node=node, what=what, why=asked.silent[node]), messages.RETRY)
+
+
+UNREACHABLE = Text(code="cert.node-unreachable", en="{node} does not answer: {why}", fr="{node} ne répond pas : {why}")
+NOT_KNOWN = Text(code="cert.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}")
+OTHER_HOST = Text(
+    code="cert.hostname-mismatch",
+    en="The host that answers as {node} is named {host}",
+    fr="L'hôte qui répond comme {node} s'appelle {host}",
+)
+NO_CLUSTER = Text(code="cert.no-cluster", en="{node} is in no cluster", fr="{node} n'est dans aucun cluster")
+OTHER_CLUSTER = Text(
+    code="cert.cluster-mismatch",
+    en="The nodes are not of one cluster: {views}",
+    fr="Les nœuds ne sont pas d'un seul cluster : {views}",
+)
+NOT_CONFIGURED = Text(
+    code="cert.node-not-configured",
+    en="{node} is a member of the cluster, but not in config.toml",
+    fr="{node} est membre du cluster, mais pas dans config.toml",
+)
+NODE_OFFLINE = Text(
+    code="cert.node-offline",
+    en="{node} is not in the ring: it would keep a certificate of the old CA",
+    fr="{node} n'est pas dans l'anneau : il garderait un certificat de l'ancienne CA",
+)
+NO_COROSYNC = Text(
+    code="cert.corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+NO_QUORUM = Text(
+    code="cert.no-quorum",
+    en="{node} has no quorum: updatecerts would wait 80 s for it, and exit with 4",
+    fr="{node} n'a pas le quorum : updatecerts l'attendrait 80 s, puis sortirait avec 4",
+)
+READ_ONLY = Text(
+    code="cert.pmxcfs-read-only",
+    en="/etc/pve takes no writes on {node}",
+    fr="/etc/pve n'accepte pas d'écriture sur {node}",
+)
+NO_CA = Text(
+    code="cert.ca-incomplete",
+    en="The cluster's CA is not whole, {missing} is missing: updatecerts would make a new one, which no other node's certificate "
+    "is signed by",
+    fr="La CA du cluster n'est pas entière, {missing} manque : updatecerts en ferait une nouvelle, qui n'a signé le certificat "
+    "d'aucun autre nœud",
+)

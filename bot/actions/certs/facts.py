@@ -1,4 +1,4 @@
-"""What a change of certificates looks at: the cluster as each node sees it, its certificates, and what it serves."""
+"""Facts for certificate changes: cluster membership, certificate files and served certificates."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from bot.cluster.pve.members import Members
 from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.writable import Writable
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
-from bot.cluster.quorum.votes import failure_tolerance
+from bot.cluster.quorum.votes import as_votes
 from bot.core.action import NOT_QUERIED, FollowupReads, PerNode, Votes
 from bot.core.names import NodeName
 
@@ -20,7 +20,11 @@ LOOPBACK = "127.0.0.1"
 
 @dataclass(frozen=True)
 class Facts:
-    """*served*: what the node's own port 8006 shows."""
+    """The certificate state of each node.
+
+    Attributes:
+        served: The certificate that the node serves on port 8006.
+    """
 
     identity: PerNode[Identity]
     quorum: PerNode[Quorum]
@@ -34,27 +38,27 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        """All that were asked."""
+        """All queried nodes, reachable or not."""
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
     @property
     def member_names(self) -> frozenset[NodeName]:
-        """The members, by all that have a list of them."""
+        """The members listed in any node's corosync.conf."""
         confs = (identity.conf for identity in self.identity.by_node.values())
         return frozenset(name for conf in confs if conf for name in conf.nodes)
 
     @property
     def queried_members(self) -> tuple[NodeName, ...]:
-        """Those of the cluster that were asked; of a cluster that nobody knows all of them."""
+        """The queried nodes that are members, or all of them if the membership is unknown."""
         return tuple(node for node in self.nodes if not self.member_names or node in self.member_names)
 
     @property
     def first_member(self) -> NodeName:
-        """The member with the lowest id. `check` refuses if one of them does not say."""
+        """The member with the lowest node ID. `check` refuses if any member is unreachable."""
         return min(self.queried_members, key=lambda node: self.identity.by_node[node].node_id or 0)
 
     def view(self, node: NodeName) -> QuorumView | None:
-        """Of the node itself; None also where its corosync does not run."""
+        """Return the node's own quorum view, or None if it is unreachable or corosync is stopped."""
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
 
     def version(self, node: NodeName) -> int:
@@ -66,20 +70,20 @@ class Facts:
         return found.by_file.get(file) if found else None
 
     def fingerprint(self, node: NodeName, file: str = NODE) -> str:
-        """Empty for none."""
+        """Return the fingerprint of a certificate file, or "" if it is missing."""
         found = self.certificate(node, file)
         return found.fingerprint if found else ""
 
     def expected_fingerprint(self, node: NodeName) -> str:
-        """The fingerprint of what pveproxy is to show, by the node's files; "" for none."""
+        """Return the fingerprint that pveproxy should serve according to the node's files, or ""."""
         return self.fingerprint(node, CUSTOM) or self.fingerprint(node)
 
     def served_fingerprint(self, node: NodeName) -> str:
-        """The fingerprint of what it does show; "" for nothing."""
+        """Return the fingerprint that pveproxy serves, or ""."""
         return self.served.by_node[node].fingerprint if node in self.served.by_node else ""
 
     def serves_current_certificate(self, node: NodeName) -> bool:
-        """Whether pveproxy shows what the node's files have."""
+        """Return whether pveproxy serves the certificate that is on disk."""
         return bool(self.expected_fingerprint(node)) and self.served_fingerprint(node) == self.expected_fingerprint(
             node
         )
@@ -90,7 +94,7 @@ class Facts:
 
 
 def followup_facts(_args: object, facts: Facts) -> FollowupReads:
-    """Each node is asked at its own address, where it has quorum or not."""
+    """Request the served certificate of each node at its own address, with or without quorum."""
     return {"served": {node: ServedCertificate.argv(_address(facts, node)) for node in facts.identity.by_node}}
 
 
@@ -101,8 +105,8 @@ def _address(facts: Facts, node: NodeName) -> str:
 
 
 def current_votes(facts: Facts, node: NodeName) -> Votes | None:
-    """As the node sees them: nothing here changes any."""
+    """Return the votes as the node counts them. Certificate changes do not affect votes."""
     view = facts.view(node)
     if view is None:
         return None
-    return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+    return as_votes(view)

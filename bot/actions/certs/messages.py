@@ -1,4 +1,4 @@
-"""What the changes of certificates say to do about what forbids them, and words that they share."""
+"""Messages shared by the `certs` subcommands, mostly fixes for refusals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""certs renew --node NODE: a new pve-ssl.pem from the cluster's CA, and pveproxy made to show it."""
+"""`certs renew --node NODE`: sign a new pve-ssl.pem with the cluster CA and reload pveproxy."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bot.core.action import Cell, Finding, Json, Report, Severity, Step, Table, 
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-SETTLE_S = 20  # reload returns before all workers are new
+SETTLE_S = 20  # the pveproxy reload returns before all workers are replaced
 
 
 @dataclass(frozen=True)
@@ -36,7 +36,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def warn_custom_certificate(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """What `updatecerts` never touches, and pveproxy shows before the node's own."""
+    """Warn about a custom certificate, which pveproxy prefers and `pvecm updatecerts` never changes."""
     found = facts.certificate(node, CUSTOM)
     if found:
         yield Finding(
@@ -132,7 +132,7 @@ def was_renewed(node: NodeName, before: Facts, after: Facts) -> bool:
 
 
 def certificate_table(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> Table:
-    """Fingerprints and dates: before, now, and what port 8006 shows."""
+    """Tabulate the old, new and served certificates with their validity and fingerprints."""
     rows = [row for node in nodes for row in _rows(node, before, after)]
     return Table((NODE_COLUMN, CERTIFICATE, VALIDITY, FINGERPRINT), tuple(rows))
 

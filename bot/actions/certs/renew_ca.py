@@ -1,16 +1,11 @@
-"""MERGED
-
-certs renew-ca: a new certificate authority for the cluster, and a certificate of it for every node.
-
-What is told after `renew-ca`: whether every node serves a certificate of the new CA, and what is left where one does not.
-"""
+"""`certs renew-ca`: replace the cluster CA and issue a new certificate to every node."""
 
 from __future__ import annotations
 
 from dataclasses import replace
 
 from bot.actions.certs import checks, messages, renew, steps
-from bot.actions.certs.checks import NOT_ALL_THERE
+from bot.actions.certs.checks import NODE_OFFLINE
 from bot.actions.certs.facts import Facts, current_votes
 from bot.actions.certs.renew import certificate_table, was_renewed
 from bot.actions.certs.scripts import ARCHIVE_PREFIX, archive_and_remove, restore_commands
@@ -27,18 +22,24 @@ from bot.core.names import NodeName
 SETTLE_S = 30
 ARCHIVE_S = 60
 
+RETRY = "/pve-cluster certs renew-ca"
+
 
 def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     nodes = facts.queried_members
     found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
-    return [*found, *(one for node in nodes for one in renew.warn_custom_certificate(node, facts)), *_impact(facts)]
+    return [
+        *found,
+        *(finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)),
+        *_impact(facts),
+    ]
 
 
 def _check_all_online(nodes: tuple[NodeName, ...], facts: Facts) -> list[Finding]:
-    """A node that is not there keeps a certificate of the old CA."""
+    """Refuse if a node is outside the quorate partition: it would keep a certificate from the old CA."""
     views = [view for node in nodes if (view := facts.view(node)) and view.quorate]
     gone = sorted(facts.member_names - _member_names(views[0], facts)) if views else []
-    return [blocker(NOT_ALL_THERE.format(node=node), BRING_BACK) for node in gone if node in facts.identity.by_node]
+    return [blocker(NODE_OFFLINE.format(node=node), BRING_BACK) for node in gone if node in facts.identity.by_node]
 
 
 def _member_names(view: QuorumView, facts: Facts) -> frozenset[NodeName]:
@@ -48,23 +49,25 @@ def _member_names(view: QuorumView, facts: Facts) -> frozenset[NodeName]:
 
 
 def _impact(facts: Facts) -> list[Finding]:
-    """What its approvers must know."""
-    left = min((one for node in facts.nodes if (one := facts.days_left(node)) is not None), default=None)
-    told = [
+    """Describe the impact for approvers."""
+    remaining = min(
+        (days_left for node in facts.nodes if (days_left := facts.days_left(node)) is not None), default=None
+    )
+    notes = [
         Finding(Severity.WARNING, FINGERPRINTS_CHANGE, SEE_FINGERPRINTS),
         Finding(Severity.WARNING, TRUST_NEW_CA),
         Finding(Severity.NOTE, MIXED_CAS),
         *([Finding(Severity.NOTE, OLD_CA_ARCHIVED.format(archives=ARCHIVE_PREFIX))] if _has_ca(facts) else []),
     ]
     return (
-        told
-        if left is None or left < 0
-        else [*told, Finding(Severity.NOTE, REMAINING_VALIDITY.format(days=format_days(left)))]
+        notes
+        if remaining is None or remaining < 0
+        else [*notes, Finding(Severity.NOTE, REMAINING_VALIDITY.format(days=format_days(remaining)))]
     )
 
 
 def _has_ca(facts: Facts) -> bool:
-    """Whether there is anything of a CA, which would be archived, by any node: all have the same /etc/pve."""
+    """Return whether any node reports CA files to archive. All nodes share /etc/pve."""
     return any(found.files for found in facts.authority.by_node.values())
 
 
@@ -76,14 +79,14 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
-    """Node by node, the first makes the CA: where it stops, the nodes before it are whole."""
+    """Renew node by node, so that a failure leaves the earlier nodes complete. The first node creates the CA."""
     nodes = (facts.first_member, *(node for node in facts.queried_members if node != facts.first_member))
     each = (step for node in nodes for step in (steps.renew(node, facts), steps.reload(node)))
     return (*_removal_steps(facts), *each)
 
 
 def _removal_steps(facts: Facts) -> tuple[Step, ...]:
-    """Not of another than the approved one: somebody else may have made it a minute ago."""
+    """Build the step that removes the CA, guarded by its digest in case it was replaced after approval."""
     node = facts.first_member
     if not facts.authority.by_node[node].files:
         return ()
@@ -121,6 +124,95 @@ def describe_undo(_args: NoArgs, facts: Facts) -> Text:
 
 def confirmation_word(_args: NoArgs, facts: Facts) -> str:
     return facts.identity.by_node[facts.first_member].cluster
+
+
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+    unseen = _unreachable_nodes(before, after)
+    if unseen:
+        return _build_report(before, after, Severity.UNKNOWN, NODE_STATE_UNKNOWN.format(nodes=", ".join(unseen)))
+    pending = [node for node in before.queried_members if not _is_done(node, before, after)]
+    if pending:
+        return _build_report(before, after, Severity.BAD, PARTLY_RENEWED.format(nodes=", ".join(pending)))
+    return _build_report(before, after, Severity.GOOD, ALL_RENEWED)
+
+
+def failure_report(args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
+    """Report the intermediate state after a failed step. Nothing is restored automatically and no key is shown."""
+    first = before.first_member
+    if any(first not in fact.by_node for fact in (after.authority, after.certificates, after.digest)):
+        return _build_report(before, after, Severity.UNKNOWN, CA_UNKNOWN.format(node=first), messages.CHECK_LATER)
+    if _is_ca_unchanged(first, before, after):
+        return _build_report(
+            before,
+            after,
+            Severity.BAD,
+            CA_UNCHANGED if before.authority.by_node[first].files else STILL_NO_CA,
+            verbatim(RETRY),
+        )
+    if not after.authority.by_node[first].is_complete:
+        return replace(
+            _build_report(before, after, Severity.BAD, CA_MISSING, verbatim(RETRY)),
+            code=(restore_instructions(first, before.authority.by_node[first].files),),
+        )
+    result = report(args, before, after)
+    return (
+        result
+        if result.level is not Severity.GOOD
+        else _build_report(before, after, Severity.WARNING, DONE_DESPITE_ERROR)
+    )
+
+
+def _is_ca_unchanged(node: NodeName, before: Facts, after: Facts) -> bool:
+    return all(
+        getattr(before, fact).by_node[node] == getattr(after, fact).by_node[node] for fact in ("authority", "digest")
+    )
+
+
+def restore_instructions(node: NodeName, files: tuple[str, ...]) -> CodeBlock:
+    return CodeBlock(RESTORE.format(node=node), "\n".join((f"ls {ARCHIVE_PREFIX}*.tar", *restore_commands(files))))
+
+
+def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *following: Text) -> Report:
+    nodes = before.queried_members
+    pending = [node for node in nodes if not _is_done(node, before, after)]
+    is_begun = any(after.fingerprint(node, CA) not in {"", before.fingerprint(node, CA)} for node in nodes)
+    again = following or tuple(verbatim(f"/pve-cluster certs renew --node {node}") for node in pending if is_begun)
+    data: dict[str, Json] = {
+        "ca": after.fingerprint(before.first_member, CA),
+        "done": [node for node in nodes if node not in pending],
+        "left": [*pending],
+    }
+    return Report(
+        level,
+        text,
+        findings=tuple(_incomplete_finding(node, before, after) for node in pending if is_begun),
+        tables=(certificate_table(nodes, before, after),),
+        next=(*again, verbatim("/pve-cluster certs")),
+        data=data,
+    )
+
+
+def _is_done(node: NodeName, before: Facts, after: Facts) -> bool:
+    """Return whether the node has a certificate from the new CA and serves it, or serves its custom one."""
+    found, ca = after.certificates.by_node.get(node), after.fingerprint(before.first_member, CA)
+    is_of_it = found is not None and found.signed is True and after.fingerprint(node, CA) == ca
+    is_another = ca not in {"", before.fingerprint(before.first_member, CA)}
+    return is_another and is_of_it and was_renewed(node, before, after) and after.serves_current_certificate(node)
+
+
+def _unreachable_nodes(before: Facts, after: Facts) -> list[NodeName]:
+    answered = {*after.certificates.by_node} & {*after.served.by_node}
+    return [node for node in before.queried_members if node not in answered]
+
+
+def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
+    if node not in after.certificates.by_node:
+        return Finding(Severity.UNKNOWN, NO_ANSWER.format(node=node))
+    if not was_renewed(node, before, after):
+        return Finding(Severity.WARNING, SIGNED_BY_OLD_CA.format(node=node))
+    if after.fingerprint(node, CUSTOM):
+        return Finding(Severity.WARNING, CUSTOM_NOT_SERVED.format(node=node), messages.RESTART.format(node=node))
+    return Finding(Severity.WARNING, OLD_SERVED.format(node=node), messages.RESTART.format(node=node))
 
 
 SUMMARY = Text(
@@ -178,97 +270,6 @@ UNDO = Text(
     fr="Sur {node}, avec {archives}….tar, dont la sortie a le nom, comme ARCHIVE : {back} ; puis /pve-cluster certs renew pour chaque "
     "nœud. Les empreintes changent encore",
 )
-
-
-RETRY = "/pve-cluster certs renew-ca"
-
-
-def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
-    unseen = _unreachable_nodes(before, after)
-    if unseen:
-        return _build_report(before, after, Severity.UNKNOWN, NODE_STATE_UNKNOWN.format(nodes=", ".join(unseen)))
-    rest = [node for node in before.queried_members if not _is_done(node, before, after)]
-    if rest:
-        return _build_report(before, after, Severity.BAD, PARTLY_RENEWED.format(nodes=", ".join(rest)))
-    return _build_report(before, after, Severity.GOOD, ALL_RENEWED)
-
-
-def failure_report(args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
-    """Which of the states in between is seen. No private key is shown, and nothing is put back by itself."""
-    first = before.first_member
-    if any(first not in asked.by_node for asked in (after.authority, after.certificates, after.digest)):
-        return _build_report(before, after, Severity.UNKNOWN, CA_UNKNOWN.format(node=first), messages.CHECK_LATER)
-    if _is_ca_unchanged(first, before, after):
-        return _build_report(
-            before,
-            after,
-            Severity.BAD,
-            CA_UNCHANGED if before.authority.by_node[first].files else STILL_NO_CA,
-            verbatim(RETRY),
-        )
-    if not after.authority.by_node[first].is_complete:
-        return replace(
-            _build_report(before, after, Severity.BAD, CA_MISSING, verbatim(RETRY)),
-            code=(restore_instructions(first, before.authority.by_node[first].files),),
-        )
-    told = report(args, before, after)
-    return (
-        told if told.level is not Severity.GOOD else _build_report(before, after, Severity.WARNING, DONE_DESPITE_ERROR)
-    )
-
-
-def _is_ca_unchanged(node: NodeName, before: Facts, after: Facts) -> bool:
-    return all(
-        getattr(before, asked).by_node[node] == getattr(after, asked).by_node[node] for asked in ("authority", "digest")
-    )
-
-
-def restore_instructions(node: NodeName, files: tuple[str, ...]) -> CodeBlock:
-    return CodeBlock(RESTORE.format(node=node), "\n".join((f"ls {ARCHIVE_PREFIX}*.tar", *restore_commands(files))))
-
-
-def _build_report(before: Facts, after: Facts, level: Severity, text: Text, *following: Text) -> Report:
-    nodes = before.queried_members
-    rest = [node for node in nodes if not _is_done(node, before, after)]
-    is_begun = any(after.fingerprint(node, CA) not in {"", before.fingerprint(node, CA)} for node in nodes)
-    again = following or tuple(verbatim(f"/pve-cluster certs renew --node {node}") for node in rest if is_begun)
-    data: dict[str, Json] = {
-        "ca": after.fingerprint(before.first_member, CA),
-        "done": [node for node in nodes if node not in rest],
-        "left": [*rest],
-    }
-    return Report(
-        level,
-        text,
-        findings=tuple(_incomplete_finding(node, before, after) for node in rest if is_begun),
-        tables=(certificate_table(nodes, before, after),),
-        next=(*again, verbatim("/pve-cluster certs")),
-        data=data,
-    )
-
-
-def _is_done(node: NodeName, before: Facts, after: Facts) -> bool:
-    """Signed by the new CA, which every node sees as the first one does, and shown, unless a custom one is."""
-    found, ca = after.certificates.by_node.get(node), after.fingerprint(before.first_member, CA)
-    is_of_it = found is not None and found.signed is True and after.fingerprint(node, CA) == ca
-    is_another = ca not in {"", before.fingerprint(before.first_member, CA)}
-    return is_another and is_of_it and was_renewed(node, before, after) and after.serves_current_certificate(node)
-
-
-def _unreachable_nodes(before: Facts, after: Facts) -> list[NodeName]:
-    answered = {*after.certificates.by_node} & {*after.served.by_node}
-    return [node for node in before.queried_members if node not in answered]
-
-
-def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
-    if node not in after.certificates.by_node:
-        return Finding(Severity.UNKNOWN, NO_ANSWER.format(node=node))
-    if not was_renewed(node, before, after):
-        return Finding(Severity.WARNING, SIGNED_BY_OLD_CA.format(node=node))
-    if after.fingerprint(node, CUSTOM):
-        return Finding(Severity.WARNING, CUSTOM_NOT_SERVED.format(node=node), messages.RESTART.format(node=node))
-    return Finding(Severity.WARNING, OLD_SERVED.format(node=node), messages.RESTART.format(node=node))
-
 
 ALL_RENEWED = Text(
     en="Every node has a certificate of the new CA, and port 8006 shows what it is to show",

@@ -1,4 +1,4 @@
-"""What the first step of `renew-ca` sends: the CA's files into an archive that only root of that node can read, then away."""
+"""Shell commands for `certs renew-ca`: move the old CA into a root-only archive, and restore it."""
 
 from __future__ import annotations
 
@@ -9,10 +9,10 @@ from bot.core.step_ticket import NODE_STATE_DIR
 CA_FILES = ("pve-root-ca.pem", "priv/pve-root-ca.key")
 ARCHIVE_PREFIX = f"{NODE_STATE_DIR}/ca-"
 
-# Comments would be shown on the card as commands; why each line stands here:
+# The script is explained here because its own comments would appear on the approval card:
 # umask     the archive holds the CA's private key
-# -d        compares what was archived with what is there, byte by byte, before anything is removed
-# mv, sync  a name without .part is a whole archive, also after a power cut
+# -d        verifies the archive byte by byte before anything is removed
+# mv, sync  an archive without the .part suffix is complete, even after a power failure
 _ARCHIVE_SCRIPT = f"""set -eu
 umask 077
 archive={ARCHIVE_PREFIX}$(date -u +%Y%m%dT%H%M%SZ).tar
@@ -44,9 +44,10 @@ echo "pve-cluster-bot: removed $*"
 
 
 def restore_commands(files: Iterable[str]) -> tuple[str, ...]:
-    """What to type, a line for each of *files* as `AuthorityFiles` names them: a whole file goes back, or none.
+    """Return one restore command per CA file, given by its absolute path.
 
-    Not by letting tar write: /etc/pve takes no owners and modes from it. A wrong name for ARCHIVE changes nothing.
+    Each command restores a complete file or nothing, so a wrong archive name is harmless. tar cannot extract in
+    place because /etc/pve rejects changes of owner and mode.
     """
     return tuple(_restore_command(file.removeprefix("/etc/pve/")) for file in files)
 

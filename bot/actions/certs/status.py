@@ -1,4 +1,4 @@
-"""certs status: every node's certificates, how long they last, and which one its web server shows."""
+"""`certs status`: show each node's certificates, their expiry dates and which one pveproxy serves."""
 
 from __future__ import annotations
 
@@ -6,13 +6,14 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
+from bot.actions.certs.messages import node_count
 from bot.cluster.certs.acme import NodeAcme
 from bot.cluster.certs.checks import acme_queries, check_certificates, format_days
 from bot.cluster.certs.facts import Certificate, Certificates
 from bot.cluster.parsing.results import no_answer_finding, worst_severity
 from bot.cluster.pve.members import Members
 from bot.core.action import NOT_QUERIED, Finding, FollowupReads, Json, NoArgs, PerNode, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
 
@@ -38,7 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
             Finding(Severity.WARNING, NOT_MOUNTED.format(node=node), CHECK_PMXCFS.format(node=node))
             for node in unmounted
         ),
-        *(no_answer_finding(node, why) for node, why in unread.items()),
+        *(no_answer_finding(node, reason) for node, reason in unread.items()),
     )
     is_only_unmounted = {finding.code for finding in found} == {NOT_MOUNTED.code}
     level = worst_severity((finding.level for finding in found), answered=bool(by_node))
@@ -50,7 +51,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
         next=(verbatim("/pve-cluster nodes"), verbatim("/pve-cluster help certs")),
         data={
             "nodes": {node: [_data(c, found) for c in found.by_file.values()] for node, found in by_node.items()},
-            "silent": {node: why.render("en") for node, why in facts.certificates.silent.items()},
+            "silent": {node: reason.render("en") for node, reason in facts.certificates.silent.items()},
         },
     )
 
@@ -60,12 +61,8 @@ def _headline(level: Severity, by_node: Mapping[NodeName, Certificates]) -> Text
         return NO_NODE_ANSWERED
     left = [found.days_left(c) for found in by_node.values() for c in found.by_file.values()]
     return (ALL_GOOD if level is Severity.GOOD else NOT_ALL_GOOD).format(
-        days=format_days(min(left, default=0)), nodes=_nodes(len(by_node))
+        days=format_days(min(left, default=0)), nodes=node_count(len(by_node))
     )
-
-
-def _nodes(nodes: int) -> Text:
-    return pluralize(nodes, en=("node", "nodes"), fr=("nœud", "nœuds"))
 
 
 def _table(by_node: Mapping[NodeName, Certificates]) -> Table:

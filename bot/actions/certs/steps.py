@@ -1,4 +1,4 @@
-"""The two commands of which all changes of certificates are made, each with what must still hold on its node."""
+"""Guarded steps shared by certificate changes: `pvecm updatecerts` and reloading pveproxy."""
 
 from __future__ import annotations
 
@@ -8,12 +8,12 @@ from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-UPDATE_S = 150  # without quorum it gives up after 80 s (seen); an RSA key of 4096 bits takes its time too
+UPDATE_S = 150  # observed to give up after 80 s without quorum; generating a 4096-bit RSA key is slow too
 RELOAD_S = 120  # pveproxy runs `pvecm updatecerts --silent` before it starts
 
 
 def node_guards(node: NodeName, facts: Facts) -> tuple[str, ...]:
-    """That it is the approved host in the approved cluster, with the same ring and votes."""
+    """Return guards that require the approved host, cluster, membership and votes."""
     view = facts.view(node)
     ring = guards.require_ring(view) if view else ()
     return (
@@ -36,7 +36,7 @@ def renew(node: NodeName, facts: Facts) -> Step:
 
 
 def reload(node: NodeName) -> Step:
-    """Until then pveproxy goes on showing what it has read."""
+    """Build the step that reloads pveproxy, which serves the old certificate until then."""
     title, argv = RELOAD.format(node=node), ("systemctl", "reload-or-restart", "pveproxy")
     return Step(node, title, argv, guards.build_guard(guards.require_hostname(node)), timeout_s=RELOAD_S)
 

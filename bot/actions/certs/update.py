@@ -1,4 +1,4 @@
-"""certs update [--node NODE]: `pvecm updatecerts`, which works on one node, so once on each that is meant."""
+"""`certs update [--node NODE]`: run `pvecm updatecerts`, which only acts locally, on each selected node."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-SETTLE_S = 20  # where a certificate was made: reload returns before all workers are new
+SETTLE_S = 20  # after a new certificate, the pveproxy reload returns before all workers are replaced
 
 
 @dataclass(frozen=True)
@@ -68,7 +68,7 @@ def _steps(node: NodeName, facts: Facts) -> Iterator[Step]:
 
 
 def _lacks_certificate(node: NodeName, facts: Facts) -> bool:
-    """Whether `updatecerts` will make it a certificate, which pveproxy must then be told of."""
+    """Return whether `pvecm updatecerts` will create a certificate, which requires a pveproxy reload."""
     return node in facts.certificates.by_node and not facts.fingerprint(node)
 
 
@@ -108,7 +108,7 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
-    """Each step is whole, or did nothing that a second time does not mend."""
+    """Report the nodes that remain to be updated. Every step is safe to repeat."""
     nodes = targets(args, before)
     succeeded = {step.on for step in plan(args, before)[:_number]}
     done = [node for node in nodes if _is_written(node, before, after, succeeded) and _is_served(node, before, after)]
@@ -139,7 +139,7 @@ def _incomplete_findings(
 
 
 def _is_written(node: NodeName, before: Facts, after: Facts, succeeded: Collection[NodeName]) -> bool:
-    """*succeeded*: the nodes on which the `pvecm updatecerts` step succeeded."""
+    """Return whether the node's files were rewritten. `succeeded` lists the nodes whose update step succeeded."""
     was, now = before.files.by_node.get(node), after.files.by_node.get(node)
     if was and now and was.written_us is None and now.written_us is None:
         # pve-cluster before 8.0.6 never writes ssh_known_hosts (changelog, #4886). Through a pipe the command
@@ -149,7 +149,7 @@ def _is_written(node: NodeName, before: Facts, after: Facts, succeeded: Collecti
 
 
 def _is_served(node: NodeName, before: Facts, after: Facts) -> bool:
-    """That a certificate made by this is shown on port 8006; one that was there is as it was."""
+    """Return whether a new certificate is served on port 8006, or an existing one is still present."""
     return after.serves_current_certificate(node) if _lacks_certificate(node, before) else bool(after.fingerprint(node))
 
 

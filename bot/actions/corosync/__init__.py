@@ -1,4 +1,8 @@
-"""/pve-cluster corosync: the file, the timeouts that really hold, what is wrong with it, and the log."""
+"""The `corosync` command: inspect and change corosync.conf, read the log and control the service.
+
+This package holds the subcommands' arguments, checks and reports. Parsing and safely replacing the file belong in
+`bot.cluster`.
+"""
 
 from __future__ import annotations
 

@@ -1,16 +1,6 @@
-"""MERGED
+"""`corosync set` and `corosync replace`: change individual settings or the whole corosync.conf.
 
-What forbids `corosync set` and `replace`, beside what forbids any change of corosync.conf.
-
-corosync set KEY=VALUE…: some lines of the file.
-
-corosync replace TEXT: the whole file, as the form of `corosync edit` sends it.
-
-What a change of corosync.conf is, whether single settings are given or the whole file: its plan, and what it rests on.
-
-What forbids a change of corosync.conf, all of it at once, and what its approvers must know.
-
-What is told after a change of corosync.conf: what every node runs now; and, where it broke off, which file is in force.
+The two differ only in how they produce the new file. They share their checks, plan and report.
 """
 
 from __future__ import annotations
@@ -22,26 +12,13 @@ from typing import Protocol
 
 from bot.cluster.changes.conf_outcome import LIST_BACKUPS, UpdateOutcome
 from bot.cluster.changes.conf_refusals import (
-    COPIES_DIFFER,
-    HAS_KEY,
-    INVALID,
-    LOADED_VERSION_MISMATCH,
-    LOCKED,
-    MIXED_COROSYNC,
     NO_CLUSTER,
-    NO_QUORUM,
-    NODE_OFFLINE,
-    NODE_UNREACHABLE,
-    NOT_CONFIGURED,
-    NOTHING_CHANGES,
-    REJECTED,
-    UNTESTED,
 )
 from bot.cluster.changes.conf_swap import BACKUPS
 from bot.cluster.changes.conf_update import ConfUpdate, ConfUpdateFacts, failed_edit_blockers
 from bot.cluster.conf import diff
 from bot.cluster.conf.diff import KeyPath, changed_keys
-from bot.cluster.conf.edit import NO_SECTION, NO_VERSION, KeyValue, edit_text, with_next_version
+from bot.cluster.conf.edit import KeyValue, edit_text, with_next_version
 from bot.cluster.conf.model import digest
 from bot.cluster.conf.packed import Digest, PackedConf
 from bot.cluster.conf.parser import ConfSyntaxError, parse, value_at
@@ -50,53 +27,14 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Table, Votes,
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 
-__all__ = [
-    "COPIES_DIFFER",
-    "FOR_GOOD",
-    "HAS_KEY",
-    "INVALID",
-    "LOADED_VERSION_MISMATCH",
-    "LOCKED",
-    "MIXED_COROSYNC",
-    "NEEDS_RESTART",
-    "NODE_OFFLINE",
-    "NODE_UNREACHABLE",
-    "NOTHING_CHANGES",
-    "NOT_CONFIGURED",
-    "NOT_HERE",
-    "NO_CLUSTER",
-    "NO_QUORUM",
-    "NO_SECTION",
-    "NO_VERSION",
-    "REJECTED",
-    "STALE",
-    "UNTESTED",
-]
-FOR_GOOD = Text(
-    code="conf.immutable-key",
-    en="{key} holds from the start of corosync on: nodes with the old and with the new value do not talk to each other",
-    fr="{key} vaut dès le démarrage de corosync : des nœuds avec l'ancienne et la nouvelle valeur ne se parlent pas",
-)
-NOT_HERE = Text(
-    code="conf.managed-key",
-    en="{key} is not set by hand: it says who is in the cluster, and whose vote counts",
-    fr="{key} ne se règle pas à la main : il dit qui est dans le cluster, et quelles voix comptent",
-)
-NEEDS_RESTART = Text(
-    code="conf.restart-required",
-    en="{key} holds only from the next start of corosync on: written now, it changes nothing yet",
-    fr="{key} ne vaut qu'au prochain démarrage de corosync : écrit maintenant, il ne change encore rien",
-)
-STALE = Text(
-    code="conf.edit-stale",
-    en="Somebody changed the file after this form was opened, and that would be lost: /pve-cluster corosync edit opens it anew",
-    fr="Quelqu'un a changé le fichier après l'ouverture du formulaire, et ce serait perdu : /pve-cluster corosync edit le rouvre",
-)
-
 
 @dataclass(frozen=True)
 class SetArgs:
-    """*at_restart*: also what holds only from the next start of corosync on."""
+    """Arguments of `corosync set`.
+
+    Attributes:
+        at_restart: Also accept settings that take effect only when corosync restarts.
+    """
 
     settings: tuple[KeyValue, ...]
     at_restart: bool = field(default=False, kw_only=True)
@@ -110,13 +48,17 @@ class SetArgs:
         return SET_SUMMARY.format(settings=self.what)
 
     def candidate(self, old: str) -> str:
-        """The whole new file. Raise `Refused` or `BadCorosyncConf` where there is none."""
+        """Return the complete new file.
+
+        Raises:
+            UserError, ConfSyntaxError: No valid file can be produced.
+        """
         return edit_text(old, self.settings)
 
     def back(self, old: str) -> str:
         root = parse(old)
         before = [(setting.path, value_at(root, setting.path)) for setting in self.settings]
-        if not all(value for _, value in before):  # no line is taken away by `set`
+        if not all(value for _, value in before):  # `set` cannot remove a key that it added
             return ""
         words = [f"{'.'.join(path)}={value}" for path, value in before]
         return join(["corosync", "set", *words, *(["--at-restart"] if self.at_restart else [])])
@@ -125,12 +67,15 @@ class SetArgs:
         return None
 
 
-SET_SUMMARY = Text(en="Set {settings} in corosync.conf", fr="Régler {settings} dans corosync.conf")
-
-
 @dataclass(frozen=True)
 class ReplaceArgs:
-    """*since*: the digest of the file that was edited. *at_restart*: also what holds only from the next start on."""
+    """Arguments of `corosync replace`.
+
+    Attributes:
+        text: The complete new file.
+        since: The digest of the file that was opened in the editor.
+        at_restart: Also accept settings that take effect only when corosync restarts.
+    """
 
     text: PackedConf
     since: Digest = field(kw_only=True)
@@ -145,40 +90,52 @@ class ReplaceArgs:
         return REPLACE_SUMMARY
 
     def candidate(self, old: str) -> str:
-        """With the version after that of *old*, whatever it was edited to. Raise `Refused` or `BadCorosyncConf`."""
+        """Return the new file with the next config_version, ignoring any edit of that value.
+
+        Raises:
+            UserError, ConfSyntaxError: No valid file can be produced.
+        """
         return with_next_version(old, self.text.text)
 
     def back(self, _old: str) -> str:
         return ""
 
     def objection(self, old: str) -> Text | None:
-        """What was changed meanwhile by somebody else would be lost."""
+        """Refuse if the file changed after the editor was opened, because that change would be lost."""
         return None if digest(old) == self.since else STALE
 
 
-REPLACE_SUMMARY = Text(
-    en="Replace corosync.conf by the edited one", fr="Remplacer corosync.conf par le fichier modifié"
-)
-
-
 class ConfChangeArgs(Protocol):
-    """*what*: in a few words, for reports. *words*: what will be done. *objection*: why not, on the file as it is.
-    *back*: the line that gives the content of before, "" for none.
-    """
+    """Arguments that describe a change to corosync.conf."""
 
     @property
-    def what(self) -> str: ...
+    def what(self) -> str:
+        """A short label for reports."""
+        ...
+
     @property
-    def words(self) -> Text: ...
+    def words(self) -> Text:
+        """The summary shown to approvers."""
+        ...
+
     @property
     def at_restart(self) -> bool: ...
     def candidate(self, old: str) -> str: ...
-    def objection(self, old: str) -> Text | None: ...
-    def back(self, old: str) -> str: ...
+    def objection(self, old: str) -> Text | None:
+        """Return the reason why the change cannot apply to the current file, or None."""
+        ...
+
+    def back(self, old: str) -> str:
+        """Return the command that restores the previous content, or "" if there is none."""
+        ...
 
 
 def build_update(args: ConfChangeArgs, facts: ConfUpdateFacts) -> ConfUpdate:
-    """Raise `Refused` or `BadCorosyncConf` where there is no file that it could give; `check` asks first."""
+    """Build the configuration update.
+
+    Raises:
+        UserError, ConfSyntaxError: No valid file can be produced. `check` reports this before planning.
+    """
     return ConfUpdate(facts, args.candidate(facts.text))
 
 
@@ -214,6 +171,127 @@ def describe_undo(args: ConfChangeArgs, facts: ConfUpdateFacts) -> Text:
     return UNDO.format(back=back, backups=BACKUPS) if back else UNDO_BY_HAND.format(backups=BACKUPS)
 
 
+def check(args: ConfChangeArgs, facts: ConfUpdateFacts) -> list[Finding]:
+    if not facts.text:
+        return [blocker(NO_CLUSTER)]
+    objection = args.objection(facts.text)
+    objected = [blocker(objection)] if objection else []
+    try:
+        update = build_update(args, facts)
+        keys = changed_keys(parse(update.old), parse(update.new))
+    except (UserError, ConfSyntaxError) as why:
+        return [*objected, *failed_edit_blockers(facts, why)]
+    return [
+        *objected,
+        *update.findings(),
+        *_check_keys(args, keys),
+        *(_notes(update) if update.ring and not update.parse_error else ()),
+    ]
+
+
+def _check_keys(args: ConfChangeArgs, keys: list[KeyPath]) -> Iterator[Finding]:
+    for path in keys:
+        key = ".".join(path)
+        if diff.is_immutable(path):
+            yield blocker(IMMUTABLE_KEY.format(key=key))
+        elif path[0] in {"nodelist", "quorum"}:
+            yield blocker(MEMBERSHIP_KEY.format(key=key), USE_OTHER_COMMANDS)
+        elif diff.needs_restart(path):
+            late = NOT_LIVE.format(key=key)
+            yield (
+                Finding(Severity.WARNING, late, RESTART)
+                if args.at_restart
+                else blocker(NEEDS_RESTART.format(key=key), USE_AT_RESTART)
+            )
+
+
+def _notes(update: ConfUpdate) -> Iterator[Finding]:
+    yield update.diff_finding
+    old, new = update.conf.timeouts, update.candidate.timeouts
+    if old != new:
+        values = {"token": old.effective_token_ms, "consensus": old.consensus_ms}
+        after = {"new_token": new.effective_token_ms, "new_consensus": new.consensus_ms}
+        yield Finding(Severity.NOTE, TIMEOUTS.format(**values, **after))
+    if update.stale_timer_nodes:
+        yield Finding(Severity.NOTE, RELOADS_TWICE.format(nodes=", ".join(update.stale_timer_nodes)))
+
+
+def report(args: ConfChangeArgs, before: ConfUpdateFacts, after: ConfUpdateFacts) -> Report:
+    outcome = UpdateOutcome(args, before, after)
+    level, headline = outcome.headline
+    if after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    timers = tuple(warn_stale_timers(after))
+    result = Report(level, headline, findings=(*outcome.findings, *timers), next=(SHOW,), data=outcome.data)
+    return replace(
+        result, level=Severity.WARNING if timers and level is Severity.GOOD else level, tables=(node_table(outcome),)
+    )
+
+
+def failure_report(args: ConfChangeArgs, before: ConfUpdateFacts, after: ConfUpdateFacts, _number: int) -> Report:
+    outcome = UpdateOutcome(args, before, after)
+    level, headline = outcome.failure_headline
+    if not after.text or after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    found, tables = (*outcome.findings, *warn_stale_timers(after)), (node_table(outcome),)
+    return Report(level, headline, findings=found, tables=tables, code=(LIST_BACKUPS,), next=(SHOW,), data=outcome.data)
+
+
+def node_table(outcome: UpdateOutcome) -> Table:
+    """Tabulate each node's loaded version, timeouts and membership."""
+    after = outcome.after
+    rows = tuple(
+        (
+            node,
+            outcome.version_cell(node),
+            _timeout_cell(after, node, "token"),
+            _timeout_cell(after, node, "consensus"),
+            *outcome.view_cells(node),
+        )
+        for node in after.views.ids
+    )
+    return Table((NODE, LOADED_VERSION, TOKEN, CONSENSUS, QUORATE, MEMBERS), rows)
+
+
+def warn_stale_timers(facts: ConfUpdateFacts) -> Iterator[Finding]:
+    """Warn about links whose failure would not be detected before the token times out."""
+    for node, running in sorted(facts.running.by_node.items()):
+        for link, ms in sorted(stale_ping_timeouts(running).items()):
+            yield Finding(Severity.WARNING, LATE_TIMERS.format(node=node, link=link, ping=ms), RELOAD)
+
+
+def _timeout_cell(facts: ConfUpdateFacts, node: NodeName, key: str) -> str:
+    own = facts.running.by_node.get(node)
+    return str((own.totem or {}).get(key, "–")) if own else "–"
+
+
+IMMUTABLE_KEY = Text(
+    code="conf.immutable-key",
+    en="{key} holds from the start of corosync on: nodes with the old and with the new value do not talk to each other",
+    fr="{key} vaut dès le démarrage de corosync : des nœuds avec l'ancienne et la nouvelle valeur ne se parlent pas",
+)
+MEMBERSHIP_KEY = Text(
+    code="conf.managed-key",
+    en="{key} is not set by hand: it says who is in the cluster, and whose vote counts",
+    fr="{key} ne se règle pas à la main : il dit qui est dans le cluster, et quelles voix comptent",
+)
+NEEDS_RESTART = Text(
+    code="conf.restart-required",
+    en="{key} holds only from the next start of corosync on: written now, it changes nothing yet",
+    fr="{key} ne vaut qu'au prochain démarrage de corosync : écrit maintenant, il ne change encore rien",
+)
+STALE = Text(
+    code="conf.edit-stale",
+    en="Somebody changed the file after this form was opened, and that would be lost: /pve-cluster corosync edit opens it anew",
+    fr="Quelqu'un a changé le fichier après l'ouverture du formulaire, et ce serait perdu : /pve-cluster corosync edit le rouvre",
+)
+
+SET_SUMMARY = Text(en="Set {settings} in corosync.conf", fr="Régler {settings} dans corosync.conf")
+
+REPLACE_SUMMARY = Text(
+    en="Replace corosync.conf by the edited one", fr="Remplacer corosync.conf par le fichier modifié"
+)
+
 SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
 SWAP = Text(
     en="Put the new file in the place of the old one on all nodes, and go back by itself if it does not hold",
@@ -229,52 +307,6 @@ UNDO_BY_HAND = Text(
     fr="/pve-cluster corosync edit, en ôtant les lignes ajoutées et en remettant les autres ; tout l'ancien fichier est dans {backups}… "
     "sur le nœud que la sortie nomme",
 )
-
-
-def check(args: ConfChangeArgs, facts: ConfUpdateFacts) -> list[Finding]:
-    if not facts.text:
-        return [blocker(NO_CLUSTER)]
-    objection = args.objection(facts.text)
-    objected = [blocker(objection)] if objection else []
-    try:
-        made = build_update(args, facts)
-        keys = changed_keys(parse(made.old), parse(made.new))
-    except (UserError, ConfSyntaxError) as why:
-        return [*objected, *failed_edit_blockers(facts, why)]
-    return [
-        *objected,
-        *made.findings(),
-        *_check_keys(args, keys),
-        *(_notes(made) if made.ring and not made.parse_error else ()),
-    ]
-
-
-def _check_keys(args: ConfChangeArgs, keys: list[KeyPath]) -> Iterator[Finding]:
-    for path in keys:
-        key = ".".join(path)
-        if diff.is_immutable(path):
-            yield blocker(FOR_GOOD.format(key=key))
-        elif path[0] in {"nodelist", "quorum"}:
-            yield blocker(NOT_HERE.format(key=key), USE_OTHER_COMMANDS)
-        elif diff.needs_restart(path):
-            late = NOT_LIVE.format(key=key)
-            yield (
-                Finding(Severity.WARNING, late, RESTART)
-                if args.at_restart
-                else blocker(NEEDS_RESTART.format(key=key), USE_AT_RESTART)
-            )
-
-
-def _notes(made: ConfUpdate) -> Iterator[Finding]:
-    yield made.diff_finding
-    old, new = made.conf.timeouts, made.candidate.timeouts
-    if old != new:
-        values = {"token": old.effective_token_ms, "consensus": old.consensus_ms}
-        after = {"new_token": new.effective_token_ms, "new_consensus": new.consensus_ms}
-        yield Finding(Severity.NOTE, TIMEOUTS.format(**values, **after))
-    if made.stale_timer_nodes:
-        yield Finding(Severity.NOTE, RELOADS_TWICE.format(nodes=", ".join(made.stale_timer_nodes)))
-
 
 USE_OTHER_COMMANDS = Text(
     en="Nodes: create, join and remove. Links and the QDevice have actions of their own",
@@ -303,56 +335,6 @@ RELOADS_TWICE = Text(
     en="It is loaded twice: before corosync 3.1.10-pve1 the timers of the links go on by the old token until a second reload: {nodes}",
     fr="Il est chargé deux fois : avant corosync 3.1.10-pve1, les minuteries des liens suivent l'ancien token jusqu'à un second rechargement : {nodes}",
 )
-
-
-def report(args: ConfChangeArgs, before: ConfUpdateFacts, after: ConfUpdateFacts) -> Report:
-    outcome = UpdateOutcome(args, before, after)
-    level, headline = outcome.headline
-    if after.views.best is None:
-        return Report(level, headline, data=outcome.data)
-    timers = tuple(warn_stale_timers(after))
-    told = Report(level, headline, findings=(*outcome.findings, *timers), next=(SHOW,), data=outcome.data)
-    return replace(
-        told, level=Severity.WARNING if timers and level is Severity.GOOD else level, tables=(node_table(outcome),)
-    )
-
-
-def failure_report(args: ConfChangeArgs, before: ConfUpdateFacts, after: ConfUpdateFacts, _number: int) -> Report:
-    outcome = UpdateOutcome(args, before, after)
-    level, headline = outcome.failure_headline
-    if not after.text or after.views.best is None:
-        return Report(level, headline, data=outcome.data)
-    found, tables = (*outcome.findings, *warn_stale_timers(after)), (node_table(outcome),)
-    return Report(level, headline, findings=found, tables=tables, code=(LIST_BACKUPS,), next=(SHOW,), data=outcome.data)
-
-
-def node_table(outcome: UpdateOutcome) -> Table:
-    """Of each node: which version it runs, with which timeouts, and what it sees."""
-    after = outcome.after
-    rows = tuple(
-        (
-            node,
-            outcome.version_cell(node),
-            _timeout_cell(after, node, "token"),
-            _timeout_cell(after, node, "consensus"),
-            *outcome.view_cells(node),
-        )
-        for node in after.views.ids
-    )
-    return Table((NODE, LOADED_VERSION, TOKEN, CONSENSUS, QUORATE, MEMBERS), rows)
-
-
-def warn_stale_timers(facts: ConfUpdateFacts) -> Iterator[Finding]:
-    """Where a link is taken for down no sooner than the token is lost."""
-    for node, running in sorted(facts.running.by_node.items()):
-        for link, ms in sorted(stale_ping_timeouts(running).items()):
-            yield Finding(Severity.WARNING, LATE_TIMERS.format(node=node, link=link, ping=ms), RELOAD)
-
-
-def _timeout_cell(facts: ConfUpdateFacts, node: NodeName, key: str) -> str:
-    own = facts.running.by_node.get(node)
-    return str((own.totem or {}).get(key, "–")) if own else "–"
-
 
 RELOAD = verbatim("/pve-cluster corosync reload")
 LATE_TIMERS = Text(

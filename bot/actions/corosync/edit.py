@@ -1,4 +1,4 @@
-"""corosync edit: the file as it is now, to be edited; the form is Slack's, and what it sends is `corosync replace`."""
+"""`corosync edit`: load corosync.conf for the Slack editor, which submits it as `corosync replace`."""
 
 from __future__ import annotations
 
@@ -23,12 +23,12 @@ class Facts:
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    """*data* has the text and its digest where there is a file that a form can hold."""
+    """Show the file. If it fits in the editor, the report's data holds its text and digest."""
     copies = ConfCopies(facts.shared, facts.local)
     found = tuple(check_copies(copies))
     if not copies.texts:
-        unsaid = tuple(no_answer_finding(node, why) for node, why in facts.shared.silent.items())
-        return Report(Severity.UNKNOWN, NO_CLUSTER, findings=unsaid)
+        unreachable = tuple(no_answer_finding(node, reason) for node, reason in facts.shared.silent.items())
+        return Report(Severity.UNKNOWN, NO_CLUSTER, findings=unreachable)
     text = next(iter(copies.texts.values()))
     if objection := _form_error(text):
         return Report(Severity.BAD, objection, findings=found, next=(SET,))
@@ -39,7 +39,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _form_error(text: str) -> Text | None:
-    """Why no form can be opened with it."""
+    """Return the reason why the file cannot be opened in the editor, or None."""
     if mask_secret_key(text) != text:
         return HAS_KEY
     try:

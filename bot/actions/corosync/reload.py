@@ -1,13 +1,4 @@
-"""MERGED
-
-What forbids `corosync reload`, beside what forbids any change of corosync.conf.
-
-corosync reload: every node's corosync loads the file that lies there; what that is, and what it rests on.
-
-What forbids `corosync reload`, all of it at once, and what its approvers must know.
-
-What is told after `corosync reload`: which version every node runs now, and links whose timers are still of an older token.
-"""
+"""`corosync reload`: make corosync on every node load the existing corosync.conf."""
 
 from __future__ import annotations
 
@@ -16,20 +7,13 @@ from dataclasses import dataclass, replace
 
 from bot.actions.corosync.conf_change import SHOW, node_table, warn_stale_timers
 from bot.actions.corosync.service import checks
-from bot.actions.corosync.service.checks import APART, difference_values
+from bot.actions.corosync.service.checks import INCOMPATIBLE_SETTING, difference_values
 from bot.actions.corosync.service.messages import LINT, RESTORE_SETTING, RETRY
 from bot.cluster.changes import conf_update, guards
 from bot.cluster.changes.conf_lock import HELD_MIN, LOCK
 from bot.cluster.changes.conf_outcome import STATE_UNKNOWN, UpdateOutcome
 from bot.cluster.changes.conf_refusals import (
-    COPIES_DIFFER,
-    LOCKED,
-    MIXED_COROSYNC,
     NO_CLUSTER,
-    NO_QUORUM,
-    NODE_OFFLINE,
-    NODE_UNREACHABLE,
-    NOT_CONFIGURED,
 )
 from bot.cluster.changes.conf_reload import TIMEOUT_S, ReloadScript
 from bot.cluster.changes.conf_swap import IN_FORCE
@@ -44,41 +28,9 @@ from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
 
-__all__ = [
-    "APART",
-    "BROKEN",
-    "COPIES_DIFFER",
-    "FLAWED",
-    "LOCKED",
-    "MIXED_COROSYNC",
-    "NODE_OFFLINE",
-    "NODE_UNREACHABLE",
-    "NOT_CONFIGURED",
-    "NOT_KNOWN",
-    "NO_CLUSTER",
-    "NO_QUORUM",
-    "OLDER",
-]
-FLAWED = Text(
-    code="corosync.reload-conf-invalid",
-    en="The file is broken, and every node would load it: {rule}, {what}",
-    fr="Le fichier est cassé, et chaque nœud le chargerait : {rule}, {what}",
-)
-BROKEN = Text(
-    code="corosync.reload-conf-rejected",
-    en="corosync on {node} refuses the file that lies there: {why}",
-    fr="corosync sur {node} refuse le fichier qui y est : {why}",
-)
-OLDER = Text(
-    code="corosync.reload-conf-outdated",
-    en="{node} runs version {loaded}, and its file is older: version {version}",
-    fr="{node} utilise la version {loaded}, et son fichier est plus ancien : version {version}",
-)
-NOT_KNOWN = Text(
-    code="corosync.reload-conf-untested",
-    en="{node} does not say whether its file would do: {why}",
-    fr="{node} ne dit pas si son fichier conviendrait : {why}",
-)
+SHARED_CONF = "/etc/pve/corosync.conf"
+# A stale lock from a crashed change remains until it is taken over, and must not block a reload.
+_NOT_LOCKED = f"""[ -z "$(find {LOCK} -maxdepth 0 -mmin -{HELD_MIN} 2>/dev/null)" ] || {{ echo "somebody holds {LOCK}" >&2; exit 1; }}"""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -87,7 +39,7 @@ class Facts(conf_update.ConfUpdateFacts):
 
 
 def build_update(facts: Facts) -> ConfUpdate:
-    """Of the file by itself: nothing of it changes."""
+    """Model the reload as an update that leaves the file unchanged."""
     return ConfUpdate(facts, facts.text)
 
 
@@ -97,11 +49,13 @@ def summarize(_args: NoArgs, facts: Facts) -> Text:
 
 
 def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
-    made = build_update(facts)
-    node, view = made.executor, made.ring[made.executor]
-    argv = ReloadScript(made.conf.version, len(view.members), made.ha.will_disarm).argv
+    update = build_update(facts)
+    node, view = update.executor, update.ring[update.executor]
+    argv = ReloadScript(update.conf.version, len(view.members), update.ha.will_disarm).argv
     files = [
-        line for path in (CONF, SHARED_CONF) for line in guards.require_conf(made.conf.name, made.conf.version, path)
+        line
+        for path in (CONF, SHARED_CONF)
+        for line in guards.require_conf(update.conf.name, update.conf.version, path)
     ]
     lines = guards.build_guard(guards.require_hostname(node), *files, *guards.require_ring(view), _NOT_LOCKED)
     return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE),)
@@ -110,14 +64,14 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
     return {
         **build_update(facts).preconditions(),
-        "loaded": {node: one.version for node, one in facts.loaded.by_node.items()},
+        "loaded": {node: loaded.version for node, loaded in facts.loaded.by_node.items()},
     }
 
 
 def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
-    """All votes of the file are counted anew, also where `expected` had lowered them (votequorum.c)."""
-    made = build_update(facts)
-    return made.votes[0], as_votes(predict_reload(made.ring[made.executor], made.conf))
+    """Predict the votes. A reload recounts them from the file, undoing any `expected` (votequorum.c)."""
+    update = build_update(facts)
+    return update.votes[0], as_votes(predict_reload(update.ring[update.executor], update.conf))
 
 
 def attestation(_args: NoArgs, facts: Facts) -> Text | None:
@@ -128,9 +82,122 @@ def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return UNDO
 
 
-SHARED_CONF = "/etc/pve/corosync.conf"
-# What a dead one left lies there until somebody takes it over, and forbids nothing.
-_NOT_LOCKED = f"""[ -z "$(find {LOCK} -maxdepth 0 -mmin -{HELD_MIN} 2>/dev/null)" ] || {{ echo "somebody holds {LOCK}" >&2; exit 1; }}"""
+def check(_args: NoArgs, facts: Facts) -> list[Finding]:
+    update = build_update(facts)
+    if not update.old or not update.ring:
+        return [blocker(NO_CLUSTER)]
+    issues = [*checks.lint_findings(lint(facts.text), LINT_ERROR, is_new=_is_new_version(update, facts))]
+    if update.parse_error:
+        unreadable = blocker(LINT_ERROR.format(rule=UNREADABLE, what=update.parse_error), LINT)
+        return issues if any(found.blocks for found in issues) else [*issues, unreadable]
+    return [
+        *update.check_cluster(),
+        *issues,
+        *_check_conf_test(facts),
+        *_check_loaded_conf(update, facts),
+        *update.ha.findings(),
+        *_notes(update, facts),
+    ]
+
+
+def _is_new_version(update: ConfUpdate, facts: Facts) -> bool:
+    """Return whether no node has loaded this version yet."""
+    return not update.parse_error and all(
+        loaded.version != update.conf.version for loaded in facts.loaded.by_node.values()
+    )
+
+
+def _check_conf_test(facts: Facts) -> Iterator[Finding]:
+    yield from (
+        blocker(CONF_REJECTED.format(node=node, why=result.why), LINT)
+        for node, result in facts.tried.by_node.items()
+        if result.why
+    )
+    for node, reason in facts.tried.silent.items():
+        if node in facts.quorum.by_node:
+            yield blocker(NOT_KNOWN.format(node=node, why=reason), RETRY)
+
+
+def _check_loaded_conf(update: ConfUpdate, facts: Facts) -> Iterator[Finding]:
+    """Refuse a file that is older than the loaded one or changes settings that a reload cannot apply."""
+    for node, loaded in facts.loaded.by_node.items():
+        if loaded.version is None:
+            continue
+        if loaded.version > update.conf.version:
+            yield blocker(CONF_OUTDATED.format(node=node, loaded=loaded.version, version=update.conf.version), BUMP)
+        for difference in incompatible_settings(loaded, update.conf.root):
+            yield blocker(INCOMPATIBLE_SETTING.format(node=node, **difference_values(difference)), RESTORE_SETTING)
+
+
+def _notes(update: ConfUpdate, facts: Facts) -> Iterator[Finding]:
+    version = update.conf.version
+    late = [
+        node for node, loaded in facts.loaded.by_node.items() if loaded.version is not None and loaded.version < version
+    ]
+    if late:
+        yield Finding(Severity.NOTE, NODES_BEHIND.format(nodes=", ".join(sorted(late)), version=version))
+    else:
+        yield Finding(Severity.NOTE, NOTHING_NEW.format(version=version))
+    yield Finding(Severity.NOTE, NOT_A_LINK_CHECK, LINKS)
+
+
+@dataclass(frozen=True)
+class _UnchangedConf:
+    """A change that leaves the file's settings untouched, used to evaluate a reload."""
+
+    what: str = "corosync-cfgtool -R"
+
+    def candidate(self, old: str) -> str:
+        return render(with_version_bumped(parse(old)))
+
+
+def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
+    outcome = UpdateOutcome(_UnchangedConf(), before, after)
+    level, headline = outcome.headline
+    if before is after and level is Severity.GOOD:  # the bot restarted during the run, so the earlier facts are lost
+        level, headline = Severity.WARNING, LOADED_EVERYWHERE.format(version=config_version(after.text))
+    return _build_report(outcome, level, headline)
+
+
+def failure_report(_args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
+    """Report the version that each node runs. A reload writes no file."""
+    outcome = UpdateOutcome(_UnchangedConf(), before, after)
+    if not after.text or after.views.best is None:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN, data=outcome.data)
+    text = STILL_BEHIND if outcome.lagging else DONE_DESPITE_ERROR
+    result = _build_report(outcome, Severity.WARNING, text.format(version=config_version(after.text)))
+    return replace(result, next=(LOG, *result.next))
+
+
+def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Report:
+    if outcome.after.views.best is None:
+        return Report(level, headline, data=outcome.data)
+    timers: tuple[Finding, ...] = tuple(warn_stale_timers(outcome.after))
+    worst = Severity.WARNING if timers and level is Severity.GOOD else level
+    found = (*outcome.findings, *timers)
+    return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
+
+
+LINT_ERROR = Text(
+    code="corosync.reload-conf-invalid",
+    en="The file is broken, and every node would load it: {rule}, {what}",
+    fr="Le fichier est cassé, et chaque nœud le chargerait : {rule}, {what}",
+)
+CONF_REJECTED = Text(
+    code="corosync.reload-conf-rejected",
+    en="corosync on {node} refuses the file that lies there: {why}",
+    fr="corosync sur {node} refuse le fichier qui y est : {why}",
+)
+CONF_OUTDATED = Text(
+    code="corosync.reload-conf-outdated",
+    en="{node} runs version {loaded}, and its file is older: version {version}",
+    fr="{node} utilise la version {loaded}, et son fichier est plus ancien : version {version}",
+)
+NOT_KNOWN = Text(
+    code="corosync.reload-conf-untested",
+    en="{node} does not say whether its file would do: {why}",
+    fr="{node} ne dit pas si son fichier conviendrait : {why}",
+)
 SUMMARY = Text(
     en="Have every node of {cluster} load version {version} of corosync.conf",
     fr="Faire charger la version {version} de corosync.conf par chaque nœud de {cluster}",
@@ -143,60 +210,6 @@ UNDO = Text(
     en="Nothing is written, so nothing is undone: to go back, change the file: /pve-cluster corosync set",
     fr="Rien n'est écrit, donc rien ne s'annule : pour revenir, changez le fichier : /pve-cluster corosync set",
 )
-
-
-def check(_args: NoArgs, facts: Facts) -> list[Finding]:
-    made = build_update(facts)
-    if not made.old or not made.ring:
-        return [blocker(NO_CLUSTER)]
-    flaws = [*checks.lint_findings(lint(facts.text), FLAWED, is_new=_is_new_version(made, facts))]
-    if made.parse_error:
-        unreadable = blocker(FLAWED.format(rule=UNREADABLE, what=made.parse_error), LINT)
-        return flaws if any(found.blocks for found in flaws) else [*flaws, unreadable]
-    return [
-        *made.check_cluster(),
-        *flaws,
-        *_check_conf_test(facts),
-        *_check_loaded_conf(made, facts),
-        *made.ha.findings(),
-        *_notes(made, facts),
-    ]
-
-
-def _is_new_version(made: ConfUpdate, facts: Facts) -> bool:
-    """Whether no node has loaded that version yet."""
-    return not made.parse_error and all(one.version != made.conf.version for one in facts.loaded.by_node.values())
-
-
-def _check_conf_test(facts: Facts) -> Iterator[Finding]:
-    yield from (
-        blocker(BROKEN.format(node=node, why=one.why), LINT) for node, one in facts.tried.by_node.items() if one.why
-    )
-    for node, why in facts.tried.silent.items():
-        if node in facts.quorum.by_node:
-            yield blocker(NOT_KNOWN.format(node=node, why=why), RETRY)
-
-
-def _check_loaded_conf(made: ConfUpdate, facts: Facts) -> Iterator[Finding]:
-    """What a reload does not take, or takes back."""
-    for node, loaded in facts.loaded.by_node.items():
-        if loaded.version is None:
-            continue
-        if loaded.version > made.conf.version:
-            yield blocker(OLDER.format(node=node, loaded=loaded.version, version=made.conf.version), BUMP)
-        for one in incompatible_settings(loaded, made.conf.root):
-            yield blocker(APART.format(node=node, **difference_values(one)), RESTORE_SETTING)
-
-
-def _notes(made: ConfUpdate, facts: Facts) -> Iterator[Finding]:
-    version = made.conf.version
-    late = [node for node, one in facts.loaded.by_node.items() if one.version is not None and one.version < version]
-    if late:
-        yield Finding(Severity.NOTE, NODES_BEHIND.format(nodes=", ".join(sorted(late)), version=version))
-    else:
-        yield Finding(Severity.NOTE, NOTHING_NEW.format(version=version))
-    yield Finding(Severity.NOTE, NOT_A_LINK_CHECK, LINKS)
-
 
 BUMP = Text(
     en="Bring the file that is in force back, with a greater config_version: /pve-cluster corosync edit",
@@ -218,44 +231,6 @@ NOT_A_LINK_CHECK = Text(
     fr="C'est `corosync-cfgtool -R`, sur tout le cluster d'un coup ; cela ne montre pas les anneaux",
 )
 LINKS = Text(en="To look at the links: /pve-cluster links status", fr="Pour voir les liens : /pve-cluster links status")
-
-
-@dataclass(frozen=True)
-class _UnchangedConf:
-    """Nothing of the file was to change."""
-
-    what: str = "corosync-cfgtool -R"
-
-    def candidate(self, old: str) -> str:
-        return render(with_version_bumped(parse(old)))
-
-
-def report(_args: NoArgs, before: Facts, after: Facts) -> Report:
-    outcome = UpdateOutcome(_UnchangedConf(), before, after)
-    level, headline = outcome.headline
-    if before is after and level is Severity.GOOD:  # whoever began it died, and what was seen then with it
-        level, headline = Severity.WARNING, LOADED_EVERYWHERE.format(version=config_version(after.text))
-    return _build_report(outcome, level, headline)
-
-
-def failure_report(_args: NoArgs, before: Facts, after: Facts, _number: int) -> Report:
-    """Nothing was written: what there is to say is which version each node runs."""
-    outcome = UpdateOutcome(_UnchangedConf(), before, after)
-    if not after.text or after.views.best is None:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN, data=outcome.data)
-    text = STILL_BEHIND if outcome.lagging else DONE_DESPITE_ERROR
-    told = _build_report(outcome, Severity.WARNING, text.format(version=config_version(after.text)))
-    return replace(told, next=(LOG, *told.next))
-
-
-def _build_report(outcome: UpdateOutcome, level: Severity, headline: Text) -> Report:
-    if outcome.after.views.best is None:
-        return Report(level, headline, data=outcome.data)
-    timers: tuple[Finding, ...] = tuple(warn_stale_timers(outcome.after))
-    worst = Severity.WARNING if timers and level is Severity.GOOD else level
-    found = (*outcome.findings, *timers)
-    return Report(worst, headline, findings=found, tables=(node_table(outcome),), next=(SHOW,), data=outcome.data)
-
 
 LOG = verbatim("/pve-cluster corosync log")
 LOADED_EVERYWHERE = Text(

@@ -1,4 +1,7 @@
-"""/pve-cluster diagnose: what is wrong, the worst first, what it was seen by, and what would mend it."""
+"""The read-only `diagnose` command: find problems and report them with evidence and fixes.
+
+Each topic has a module of checks. `report` selects, ranks and presents their findings.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Links of corosync that go over a bond which spreads its packets: one dead card in it, and nodes see each other only in part."""
+"""Check for corosync links over bonds where one failed NIC can cause partial connectivity or fencing."""
 
 from __future__ import annotations
 
@@ -10,12 +10,13 @@ from bot.core.action import Finding, Severity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-# pvecm.adoc, "Corosync Over Bonds": advised against for any link. 802.3ad needs the fast LACP rate, active-backup does not spread.
+# pvecm.adoc, "Corosync Over Bonds", advises against these modes on any link.
+# 802.3ad only needs the fast LACP rate, and active-backup does not balance.
 BALANCING_MODES = frozenset({"balance-rr", "balance-xor", "balance-tlb", "balance-alb"})
 
 
 def check(facts: Facts) -> Iterator[Finding]:
-    """One for each link, with every node where it is so."""
+    """Yield one finding per link and problem, listing all affected nodes."""
     conf = facts.views.file
     for link in conf.links if conf else ():
         found = {node: modes for node in facts.nodes if (modes := _balancing_bonds(facts, node, link))}
@@ -30,7 +31,7 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def _slow_lacp(facts: Facts, node: NodeName, link: int) -> list[str]:
-    """Bonds in other modes also report the slow rate, but do not use it."""
+    """Return the link's LACP bonds with the slow rate. Other modes report that rate too, but do not use it."""
     bonds, lacp = facts.bonds.by_node.get(node), facts.lacp.by_node.get(node)
     if bonds is None or lacp is None:
         return []

@@ -1,4 +1,4 @@
-"""diagnose certs: certificates that end, that nobody is shown, that are not for the node, and clocks that make them wrong."""
+"""Check for certificates that expire, are not served, have the wrong names or are not yet valid."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_served(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
-    """What the node's own port shows, against its files."""
+    """Compare the certificate served on port 8006 with the node's files."""
     served = facts.served.by_node.get(node)
     if served is None or found.served is None:
         return
@@ -49,7 +49,7 @@ def _check_not_before(node: NodeName, found: Certificates) -> Iterator[Finding]:
 
 
 def _check_names(facts: Facts, node: NodeName, found: Certificates) -> Iterator[Finding]:
-    """Of Proxmox VE's own: one from elsewhere has the names that people want."""
+    """Check the names in pve-ssl.pem. Those in a custom certificate are the administrator's choice."""
     own, address = found.by_file.get(NODE), facts.own_name.by_node.get(node)
     if own is None or address is None or address.address is None or found.served is not own:
         return

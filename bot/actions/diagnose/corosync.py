@@ -1,4 +1,4 @@
-"""diagnose corosync NODE: why corosync does not run there, what its file and its log say."""
+"""Explain why corosync is not running, from its systemd unit, configuration and log."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _EXIT = re.compile(r"exiting with status|Main process exited, code=exited")
 # corosync 3.1, exec/totemconfig.c, read_keyfile
 _BAD_KEY = re.compile(r"Could not (?:open|read) \S*authkey|Could only read \d+ bits")
 _CRASHES = frozenset({"signal", "core-dump", "oom-kill", "watchdog"})
-_LOG_TAIL_LINES = 40  # lines of the log in which the reason of its end is looked for
+_LOG_TAIL_LINES = 40  # searched for the reason why corosync exited
 
 
 def check(facts: Facts) -> Iterator[Finding]:
@@ -36,12 +36,12 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def check_log(facts: Facts) -> Iterator[Finding]:
-    """What the log tells of the last days, each kind of message once. Where corosync runs again, it is over: a warning."""
+    """Report each kind of recent log message once. Errors become warnings where corosync is running again."""
     return network.check_log(facts)
 
 
 def _explain_stopped(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    """By corosync's own word, where the node is one of a cluster; systemd's says how it ended."""
+    """Explain why corosync is stopped on a cluster member, using systemd's result and the log."""
     file = facts.local.by_node.get(node)
     quorum = facts.quorum.by_node.get(node)
     if quorum is None or quorum.view or (file and file.text is None):
@@ -92,18 +92,20 @@ def _error_fix(line: LogLine) -> Text:
 
 
 def _lint_findings(facts: Facts) -> Iterator[Finding]:
-    """Of the file that corosync reads on each node; one that all have is told once."""
+    """Lint each node's local corosync.conf. Identical files give identical findings, which are reported once."""
     for node, file in facts.local.by_node.items():
-        for flaw in lint(file.text, node) if file.text else ():
-            if flaw.level in {Severity.BAD, Severity.WARNING}:
+        for issue in lint(file.text, node) if file.text else ():
+            if issue.level in {Severity.BAD, Severity.WARNING}:
                 nodes = [n for n, other in facts.local.by_node.items() if other.text == file.text]
-                where = ", ".join(nodes) if flaw.rule != "local-node" else node
-                text = LINT_ISSUE.format(nodes=where, line=flaw.line or "–", what=flaw.what).with_code(flaw.what.code)
-                yield Finding(flaw.level, text, flaw.fix, ask=_fix_command(facts, file.text))
+                where = ", ".join(nodes) if issue.rule != "local-node" else node
+                text = LINT_ISSUE.format(nodes=where, line=issue.line or "–", what=issue.what).with_code(
+                    issue.what.code
+                )
+                yield Finding(issue.level, text, issue.fix, ask=_fix_command(facts, file.text))
 
 
 def _fix_command(facts: Facts, text: str | None) -> str:
-    """The form writes the cluster's file; one that only a node's own corosync reads is not mended there."""
+    """Suggest `corosync edit` only if it can help: it writes the shared file, not a differing local copy."""
     is_editable = facts.views.best is not None and facts.views.best.quorate and not facts.views.missing()
     return "corosync edit" if is_editable and text in facts.copies.texts.values() else "corosync lint"
 

@@ -1,4 +1,4 @@
-"""What a diagnosis looks at: all that any chapter but that of a join asks the nodes."""
+"""Facts for every `diagnose` subcommand except `join`."""
 
 from __future__ import annotations
 
@@ -50,10 +50,14 @@ class NodeArgs:
 
 @dataclass(frozen=True)
 class Facts:
-    """*served*: what each node's own port 8006 shows. *paths*: along the links that are down.
+    """The state of each node.
 
-    *lrm*: HA's part on all nodes, by one node of the ring, which has the same /etc/pve as the others. *bonds*: below the links.
-    *acme*: where a certificate is from elsewhere.
+    Attributes:
+        served: The certificate served on port 8006.
+        paths: Ping results over the links that are down.
+        lrm: The LRM status of all nodes, read from /etc/pve on one member.
+        bonds: The bonds that carry corosync links.
+        acme: The ACME settings of nodes with a custom certificate.
     """
 
     quorum: PerNode[Quorum]
@@ -114,7 +118,7 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        """All that were asked."""
+        """All queried nodes, reachable or not."""
         return tuple(sorted({*self.services.by_node, *self.services.silent}))
 
     @property
@@ -135,11 +139,11 @@ class Facts:
         return link_pairs(self.links, conf) if conf else ()
 
     def runs(self, node: NodeName) -> bool:
-        """Whether its corosync does, by its own word."""
+        """Return whether corosync on the node answered the statistics query."""
         return node in self.stats.by_node and self.stats.by_node[node].links is not None
 
     def address(self, node: NodeName, link: int) -> str:
-        """Of *node* on that link; "" where the file has none, or a name whose address corosync did not log."""
+        """Return the node's IP address on a link, or "" if it has none or corosync logged none for its hostname."""
         conf = self.views.file
         return state.link_ip(self.links, conf, node, link) if conf else ""
 
@@ -154,7 +158,7 @@ class FailedDirection:
 
 
 def failed_pairs(facts: Facts) -> Iterator[LinkPair]:
-    """The links that corosync at both ends calls down: its running says that nobody is simply off."""
+    """Yield the connections that are down although corosync runs at both ends, so neither node is just off."""
     for pair in facts.pairs:
         if pair.connected is False and facts.runs(pair.a) and facts.runs(pair.b):
             yield pair
@@ -168,14 +172,14 @@ def failed_directions(facts: Facts) -> Iterator[FailedDirection]:
 
 
 def followup_facts(_args: object, facts: Facts) -> FollowupReads:
-    """What port 8006 shows, whether a ping passes where corosync does not, when HA wrote last, which bonds are below links."""
+    """Request served certificates, pings over failed links, bond settings, ACME settings and LRM status."""
     pings: dict[NodeName, list[Ping]] = {}
     for way in failed_directions(facts):
         pings.setdefault(way.source, []).append(Ping(way.to))
     readers = sorted(facts.views.ring.keys() - facts.health.unavailable)
     return {
         "served": {node: ServedCertificate.argv(_node_address(facts, node)) for node in facts.certificates.by_node},
-        "paths": {node: Paths.argv(asked) for node, asked in pings.items()},
+        "paths": {node: Paths.argv(targets) for node, targets in pings.items()},
         "bonds": {
             node: Bonds.argv(names) for node in facts.addresses.by_node if (names := _all_link_interfaces(facts, node))
         },
@@ -190,7 +194,7 @@ def followup_facts(_args: object, facts: Facts) -> FollowupReads:
 
 
 def link_interfaces(facts: Facts, node: NodeName, link: int) -> tuple[str, ...]:
-    """The bridges and bonds of *node* over which that link goes."""
+    """Return the node's bridges and bonds that carry the link."""
     own, ip = facts.addresses.by_node.get(node), facts.address(node, link)
     return own.bridges_and_bonds(ip) if own and ip else ()
 

@@ -1,4 +1,4 @@
-"""What people meet most, beside the four chapters: names that resolve to a loopback, clocks apart, HA in trouble, ghosts."""
+"""General health checks: name resolution, clock skew, HA, leftovers of removed nodes and versions."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.names import NodeName
 from bot.core.units import SECOND_US
 
-MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc: all clocks alike; Proxmox VE's notes say within 1 s
+MAX_CLOCK_SKEW_US = 1_000_000  # pvecm.adoc requires synchronized clocks; Proxmox VE's notes say within 1 s
 
 
 def check(facts: Facts) -> Iterator[Finding]:
@@ -36,7 +36,7 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_hostname(facts: Facts, node: NodeName) -> Iterator[Finding]:
-    """Where pmxcfs runs it goes on until its next start."""
+    """Check that the hostname resolves to a local address. A running pmxcfs is unaffected until it restarts."""
     own, here = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
     if own is None:
         return
@@ -64,7 +64,7 @@ def _check_clock(facts: Facts, node: NodeName) -> Iterator[Finding]:
 
 
 def _check_single_link(facts: Facts) -> Iterator[Finding]:
-    """The usual story behind a whole cluster that restarts at once."""
+    """Warn about HA with a single link, the usual cause of a whole cluster rebooting at once."""
     conf = facts.views.file
     armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
     if conf and armed and len(conf.nodes) > 1 and len(conf.links) == 1:
@@ -73,7 +73,7 @@ def _check_single_link(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_ha(facts: Facts) -> Iterator[Finding]:
-    """What it gave up, and what somebody asked of it and may have forgotten; by a node of the ring, another has an old state."""
+    """Report HA failures, disarmed HA and maintenance, as read in the main partition; other copies are stale."""
     views, mounted = facts.views, facts.health.from_mounted
     states, resources = mounted(facts.ha), mounted(facts.resources)
     ha = next((ha for node, ha in states.by_node.items() if node in views.ring), None)
@@ -102,18 +102,18 @@ def _with_lrm_age(found: Finding, ha: Ha, lrms: Lrms) -> Finding:
 
 
 def _check_stale_node_dirs(facts: Facts) -> Iterator[Finding]:
-    """Folders of nodes that the cluster no longer has: the web interface goes on showing them."""
+    """Report the directories of removed nodes, which the web interface keeps showing."""
     conf, ring = facts.views.file, facts.views.ring
-    seen = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
-    for name in sorted(seen.by_node.keys() - conf.nodes.keys()) if seen and conf else ():
+    dirs = next((found for node, found in facts.folders.by_node.items() if node in ring), None)
+    for name in sorted(dirs.by_node.keys() - conf.nodes.keys()) if dirs and conf else ():
         yield Finding(Severity.WARNING, STALE_NODE_DIR.format(name=name), ask=_cleanup_command(facts, name))
 
 
 def _check_orphaned_jobs(facts: Facts) -> Iterator[Finding]:
-    """Of replication to removed nodes: whoever deleted such a node's folder by hand still has them."""
+    """Report replication jobs to removed nodes. They remain after the node's directory is deleted by hand."""
     conf, ring = facts.views.file, facts.views.ring
-    seen = next((found for node, found in facts.replication.by_node.items() if node in ring), None)
-    jobs = [job for job in seen.jobs if job.target not in conf.nodes] if seen and conf else []
+    replication = next((found for node, found in facts.replication.by_node.items() if node in ring), None)
+    jobs = [job for job in replication.jobs if job.target not in conf.nodes] if replication and conf else []
     for name in sorted({job.target for job in jobs}):
         ids = ", ".join(job.id for job in jobs if job.target == name)
         yield Finding(Severity.WARNING, ORPHANED_JOBS.format(name=name, jobs=ids), ask=_cleanup_command(facts, name))
@@ -133,9 +133,9 @@ def _is_node_name(name: str) -> bool:
 
 
 def _check_corosync_version(facts: Facts) -> Iterator[Finding]:
-    """Where one node can pull all the others down, and HA resets them."""
+    """Report corosync versions with which one node can hang all the others and make HA fence them."""
     armed = watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks)
-    old = {node: one.version for node, one in facts.packages.by_node.items() if one.has_stale_rejoin_bug}
+    old = {node: package.version for node, package in facts.packages.by_node.items() if package.has_stale_rejoin_bug}
     if armed and old:
         shown = ", ".join(f"{node} {version}" for node, version in sorted(old.items()))
         yield Finding(Severity.NOTE, OLD_COROSYNC.format(shown=shown), UPGRADE)

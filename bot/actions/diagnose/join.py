@@ -1,4 +1,4 @@
-"""diagnose join NODE: what keeps a node from joining, or what an attempt at it has left half done."""
+"""`diagnose join NODE`: explain why a node cannot join, or detect an incomplete join."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.action import Finding, FollowupReads, Report, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-# What a fix of a join is, as a command of ours.
+# The bot command to suggest for a fix, by the fix's code.
 SUGGESTED_COMMANDS: Mapping[str, str] = {messages.RESET.code: "reset {node}", messages.RESTORE.code: "diagnose quorum"}
 
 
@@ -29,8 +29,8 @@ def report(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
     found = rank_findings(_with_command(finding, args.node) for finding in _findings(joining))
     done = joining.new_node in joining.views.ids or any(finding.blocks for finding in found)
     command = f"/pve-cluster join {joining.args.member} --node {args.node}"
-    made = build_report("join", found, NO_OBSTACLES.format(node=args.node))
-    return made if done else replace(made, next=(verbatim(command),))
+    result = build_report("join", found, NO_OBSTACLES.format(node=args.node))
+    return result if done else replace(result, next=(verbatim(command),))
 
 
 def _findings(joining: JoinState) -> Iterator[Finding]:
@@ -41,16 +41,16 @@ def _findings(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_existing_member(joining: JoinState) -> Iterator[Finding]:
-    """A member already, by the cluster's list: then its corosync is what is to be looked at."""
+    """Check corosync on a node that the cluster already lists as a member."""
     node, quorum = joining.new_node, joining.facts.quorum
     own, values = quorum.by_node.get(node), {"node": node, "cluster": joining.views.name}
     if own and own.view and own.view.quorate and joining.views.online(node):
         yield Finding(Severity.GOOD, MEMBER.format(**values))
         return
-    why = quorum.silent.get(node, NO_VIEW)
+    reason = quorum.silent.get(node, NO_VIEW)
     yield Finding(
         Severity.BAD,
-        HALF_JOINED.format(why=why, **values),
+        HALF_JOINED.format(why=reason, **values),
         HALF_JOINED_FIX.format(node=node),
         True,
         f"diagnose corosync {node}",
@@ -58,10 +58,10 @@ def _check_existing_member(joining: JoinState) -> Iterator[Finding]:
 
 
 def _simulate_join(node: NodeName, facts: Facts) -> JoinState:
-    """Through the first member with quorum; where there is none, what is missing is said of the first that is there."""
+    """Model a join through the first quorate member, or else through the first member."""
     joining = JoinState(Args(Peer(str(node)), node=node), facts)
-    able = [one for one in joining.members if (view := joining.views.by_node.get(one)) and view.quorate]
-    member = next(iter([*able, *joining.members]), node)
+    quorate = [name for name in joining.members if (view := joining.views.by_node.get(name)) and view.quorate]
+    member = next(iter([*quorate, *joining.members]), node)
     return JoinState(Args(Peer(str(member)), node=node), facts)
 
 

@@ -1,4 +1,4 @@
-"""Causes of a link failure that the nodes' addresses and logs prove. They are ruled out before a firewall is blamed."""
+"""Causes of link failures proven by addresses and logs. These are ruled out before blaming a firewall."""
 
 from __future__ import annotations
 
@@ -65,7 +65,7 @@ def needing_restart(facts: Facts, conf: CorosyncConf) -> dict[NodeName, LogLine]
 
 
 def _severity(facts: Facts, pairs: Collection[LinkPair]) -> Severity:
-    """A failure is a warning as long as another link connects the same nodes."""
+    """Rate a failure as a warning as long as another link connects the same nodes."""
     connected = {(pair.a, pair.b) for pair in facts.pairs if pair.connected}
     return Severity.WARNING if all((pair.a, pair.b) in connected for pair in pairs) else Severity.BAD
 
@@ -137,7 +137,7 @@ def _quotes(lines: dict[NodeName, LogLine]) -> list[Text]:
 
 
 def _is_listed(drop: _Drop, conf: CorosyncConf) -> bool:
-    """Whether the receiver knows the link to the sender, yet rejects the address that the file lists for it."""
+    """Return whether the receiver knows the link to the sender, yet rejects its configured address."""
     known = drop.pair.from_a if drop.receiver == drop.pair.a else drop.pair.from_b
     return known is not None and conf.nodes[drop.sender].addresses.get(drop.pair.link) == drop.source
 

@@ -1,4 +1,4 @@
-"""The links of a diagnosis: which are down, and whether anything else passes where corosync does not."""
+"""Diagnose failed corosync links, using pings to tell a firewall from a network outage."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, join_texts
 from bot.core.names import NodeName
 
-# Told by other chapters, or here with what a ping says of it.
+# Findings that other checks report, or that this module reports with ping evidence.
 REPORTED_ELSEWHERE = (checks.STOPPED, checks.NODE_UNREACHABLE, results.NO_ANSWER)
 _WHILE_UP = {text.code for text in (checks.SLOW, checks.SMALL_MTU, checks.MTU_STALLED, checks.BELOW_INTERFACE)}
 _QUOTED = {
@@ -56,7 +56,7 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def check_loaded_conf(facts: Facts) -> Iterator[Finding]:
-    """Report nodes that run an outdated configuration, except those for which `look` asks for a restart."""
+    """Report nodes that run an outdated configuration, except those for which `check` advises a restart."""
     conf = facts.views.file
     stuck = link_causes.needing_restart(facts, conf) if conf else {}
     all_online = all(facts.views.online(node) for node in facts.views.ids)
@@ -66,7 +66,10 @@ def check_loaded_conf(facts: Facts) -> Iterator[Finding]:
 
 
 def check_log(facts: Facts) -> Iterator[Finding]:
-    """Report each kind of log message once, unless a cause quotes it. Where corosync runs again, an error is a warning."""
+    """Report each kind of log message once, unless a cause quotes it.
+
+    Errors become warnings where corosync is running again.
+    """
     conf = facts.views.file
     causes = link_causes.find(facts, conf) if conf else []
     quoted = {code for cause in causes for code in _QUOTED.get(cause.finding.code, ())}
@@ -79,18 +82,20 @@ def check_log(facts: Facts) -> Iterator[Finding]:
         if code not in quoted:
             worst = min(several, key=lambda found: ORDER.index(found.level))
             text = LOGGED.format(meaning=worst.text.values["meaning"]).with_code(code)
-            yield with_evidence(replace(worst, text=text), *(TIMES.format(**one.text.values) for one in several))
+            yield with_evidence(
+                replace(worst, text=text), *(TIMES.format(**finding.text.values) for finding in several)
+            )
 
 
 def _is_filtered(facts: Facts, pair: LinkPair) -> bool:
-    """Whether pings pass both ways, and both logs were read to rule out packets that arrive and are discarded."""
+    """Return whether pings pass both ways and both logs were read to rule out packets that corosync discards."""
     return {pair.a, pair.b} <= facts.log.by_node.keys() and all(
         _ping_succeeds(facts, *end) for end in _ends(facts, pair)
     )
 
 
 def _concerns_pair(found: Finding, pair: LinkPair) -> bool:
-    """Whether *found* says of *pair* that it is down: by its two ends, by one of them, by their sides, or by the whole link."""
+    """Return whether a finding covers the connection by naming its nodes, their partitions or the whole link."""
     values = found.text.values
     if values.get("link", pair.link) != pair.link:
         return False
@@ -106,7 +111,7 @@ def _with_ping_evidence(facts: Facts, found: Finding, own: list[LinkPair]) -> Fi
 
 
 def _firewall_findings(facts: Facts, pairs: list[LinkPair], port: int) -> Iterator[Finding]:
-    """One for the node that all of them have in common, and one for many that have none, else one for each."""
+    """Yield one finding if the connections share a node or are numerous, otherwise one per connection."""
     common = sorted(set.intersection(*({pair.a, pair.b} for pair in pairs)))
     if common or len(pairs) > MAX_SEPARATE_FINDINGS:
         yield _firewall_finding(facts, pairs, common[-1] if common else pairs[0].a, port)

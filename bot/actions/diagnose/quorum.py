@@ -1,4 +1,4 @@
-"""diagnose quorum: whether votes are missing, whose, and what brings them back."""
+"""Explain which votes are missing and how to restore them."""
 
 from __future__ import annotations
 
@@ -42,38 +42,38 @@ def check(facts: Facts) -> Iterator[Finding]:
 
 
 def partition_evidence(found: ClusterViews) -> Text:
-    """`pve01: 1 of 3 votes, with pve01`, of each whose corosync runs."""
+    """List the votes and members that each running corosync sees."""
     names = {id_: node for node, id_ in found.ids.items()}
-    told = (
+    partitions = (
         f"{node}: {view.total}/{view.expected} ({', '.join(names.get(i, f'id {i}') for i in sorted(view.member_ids))})"
         for node, view in sorted(found.by_node.items())
     )
-    return PARTITIONS.format(rings=" · ".join(told))
+    return PARTITIONS.format(rings=" · ".join(partitions))
 
 
 def explain_lost_quorum(facts: Facts, best: QuorumView) -> Iterator[Finding]:
-    """That there is no quorum, and what it does to HA."""
+    """Report the loss of quorum and its effect on HA."""
     votes = {"votes": best.total, "expected": best.expected, "needed": best.needed}
     text = NO_QUORUM.format(nodes=", ".join(facts.views.known_nodes), **votes)
     fix, ask = _suggest_fix(facts, best)
     yield with_evidence(Finding(Severity.BAD, text, fix, ask=ask), partition_evidence(facts.views))
     yield from check_wait_for_all(best)
     yield from qdevice_votes.blocking_findings(facts.views, facts.daemon)
-    yield from (replace(one, blocks=False) for one in qdevice_votes.vote_denied(facts.views, facts.daemon))
+    yield from (replace(finding, blocks=False) for finding in qdevice_votes.vote_denied(facts.views, facts.daemon))
     armed = sorted(watchdog.armed_nodes(facts.ha, facts.lrm, facts.clocks))
     if armed:
         yield Finding(Severity.BAD, ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S), ARMED_FIX)
 
 
 def _suggest_fix(facts: Facts, best: QuorumView) -> tuple[Text, str]:
-    """Who answers is repaired; only for those who are off is there `expected`, and that looks for itself once more."""
+    """Return (fix, command). Suggest `expected`, which runs its own checks, only if no missing node is reachable."""
     missing = facts.views.missing()
     alive = [node for node in missing if node in facts.quorum.by_node]
     if alive:
         return REPAIR.format(nodes=", ".join(alive)), ""
     wanted = suggest_expected(facts.views.with_configured_qdevice(best))
-    unheard = describe_sides(facts.views)["unheard"] or ", ".join(missing)
-    find_out = FIND_OUT.format(unheard=unheard)
+    unreachable = describe_sides(facts.views)["unheard"] or ", ".join(missing)
+    find_out = FIND_OUT.format(unheard=unreachable)
     if qdevice_votes.vote_denied(facts.views, facts.daemon):
         return find_out, ""
     if blocked := qdevice_votes.blocking_findings(facts.views, facts.daemon):
@@ -92,7 +92,7 @@ def _check_views(facts: Facts) -> Iterator[Finding]:
 
 
 def _just_started(facts: Facts, node: NodeName) -> bool:
-    """Whether pmxcfs may still be connecting to corosync. That took 5 to 6 s in recordings of Proxmox VE 9.2."""
+    """Return whether pmxcfs may still be connecting to corosync (5 to 6 s in recordings of Proxmox VE 9.2)."""
     log, clock = facts.log.by_node.get(node), facts.clocks.by_node.get(node)
     if log is None or clock is None:
         return False

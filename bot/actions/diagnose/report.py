@@ -1,4 +1,4 @@
-"""What a diagnosis tells: the first finding as the headline, all of them with their evidence, what nobody could say."""
+"""Run the checks for a topic and report the ranked findings, including what could not be checked."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, pluralize, verbatim
 
 Diagnostic = Callable[[Facts], Iterable[Finding]]
-# The causes before what follows from them: of equally bad findings the first is told first.
+# Causes come before symptoms, because findings of equal severity keep this order.
 ALL_CHECKS: tuple[Diagnostic, ...] = (
     corosync.check,
     network.check,
@@ -44,7 +44,7 @@ def report_certs(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
-    """What names the node, and what names none."""
+    """Report the findings about one node and those that name no node."""
     if args.node not in facts.nodes:
         known = ", ".join(facts.nodes)
         unknown = Finding(
@@ -52,17 +52,21 @@ def report_corosync(args: NodeArgs, facts: Facts, _after: Facts) -> Report:
         )
         return build_report("corosync", (unknown,), GOOD)
     found = [*corosync.check(facts), *network.check(facts), *general.check(facts), *corosync.check_log(facts)]
-    found += [one for one in _inaccessible(facts) if one.code != views.NO_PMXCFS.code]
+    found += [finding for finding in _inaccessible(facts) if finding.code != views.NO_PMXCFS.code]
     others = [node for node in facts.nodes if node != args.node]
-    about = [one for one in found if is_about(one, args.node) or not any(is_about(one, other) for other in others)]
+    about = [
+        finding
+        for finding in found
+        if is_about(finding, args.node) or not any(is_about(finding, other) for other in others)
+    ]
     return _report("corosync", facts, about, only=args)
 
 
 def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Report:
-    """*nothing*: the headline where there is nothing worse than a note."""
+    """Build a report from ranked findings. `nothing` is the headline if none is worse than a note."""
     worst = found[0] if found else None
-    wrong = [one for one in found if one.level not in {Severity.NOTE, Severity.GOOD}]
-    level = min((one.level for one in found), key=ORDER.index, default=Severity.GOOD)
+    wrong = [finding for finding in found if finding.level not in {Severity.NOTE, Severity.GOOD}]
+    level = min((finding.level for finding in found), key=ORDER.index, default=Severity.GOOD)
     return Report(
         level=level,
         headline=_headline(wrong)
@@ -72,14 +76,16 @@ def build_report(chapter: str, found: tuple[Finding, ...], nothing: Text) -> Rep
         else nothing,
         findings=found,
         next=tuple(verbatim(f"/pve-cluster {command}") for command in NEXT.get(chapter, ())),
-        data={"chapter": chapter, "findings": [_data(one) for one in found]},
+        data={"chapter": chapter, "findings": [_data(finding) for finding in found]},
     )
 
 
 def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs | None = None) -> Report:
     reads = {check: each for check, each in facts.reads.items() if check in SCOPE.get(chapter, facts.reads)}
-    unsaid = [one for one in _failed_read_findings(facts, reads) if only is None or is_about(one, only.node)]
-    findings = group_by_cause([*found, *unsaid])
+    failed_reads = [
+        finding for finding in _failed_read_findings(facts, reads) if only is None or is_about(finding, only.node)
+    ]
+    findings = group_by_cause([*found, *failed_reads])
     if not facts.services.by_node and not facts.quorum.by_node:
         return (
             build_report(chapter, findings, GOOD)
@@ -92,12 +98,12 @@ def _report(chapter: str, facts: Facts, found: Iterable[Finding], only: NodeArgs
 
 
 def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
-    """A check counts as done only if every node that was asked gave a usable answer."""
+    """Add the list of completed checks: those for which every queried node gave a usable answer."""
     incomplete = [check for check, each in reads.items() if any(_failures(facts, fact).silent for fact in each)]
     if (
         "links" in reads
         and "links" not in incomplete
-        and any(one.code == "link.no-statistics" for one in report.findings)
+        and any(finding.code == "link.no-statistics" for finding in report.findings)
     ):
         incomplete.append("links")
     done = [check for check, each in reads.items() if check not in incomplete and any(fact.by_node for fact in each)]
@@ -111,17 +117,17 @@ def _with_coverage(report: Report, facts: Facts, reads: Reads) -> Report:
 
 def _failures(facts: Facts, fact: PerNode[object]) -> PerNode[object]:
     """Keep the failed reads, except that of corosync.conf on a standalone host."""
-    silent = {n: why for n, why in fact.silent.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
+    silent = {n: reason for n, reason in fact.silent.items() if not (fact is facts.conf and facts.views.is_unjoined(n))}
     return PerNode({}, silent)
 
 
 def _report_no_answer(chapter: str, found: tuple[Finding, ...]) -> Report:
-    data: dict[str, Json] = {"chapter": chapter, "findings": [_data(one) for one in found]}
+    data: dict[str, Json] = {"chapter": chapter, "findings": [_data(finding) for finding in found]}
     return Report(Severity.UNKNOWN, NO_NODE_ANSWERED, findings=found, data=data)
 
 
 def _run_checks(facts: Facts, chapters: Iterable[Diagnostic]) -> Iterator[Finding]:
-    """Without quorum that comes before its causes: it is what people came for, and it says what not to do."""
+    """Run the checks, yielding lost quorum first: it is the main concern, and its fix warns of unsafe remedies."""
     best = facts.views.best
     if best is not None and not best.quorate:
         yield from quorum.explain_lost_quorum(facts, best)
@@ -130,17 +136,20 @@ def _run_checks(facts: Facts, chapters: Iterable[Diagnostic]) -> Iterator[Findin
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    return (no_answer_finding(node, why) for node, why in facts.quorum.silent.items())
+    return (no_answer_finding(node, reason) for node, reason in facts.quorum.silent.items())
 
 
 def _inaccessible(facts: Facts) -> list[Finding]:
     outages = pmxcfs_outages(facts.views)
     failures = {**facts.members.silent, **facts.quorum.silent}
-    return [*outages.values(), *(no_answer_finding(node, why) for node, why in failures.items() if node not in outages)]
+    return [
+        *outages.values(),
+        *(no_answer_finding(node, reason) for node, reason in failures.items() if node not in outages),
+    ]
 
 
 def _failed_read_findings(facts: Facts, reads: Reads) -> Iterator[Finding]:
-    """Report failed reads that no other finding covers. The quorum chapter reports its own."""
+    """Report failed reads that no other finding covers. The quorum checks report their own."""
     others = {check: each for check, each in reads.items() if check not in {"quorum", "qdevice"}}
     return not_checked(others, facts.health.unavailable, Severity.UNKNOWN)
 
@@ -151,7 +160,7 @@ def _headline(wrong: list[Finding]) -> Text:
     if not more:
         return first
     others = pluralize(more, en=("more finding", "more findings"), fr=("autre constat", "autres constats"))
-    if wrong[0].level is not Severity.BAD and (problems := sum(one.level is Severity.BAD for one in wrong)):
+    if wrong[0].level is not Severity.BAD and (problems := sum(finding.level is Severity.BAD for finding in wrong)):
         others = WITH_PROBLEMS.format(more=others, problems=problems)
     return AND_MORE.format(first=first, more=others)
 

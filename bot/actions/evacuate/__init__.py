@@ -1,4 +1,8 @@
-"""/pve-cluster evacuate NODE [--to NODE,NODE…] [--keep ID,ID…]: move the guests of a node to others, one after the other."""
+"""The `evacuate NODE [--to NODE,NODE…] [--keep ID,ID…]` command: migrate a node's guests one at a time.
+
+`obstacles` and `transfer` model Proxmox VE's migration rules, and `placement` chooses the targets. The checks, plan
+and report are built from that placement.
+"""
 
 from __future__ import annotations
 

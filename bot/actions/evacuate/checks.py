@@ -1,11 +1,4 @@
-"""MERGED
-
-Whether the targets have the memory for what goes there, and what is left of each afterwards.
-
-What approvers must know of an evacuation that nothing forbids.
-
-What forbids `evacuate NODE`: all of it at once; and what its approvers must know.
-"""
+"""Checks for `evacuate`: reasons to refuse it, and the impact shown to approvers."""
 
 from __future__ import annotations
 
@@ -24,9 +17,11 @@ from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
+_BlockedGuest = tuple[Text, Guest, str | Text]
+
 
 def check_memory(plan: Placement) -> Iterator[Finding]:
-    """By what is in use there now, and all that the guests that run may take."""
+    """Refuse if a target's free memory is below the configured memory of the running guests it receives."""
     for target in plan.evac.targets:
         if plan.free_bytes(target) < 0:
             room = plan.evac.resources.nodes[target]
@@ -35,17 +30,20 @@ def check_memory(plan: Placement) -> Iterator[Finding]:
 
 
 def headroom_findings(plan: Placement) -> Iterator[Finding]:
-    """What each target gets, and has left."""
+    """Describe the guests that each target receives and its remaining capacity."""
     for target in plan.evac.targets:
         if coming := plan.arriving(target):
             yield _headroom(plan, target, len(coming))
 
 
 def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
-    room, there = plan.evac.resources.nodes[target], [one for one in plan.evac.resources.on(target) if one.is_running]
+    room, residents = (
+        plan.evac.resources.nodes[target],
+        [resident for resident in plan.evac.resources.on(target) if resident.is_running],
+    )
     coming = [guest for guest in plan.arriving(target) if guest.runs]
-    promised = sum(one.memory for one in there) + sum(guest.memory for guest in coming)
-    cpus = sum(one.cpus for one in there) + sum(guest.resource.cpus for guest in coming if guest.resource)
+    promised = sum(resident.memory for resident in residents) + sum(guest.memory for guest in coming)
+    cpus = sum(resident.cpus for resident in residents) + sum(guest.resource.cpus for guest in coming if guest.resource)
     text = OVERCOMMITTED if promised > room.memory else HEADROOM
     filled = text.format(
         target=target,
@@ -57,25 +55,6 @@ def _headroom(plan: Placement, target: NodeName, count: int) -> Finding:
         cpus=room.cpus,
     )
     return Finding(Severity.WARNING if promised > room.memory else Severity.NOTE, filled)
-
-
-FREE_MEMORY = Text(
-    en="Stop guests there or here, give more targets with --to, or let some stay with --keep",
-    fr="Arrêtez des machines là-bas ou ici, donnez plus de cibles avec --to, ou laissez-en avec --keep",
-)
-HEADROOM = Text(
-    code="evacuate.target-capacity",
-    en="{target} gets {guests} and has {left} of {memory} left (its guests were promised {promised}, and {given} CPUs of {cpus})",
-    fr="{target} reçoit {guests} et il lui reste {left} sur {memory} (ses machines se sont vu promettre {promised}, et {given} CPU "
-    "sur {cpus})",
-)
-OVERCOMMITTED = Text(
-    code="evacuate.memory-overcommitted",
-    en="{target} gets {guests}, and its guests were then promised {promised} of {memory}: it does if they do not all take it "
-    "({left} left by what they take now; {given} CPUs of {cpus})",
-    fr="{target} reçoit {guests}, et ses machines se seront vu promettre {promised} sur {memory} : cela tient si toutes ne prennent "
-    "pas tout ({left} restants d'après l'usage actuel ; {given} CPU sur {cpus})",
-)
 
 
 def describe_impact(plan: Placement) -> Iterator[Finding]:
@@ -123,8 +102,8 @@ def _unverified_warnings(plan: Placement) -> Iterator[Finding]:
     if replicated and evac.settings.synced is None:
         text = REPLICA_UNVERIFIED.format(guests=format_guests(replicated))
         yield Finding(Severity.WARNING, text, CHECK_REPLICATION.format(node=evac.node))
-    if why := evac.facts.settings.silent.get(evac.node):
-        yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=why))
+    if reason := evac.facts.settings.silent.get(evac.node):
+        yield Finding(Severity.NOTE, SETTINGS_UNREAD.format(why=reason))
 
 
 def _warn_older_target(plan: Placement) -> Iterator[Finding]:
@@ -134,12 +113,183 @@ def _warn_older_target(plan: Placement) -> Iterator[Finding]:
 
 
 def suggest_maintenance(evac: Evacuation) -> Iterator[Finding]:
-    """An empty node does not stay empty by itself."""
+    """Suggest maintenance mode, without which guests may be placed on the node again."""
     is_requested = evac.in_maintenance(evac.node) or evac.node in evac.ha.asked
     if not is_requested and evac.ha_takes_commands and evac.targets:
         ask = f"maintenance enter {evac.node}"
         yield Finding(Severity.NOTE, NOT_IN_MAINTENANCE.format(node=evac.node), RUN_FIRST.format(line=ask), ask=ask)
 
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    evac = facts.of(args)
+    if evac.node not in evac.views.ids and evac.views.ids:
+        known = ", ".join(evac.views.ids)
+        return [
+            blocker(refusals.NO_SUCH_NODE.format(cluster=evac.views.name, node=evac.node, known=known)),
+            *_check_args(evac),
+        ]
+    if evac.node not in evac.views.ring:
+        return [
+            blocker(refusals.NODE_OFFLINE.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
+            *_check_args(evac),
+        ]
+    cluster = [*_check_writable(evac), *_require_facts(evac)]
+    if cluster:
+        return [*cluster, *_check_args(evac)]
+    return [
+        *_check_args(evac),
+        *_check_targets(evac),
+        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
+    ]
+
+
+def _check_writable(evac: Evacuation) -> Iterator[Finding]:
+    own = evac.facts.members.by_node.get(evac.node)
+    if not evac.view.quorate:
+        yield blocker(refusals.NO_QUORUM.format(votes=evac.view.total, needed=evac.view.needed), STATUS)
+    elif own is None or not own.quorate:
+        yield blocker(refusals.READ_ONLY.format(node=evac.node), WAIT)
+
+
+def _require_facts(evac: Evacuation) -> Iterator[Finding]:
+    """Refuse the evacuation if a required fact could not be read from the node."""
+    facts = evac.facts
+    required = (
+        (facts.resources, WHICH_GUESTS),
+        (facts.conditions, WHICH_OBSTACLES),
+        (facts.conf, WHICH_NODES),
+        (facts.ha, WHERE_SERVICES),
+        (facts.services, WHICH_SERVICES),
+        (facts.rules, WHICH_RULES),
+        (facts.storages, WHICH_STORAGES),
+        (facts.replication, WHICH_JOBS),
+    )
+    for each, what in required:
+        if evac.node in each.silent:
+            yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.silent[evac.node]))
+
+
+def _check_args(evac: Evacuation) -> Iterator[Finding]:
+    """Check that `--to` and `--keep` name existing nodes and guests, even if migration is blocked."""
+    for target in evac.args.to.names if evac.args.to else ():
+        if not _is_other_member(evac, target):
+            yield blocker(refusals.NO_SUCH_TARGET.format(target=target, cluster=evac.views.name))
+    own = {guest.id for guest in evac.guests}
+    unknown = [str(id_) for id_ in (evac.args.keep.ids if evac.args.keep else ()) if id_ not in own]
+    if unknown and evac.node in evac.facts.conditions.by_node:
+        yield blocker(refusals.NO_SUCH_GUEST.format(node=evac.node, guests=", ".join(unknown)))
+
+
+def _check_targets(evac: Evacuation) -> Iterator[Finding]:
+    for target in evac.args.to.names if evac.args.to else ():
+        if _is_other_member(evac, target):
+            yield from _check_target(evac, target)
+    if not evac.targets and not evac.args.to:
+        yield blocker(refusals.NO_TARGETS.format(node=evac.node), START_ONE)
+
+
+def _is_other_member(evac: Evacuation, target: NodeName) -> bool:
+    return target in evac.views.ids and target != evac.node
+
+
+def _check_target(evac: Evacuation, target: NodeName) -> Iterator[Finding]:
+    if evac.in_maintenance(target):
+        yield blocker(refusals.TARGET_IN_MAINTENANCE.format(target=target), LEAVE.format(target=target))
+    if not evac.is_online(target):
+        yield blocker(refusals.TARGET_NOT_ONLINE.format(target=target), STATUS)
+
+
+def _nothing_to_move(evac: Evacuation) -> Finding:
+    return blocker(refusals.NO_GUESTS.format(node=evac.node))
+
+
+def _check_guests(evac: Evacuation) -> list[Finding]:
+    plan = place_guests(evac)
+    stuck = [*_immovable_guests(evac), *_failing_back_guests(plan), *(_unplaced_guests(plan) if evac.targets else ())]
+    blockers = [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
+    staying = [guest for _, guest, _ in stuck]
+    if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
+        blockers.append(replace(evac.ha_master_problem, blocks=True))
+        staying += managed
+    return [
+        *blockers,
+        *check_memory(plan),
+        *_suggest_keep(evac, staying),
+        *describe_impact(plan),
+        *headroom_findings(plan),
+        *suggest_maintenance(evac),
+    ]
+
+
+def _immovable_guests(evac: Evacuation) -> Iterator[_BlockedGuest]:
+    for guest in evac.leaving:
+        yield from ((text, guest, what) for text, what in guest_obstacles(evac, guest))
+
+
+def _failing_back_guests(plan: Placement) -> Iterator[_BlockedGuest]:
+    for guest, target in plan.moves:
+        if plan.evac.ha_takes_commands and would_fail_back(plan.evac, guest, target):
+            yield refusals.HA_FAILS_BACK, guest, ""
+
+
+def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
+    for guest in plan.evac.leaving:
+        if guest.id in plan.without:
+            yield refusals.NO_ELIGIBLE_TARGET, guest, _join_texts(plan.without[guest.id], en="; ", fr=" ; ")
+
+
+def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
+    """Group blocked guests by refusal, so that a hundred guests produce only a few findings."""
+    for code in dict.fromkeys(entry[0].code for entry in stuck):
+        found = [entry for entry in stuck if entry[0].code == code]
+        yield found[0][0], found
+
+
+def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -> Finding:
+    named = [
+        DETAIL.format(guest=verbatim(guest.label), why=reason) if reason else verbatim(guest.label)
+        for _, guest, reason in found
+    ]
+    return blocker(text.format(node=evac.node, guests=_join_texts(named)), FIXES[text.code].format(node=evac.node))
+
+
+def _join_texts(texts: Sequence[Text], *, en: str = ", ", fr: str = ", ") -> Text:
+    """Join texts without nesting them, which would exceed the recursion limit for hundreds of guests."""
+    names = [f"{{one{number}}}" for number in range(len(texts))]
+    values = {f"one{number}": text for number, text in enumerate(texts)}
+    return Text(en.join(names), fr.join(names)).format(**values)
+
+
+def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
+    """Suggest a command that migrates the other guests and shows approvers which ones stay."""
+    stay = {partner.id for guest in (*evac.kept, *stuck) for partner in affinity_group(evac, guest)}
+    if stuck and len(stay) < len(evac.guests):
+        ids = ",".join(map(str, sorted(stay)))
+        to = f" --to {evac.args.to}" if evac.args.to else ""
+        line = f"evacuate {evac.node}{to} --keep {ids}"
+        rest = evac.facts.of(replace(evac.args, keep=GuestIds(ids)))
+        if any(_check_targets(rest)) or any(check_memory(place_guests(rest))):
+            return  # that command would be refused too
+        yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
+
+
+FREE_MEMORY = Text(
+    en="Stop guests there or here, give more targets with --to, or let some stay with --keep",
+    fr="Arrêtez des machines là-bas ou ici, donnez plus de cibles avec --to, ou laissez-en avec --keep",
+)
+HEADROOM = Text(
+    code="evacuate.target-capacity",
+    en="{target} gets {guests} and has {left} of {memory} left (its guests were promised {promised}, and {given} CPUs of {cpus})",
+    fr="{target} reçoit {guests} et il lui reste {left} sur {memory} (ses machines se sont vu promettre {promised}, et {given} CPU "
+    "sur {cpus})",
+)
+OVERCOMMITTED = Text(
+    code="evacuate.memory-overcommitted",
+    en="{target} gets {guests}, and its guests were then promised {promised} of {memory}: it does if they do not all take it "
+    "({left} left by what they take now; {given} CPUs of {cpus})",
+    fr="{target} reçoit {guests}, et ses machines se seront vu promettre {promised} sur {memory} : cela tient si toutes ne prennent "
+    "pas tout ({left} restants d'après l'usage actuel ; {given} CPU sur {cpus})",
+)
 
 KEPT_GUESTS = Text(
     code="evacuate.guests-remain",
@@ -224,162 +374,6 @@ NOT_IN_MAINTENANCE = Text(
 )
 RUN_FIRST = Text(en="First: /pve-cluster {line}", fr="D'abord : /pve-cluster {line}")
 
-
-def check(args: Args, facts: Facts) -> list[Finding]:
-    evac = facts.of(args)
-    if evac.node not in evac.views.ids and evac.views.ids:
-        known = ", ".join(evac.views.ids)
-        return [
-            blocker(refusals.NO_SUCH_NODE.format(cluster=evac.views.name, node=evac.node, known=known)),
-            *_check_args(evac),
-        ]
-    if evac.node not in evac.views.ring:
-        return [
-            blocker(refusals.NOT_IN_THE_RING.format(node=evac.node), DIAGNOSE.format(node=evac.node)),
-            *_check_args(evac),
-        ]
-    cluster = [*_check_writable(evac), *_require_facts(evac)]
-    if cluster:
-        return [*cluster, *_check_args(evac)]
-    return [
-        *_check_args(evac),
-        *_check_targets(evac),
-        *(_check_guests(evac) if evac.leaving else [_nothing_to_move(evac)]),
-    ]
-
-
-def _check_writable(evac: Evacuation) -> Iterator[Finding]:
-    own = evac.facts.members.by_node.get(evac.node)
-    if not evac.view.quorate:
-        yield blocker(refusals.NO_QUORUM.format(votes=evac.view.total, needed=evac.view.needed), STATUS)
-    elif own is None or not own.quorate:
-        yield blocker(refusals.READ_ONLY.format(node=evac.node), WAIT)
-
-
-def _require_facts(evac: Evacuation) -> Iterator[Finding]:
-    """No answer is no answer: nothing is moved on a guess."""
-    facts = evac.facts
-    asked = (
-        (facts.resources, WHICH_GUESTS),
-        (facts.conditions, WHICH_OBSTACLES),
-        (facts.conf, WHICH_NODES),
-        (facts.ha, WHERE_SERVICES),
-        (facts.services, WHICH_SERVICES),
-        (facts.rules, WHICH_RULES),
-        (facts.storages, WHICH_STORAGES),
-        (facts.replication, WHICH_JOBS),
-    )
-    for each, what in asked:
-        if evac.node in each.silent:
-            yield blocker(refusals.NOT_KNOWN.format(node=evac.node, what=what, why=each.silent[evac.node]))
-
-
-def _check_args(evac: Evacuation) -> Iterator[Finding]:
-    """What was typed and names nothing: that can be said also where nothing can be moved now."""
-    for target in evac.args.to.names if evac.args.to else ():
-        if not _is_other_member(evac, target):
-            yield blocker(refusals.NO_SUCH_TARGET.format(target=target, cluster=evac.views.name))
-    own = {guest.id for guest in evac.guests}
-    strange = [str(id_) for id_ in (evac.args.keep.ids if evac.args.keep else ()) if id_ not in own]
-    if strange and evac.node in evac.facts.conditions.by_node:
-        yield blocker(refusals.NO_SUCH_GUEST.format(node=evac.node, guests=", ".join(strange)))
-
-
-def _check_targets(evac: Evacuation) -> Iterator[Finding]:
-    for target in evac.args.to.names if evac.args.to else ():
-        if _is_other_member(evac, target):
-            yield from _check_target(evac, target)
-    if not evac.targets and not evac.args.to:
-        yield blocker(refusals.NO_TARGETS.format(node=evac.node), START_ONE)
-
-
-def _is_other_member(evac: Evacuation, target: NodeName) -> bool:
-    return target in evac.views.ids and target != evac.node
-
-
-def _check_target(evac: Evacuation, target: NodeName) -> Iterator[Finding]:
-    if evac.in_maintenance(target):
-        yield blocker(refusals.TARGET_IN_MAINTENANCE.format(target=target), LEAVE.format(target=target))
-    if not evac.is_online(target):
-        yield blocker(refusals.TARGET_NOT_ONLINE.format(target=target), STATUS)
-
-
-def _nothing_to_move(evac: Evacuation) -> Finding:
-    return blocker(refusals.NOTHING.format(node=evac.node))
-
-
-def _check_guests(evac: Evacuation) -> list[Finding]:
-    plan = place_guests(evac)
-    stuck = [*_immovable_guests(evac), *_failing_back_guests(plan), *(_unplaced_guests(plan) if evac.targets else ())]
-    forbids = [_blocked_finding(evac, text, found) for text, found in _group_by_reason(stuck)]
-    staying = [guest for _, guest, _ in stuck]
-    if evac.ha_master_problem and (managed := [guest for guest in evac.leaving if guest.is_ha]):
-        forbids.append(replace(evac.ha_master_problem, blocks=True))
-        staying += managed
-    return [
-        *forbids,
-        *check_memory(plan),
-        *_suggest_keep(evac, staying),
-        *describe_impact(plan),
-        *headroom_findings(plan),
-        *suggest_maintenance(evac),
-    ]
-
-
-_BlockedGuest = tuple[Text, Guest, str | Text]
-
-
-def _immovable_guests(evac: Evacuation) -> Iterator[_BlockedGuest]:
-    for guest in evac.leaving:
-        yield from ((text, guest, what) for text, what in guest_obstacles(evac, guest))
-
-
-def _failing_back_guests(plan: Placement) -> Iterator[_BlockedGuest]:
-    for guest, target in plan.moves:
-        if plan.evac.ha_takes_commands and would_fail_back(plan.evac, guest, target):
-            yield refusals.HA_BRINGS_BACK, guest, ""
-
-
-def _unplaced_guests(plan: Placement) -> Iterator[_BlockedGuest]:
-    for guest in plan.evac.leaving:
-        if guest.id in plan.without:
-            yield refusals.NO_PLACE, guest, _join_texts(plan.without[guest.id], en="; ", fr=" ; ")
-
-
-def _group_by_reason(stuck: list[_BlockedGuest]) -> Iterator[tuple[Text, list[_BlockedGuest]]]:
-    """By what is in the way, so that a hundred guests make a few sentences."""
-    for code in dict.fromkeys(one[0].code for one in stuck):
-        found = [one for one in stuck if one[0].code == code]
-        yield found[0][0], found
-
-
-def _blocked_finding(evac: Evacuation, text: Text, found: list[_BlockedGuest]) -> Finding:
-    named = [
-        DETAIL.format(guest=verbatim(guest.label), why=why) if why else verbatim(guest.label) for _, guest, why in found
-    ]
-    return blocker(text.format(node=evac.node, guests=_join_texts(named)), FIXES[text.code].format(node=evac.node))
-
-
-def _join_texts(texts: Sequence[Text], *, en: str = ", ", fr: str = ", ") -> Text:
-    """One after the other, flat: a Text in a Text for each of hundreds of guests is more than Python nests."""
-    names = [f"{{one{number}}}" for number in range(len(texts))]
-    values = {f"one{number}": one for number, one in enumerate(texts)}
-    return Text(en.join(names), fr.join(names)).format(**values)
-
-
-def _suggest_keep(evac: Evacuation, stuck: list[Guest]) -> Iterator[Finding]:
-    """To move all others: whoever approves that sees which stay."""
-    stay = {one.id for guest in (*evac.kept, *stuck) for one in affinity_group(evac, guest)}
-    if stuck and len(stay) < len(evac.guests):
-        ids = ",".join(map(str, sorted(stay)))
-        to = f" --to {evac.args.to}" if evac.args.to else ""
-        line = f"evacuate {evac.node}{to} --keep {ids}"
-        rest = evac.facts.of(replace(evac.args, keep=GuestIds(ids)))
-        if any(_check_targets(rest)) or any(check_memory(place_guests(rest))):
-            return  # that command would be refused too
-        yield Finding(Severity.NOTE, OTHERS_CAN_MOVE.format(node=evac.node), COMMAND.format(line=line), ask=line)
-
-
 STATUS = Text(en="See: /pve-cluster status", fr="Voir : /pve-cluster status")
 DIAGNOSE = Text(
     en="Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
@@ -424,7 +418,7 @@ FIXES = {
         fr="Attendez la fin. D'une tâche morte le verrou reste : sur le nœud, quand plus rien n'y travaille, qm unlock ID ou pct "
         "unlock ID",
     ),
-    refusals.CANNOT_TELL.code: Text(
+    refusals.PRECONDITIONS_UNKNOWN.code: Text(
         en="Ask it on the node: pvesh get /nodes/NODE/qemu/ID/migrate (containers: lxc)",
         fr="Demandez-le sur le nœud : pvesh get /nodes/NŒUD/qemu/ID/migrate (conteneurs : lxc)",
     ),
@@ -463,11 +457,11 @@ FIXES = {
         en="Keep all of them or none, or disable the rule meanwhile: ha-manager rules set resource-affinity RULE --disable 1",
         fr="Gardez-les toutes ou aucune, ou désactivez la règle entre-temps : ha-manager rules set resource-affinity RÈGLE --disable 1",
     ),
-    refusals.HA_BRINGS_BACK.code: Text(
+    refusals.HA_FAILS_BACK.code: Text(
         en="/pve-cluster maintenance enter {node}: HA then moves them itself, and keeps them away",
         fr="/pve-cluster maintenance enter {node} : la HA les déplace alors elle-même, et les tient à l'écart",
     ),
-    refusals.NO_PLACE.code: Text(
+    refusals.NO_ELIGIBLE_TARGET.code: Text(
         en="Give other targets with --to, or let them stay with --keep",
         fr="Donnez d'autres cibles avec --to, ou laissez-les avec --keep",
     ),

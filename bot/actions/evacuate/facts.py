@@ -1,4 +1,4 @@
-"""What `evacuate NODE` looks at: the cluster, the node's guests with what stands in their way, and who can take them."""
+"""Arguments and facts for `evacuate`: the cluster, the node's guests and the possible targets."""
 
 from __future__ import annotations
 
@@ -55,7 +55,7 @@ class Facts:
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Of the node itself, if it is in the ring: only there is known what runs."""
+    """Request guest details from the source node if it is online. Only it knows which guests are running."""
     if args.node not in facts.of(args).views.ring:
         return {}
     return {
@@ -67,9 +67,12 @@ def followup_facts(args: Args, facts: Facts) -> FollowupReads:
 
 @dataclass(frozen=True)
 class Guest:
-    """*resource* None: the cluster's API does not list it, though its file is there.
+    """A guest on the source node.
 
-    *is_in_ha*: HA knows it. *is_ha*: and looks after it, so that it alone moves it.
+    Attributes:
+        resource: The API's entry, or None if only the configuration file exists.
+        is_in_ha: Whether the guest is listed in the HA resources.
+        is_ha: Whether HA also manages the guest, so that only HA may migrate it.
     """
 
     conditions: GuestConditions
@@ -87,7 +90,7 @@ class Guest:
 
     @property
     def sid(self) -> str:
-        """As HA names it."""
+        """The HA service ID."""
         return f"{'vm' if self.kind == QEMU else 'ct'}:{self.id}"
 
     @property
@@ -96,12 +99,12 @@ class Guest:
 
     @property
     def migrates_live(self) -> bool:
-        """It runs on while it moves; a container stops meanwhile."""
+        """Whether the guest keeps running during migration. Containers restart instead."""
         return self.kind == QEMU and self.runs
 
     @property
     def memory(self) -> int:
-        """What it may take, in bytes."""
+        """The configured memory in bytes."""
         return self.resource.memory if self.resource else 0
 
     @property
@@ -112,7 +115,7 @@ class Guest:
 
 @dataclass(frozen=True)
 class Evacuation:
-    """The facts, seen with `args.node` being the one that its guests leave."""
+    """The facts as seen from the source node, `args.node`."""
 
     args: Args
     facts: Facts
@@ -127,7 +130,7 @@ class Evacuation:
 
     @property
     def view(self) -> QuorumView:
-        """Of the node itself. `check` refuses where there is none."""
+        """The source node's quorum view. `check` refuses if there is none."""
         return self.views.ring[self.node]
 
     @property
@@ -149,7 +152,7 @@ class Evacuation:
     @property
     def ha_takes_commands(self) -> bool:
         is_awake = bool(self.services.by_sid) or all(
-            one.accepts_commands_when_idle for one in self.facts.ha_packages.by_node.values()
+            package.accepts_commands_when_idle for package in self.facts.ha_packages.by_node.values()
         )
         return is_awake and not self.ha.disarm and self.ha_master_problem is None
 
@@ -178,7 +181,7 @@ class Evacuation:
 
     @cached_property
     def guests(self) -> tuple[Guest, ...]:
-        """All of the node, by their numbers."""
+        """All guests on the source node, in VMID order."""
         known = self.facts.conditions.by_node.get(self.node) or MoveConditions()
         return tuple(self._guest(known.by_id[id_]) for id_ in sorted(known.by_id))
 
@@ -202,7 +205,7 @@ class Evacuation:
 
     @cached_property
     def kept(self) -> tuple[Guest, ...]:
-        """Those that were said to stay."""
+        """The guests excluded with `--keep`."""
         return tuple(guest for guest in self.guests if self.args.keep and guest.id in self.args.keep.ids)
 
     @cached_property
@@ -210,17 +213,20 @@ class Evacuation:
         return tuple(guest for guest in self.guests if not self.args.keep or guest.id not in self.args.keep.ids)
 
     def in_maintenance(self, node: NodeName) -> bool:
-        """HA moves its services away from there by itself, and places none."""
+        """Return whether the node is in maintenance, so that HA keeps services off it."""
         return self.ha.nodes.get(node) == "maintenance"
 
     def is_older(self, node: NodeName) -> bool:
-        """Whether its Proxmox VE is known to be: what runs may then fail to move there (qm(1), Live Migration)."""
+        """Return whether the node is known to run an older Proxmox VE than the source.
+
+        Live migration to an older version may fail (qm(1), Live Migration).
+        """
         known = self.facts.versions.by_node
         return node in known and self.node in known and known[node].release < known[self.node].release
 
     @cached_property
     def targets(self) -> tuple[NodeName, ...]:
-        """Who may take guests: in the ring, with memory to speak of, not in maintenance, and wanted."""
+        """The nodes allowed by `--to` that are online, report their memory and are not in maintenance."""
         wanted = self.args.to.names if self.args.to else tuple(self.views.ids)
         return tuple(sorted(name for name in wanted if name != self.node and self.accepts_guests(name)))
 

@@ -1,4 +1,4 @@
-"""Words for what is moved: sizes, and guests by their numbers."""
+"""Formatting of sizes and guest lists for evacuation messages."""
 
 from __future__ import annotations
 

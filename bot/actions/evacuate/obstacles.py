@@ -1,4 +1,4 @@
-"""Why a guest cannot leave at all, and why one target cannot take it: Proxmox VE's own rules, known before it tries."""
+"""Proxmox VE's migration rules: why a guest cannot migrate at all, or not to a given target."""
 
 from __future__ import annotations
 
@@ -13,14 +13,14 @@ from bot.core.i18n import Text
 from bot.core.names import NodeName
 
 ZFS = "zfspool"
-# Their snapshots go along with a disk of a guest that is stopped (QemuMigrate.pm, LXC/Migrate.pm).
+# Storage types whose snapshots survive an offline migration (QemuMigrate.pm, LXC/Migrate.pm).
 _WITH_SNAPSHOTS = frozenset({ZFS, "btrfs"})
 _STABLE_STATES = frozenset({"", "started", "stopped", "disabled", "request_start", "request_stop", "queued"})
 _MOVING = frozenset({"migrate", "relocate"})
 
 
 def local_disks(evac: Evacuation, guest: Guest) -> tuple[Disk, ...]:
-    """What must be copied: on no storage that the other nodes have as well."""
+    """Return the guest's disks that are not on shared storage."""
     return tuple(disk for disk in guest.conditions.disks if not disk.is_cdrom and not _is_shared(evac, disk))
 
 
@@ -30,20 +30,20 @@ def _is_shared(evac: Evacuation, disk: Disk) -> bool:
 
 
 def guest_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]]:
-    """Each refusal, and what of the guest it is about; none: it may leave."""
-    one = guest.conditions
-    if one.lock == "suspended":  # held until the VM resumes (qemu-server 9.2.6, API2/Qemu.pm)
+    """Yield (refusal, detail) for each reason why the guest cannot migrate to any target."""
+    conditions = guest.conditions
+    if conditions.lock == "suspended":  # held until the VM resumes (qemu-server 9.2.6, API2/Qemu.pm)
         yield refusals.HIBERNATED, ""
-    elif one.lock:
-        yield refusals.LOCKED, one.lock
-    elif one.said:  # of one that is locked Proxmox VE says nothing else
-        yield refusals.CANNOT_TELL, one.said
+    elif conditions.lock:
+        yield refusals.LOCKED, conditions.lock
+    elif conditions.said:  # for a locked guest, this error would only repeat the lock
+        yield refusals.PRECONDITIONS_UNKNOWN, conditions.said
     if guest.resource is None or guest.resource.status == "unknown":
         yield refusals.STATE_UNKNOWN, ""
-    if one.devices:
-        yield refusals.DEVICES, ", ".join(one.devices)
-    if one.mounts:
-        yield refusals.MOUNTS, ", ".join(one.mounts)
+    if conditions.devices:
+        yield refusals.DEVICES, ", ".join(conditions.devices)
+    if conditions.mounts:
+        yield refusals.MOUNTS, ", ".join(conditions.mounts)
     yield from _disk_obstacles(evac, guest)
     yield from _ha_obstacles(evac, guest) if guest.is_ha else ()
     if stay := [str(other.id) for other in affinity_group(evac, guest) if other in evac.kept]:
@@ -66,7 +66,7 @@ def _disk_obstacles(evac: Evacuation, guest: Guest) -> Iterator[tuple[Text, str]
 
 
 def _can_migrate_snapshots(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
-    """A container restarts, so it is stopped meanwhile; a virtual machine that runs takes along what is replicated."""
+    """Return whether the disk's snapshots can migrate. Containers move offline; running VMs need replication."""
     type_ = evac.storage_of(disk).type
     if guest.kind == LXC:
         return type_ in _WITH_SNAPSHOTS
@@ -78,7 +78,7 @@ def _can_migrate_snapshots(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
 
 
 def _replication_targets(evac: Evacuation, guest: Guest) -> set[NodeName]:
-    """Where it is replicated to; nothing but ZFS can be."""
+    """Return the guest's replication targets. Only ZFS supports replication."""
     return {job.target for job in evac.replication.jobs if job.guest == guest.id}
 
 
@@ -104,12 +104,12 @@ def _pinning_rules(evac: Evacuation, guest: Guest) -> list[str]:
 
 
 def target_obstacle(evac: Evacuation, guest: Guest, target: NodeName) -> Text | None:
-    """Why *target* cannot take it, whatever else goes there."""
-    one = guest.conditions
+    """Return why the target cannot take the guest regardless of other placements, or None."""
+    conditions = guest.conditions
     if strict := [rule.name for rule in rules_of(evac, guest) if not rule.allows(target)]:
         return BY_RULE.format(target=target, rule=strict[0])
-    if target in one.forbidden or (one.allowed is not None and target not in one.allowed):
-        return FORBIDDEN.format(target=target, why=one.forbidden.get(target, "?"))
+    if target in conditions.forbidden or (conditions.allowed is not None and target not in conditions.allowed):
+        return FORBIDDEN.format(target=target, why=conditions.forbidden.get(target, "?"))
     for disk in guest.conditions.disks:
         if not _has_storage(evac, target, disk.storage):
             return NO_STORAGE.format(target=target, storage=disk.storage)
@@ -130,26 +130,26 @@ def _has_storage(evac: Evacuation, target: NodeName, storage: str) -> bool:
 
 
 def affinity_group(evac: Evacuation, guest: Guest) -> tuple[Guest, ...]:
-    """It, and what HA moves along with it from here, asked or not (Manager.pm, queue_resource_motion)."""
+    """Return the guest and those that HA migrates along with it (Manager.pm, queue_resource_motion)."""
     sids = evac.rules.colocated(guest.sid) if guest.is_ha else ()
-    return tuple(one for one in evac.guests if one.is_ha and one.sid in sids) if len(sids) > 1 else (guest,)
+    return tuple(other for other in evac.guests if other.is_ha and other.sid in sids) if len(sids) > 1 else (guest,)
 
 
 def rules_of(evac: Evacuation, guest: Guest) -> tuple[HaRule, ...]:
-    """HA's rules on where it may run."""
+    """Return the HA node affinity rules that apply to the guest."""
     if not guest.is_ha:
         return ()
     return evac.rules.for_service(guest.sid, evac.services.by_sid[guest.sid].group)
 
 
 def ha_priority(evac: Evacuation, guest: Guest, node: NodeName) -> int:
-    """How much HA wants it there: the priority in its rule, below all where that does not name the node."""
+    """Return the node's priority in the guest's HA rules, or -1 if a rule omits the node."""
     found = [rule.priority(node) for rule in rules_of(evac, guest)]
-    return min((-1 if one is None else one for one in found), default=0)
+    return min((-1 if priority is None else priority for priority in found), default=0)
 
 
 def would_fail_back(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
-    """Whether HA would bring it back from *target* at once: never to a node in maintenance."""
+    """Return whether HA would move the guest straight back. It never does so to a node in maintenance."""
     if not guest.is_ha or evac.in_maintenance(evac.node):
         return False
     goes_back = evac.services.by_sid[guest.sid].failback and all(rule.failback for rule in rules_of(evac, guest))

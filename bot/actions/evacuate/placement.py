@@ -1,7 +1,7 @@
-"""Which guest goes where: the largest first, each to the target that has promised the least of its memory. Pure.
+"""Assign guests to targets: largest first, each to the node with the most uncommitted memory.
 
-What guests were promised decides, not what is in use: that changes every second, and a plan must stay what was approved. What is
-in use has a say only where the plan would be refused for it.
+Configured memory decides, because actual usage changes constantly and the plan must stay as approved. Usage only
+matters where it would get the plan refused.
 """
 
 from __future__ import annotations
@@ -19,14 +19,19 @@ from bot.cluster.ha.config import Affinity
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-GuestGroup = tuple[Guest, ...]  # what moves in one step: one guest, or all that HA keeps together
+GuestGroup = tuple[Guest, ...]  # the guests migrated in one step: a single guest or an HA affinity group
 MAX_GUESTS = 100
-"""Guests in one request: what a form can still show."""
+"""The most guests in one request, limited by what a Slack form can show."""
 
 
 @dataclass(frozen=True)
 class Placement:
-    """*homes*: the target of each guest. *without*: why the others have none, by target."""
+    """An assignment of guests to target nodes.
+
+    Attributes:
+        homes: The target of each placed guest, by VMID.
+        without: For each unplaced guest, the reason why each target rejects it.
+    """
 
     evac: Evacuation
     homes: Mapping[int, NodeName] = field(default_factory=dict)
@@ -38,7 +43,7 @@ class Placement:
 
     @property
     def steps(self) -> tuple[tuple[GuestGroup, NodeName], ...]:
-        """In the order in which they are done."""
+        """The (group, target) pairs in execution order."""
         groups = (group for group in _groups(self.evac) if group[0].id in self.homes)
         return tuple((group, self.homes[group[0].id]) for group in groups)
 
@@ -46,30 +51,31 @@ class Placement:
         return tuple(guest for guest, home in self.moves if home == target)
 
     def needed_bytes(self, target: NodeName) -> int:
-        """What all that runs and goes there may take."""
+        """Return the configured memory of the running guests assigned to the target."""
         return sum(guest.memory for guest in self.arriving(target) if guest.runs)
 
     def free_bytes(self, target: NodeName) -> int:
-        """What is left of it by what is in use there now. Below 0 the plan is refused."""
+        """Return the target's free memory after the migrations. A negative value gets the plan refused."""
         room = self.evac.resources.nodes[target]
         return room.memory - room.used - self.needed_bytes(target)
 
     def place(self, group: GuestGroup) -> Placement:
-        whys = {target: self._obstacle(group, target) for target in self.evac.targets}
-        able = [target for target, why in whys.items() if why is None]
-        if not able:
-            found = tuple(why for why in whys.values() if why)
+        reasons = {target: self._obstacle(group, target) for target in self.evac.targets}
+        eligible = [target for target, reason in reasons.items() if reason is None]
+        if not eligible:
+            found = tuple(reason for reason in reasons.values() if reason)
             return replace(self, without={**self.without, **dict.fromkeys((guest.id for guest in group), found)})
-        return self._assign(group, min(able, key=lambda target: self._sort_key(group, target)))
+        return self._assign(group, min(eligible, key=lambda target: self._sort_key(group, target)))
 
     def _assign(self, group: GuestGroup, target: NodeName) -> Placement:
         return replace(self, homes={**self.homes, **dict.fromkeys((guest.id for guest in group), target)})
 
     def _sort_key(self, group: GuestGroup, target: NodeName) -> tuple[int, bool, bool, bool, int, NodeName]:
-        """How much HA wants them there; one that is not too full now; one with room, and no older version for what runs on; then what
-        is left there.
+        """Rank a target for a group; the lowest key wins.
 
-        What is stopped counts as if it ran beside all others that are.
+        The criteria are, in order: HA priority, enough free memory now, enough storage, no overcommit or live
+        migration to an older version, and the most uncommitted memory. Stopped guests are placed as if all guests
+        were running.
         """
         wanted = sum(ha_priority(self.evac, guest, target) for guest in group)
         left = self._uncommitted_bytes(target, stopped_too=not _any_running(group))
@@ -80,24 +86,24 @@ class Placement:
         return -wanted, placed.free_bytes(target) < 0, may_not_fit, is_worse, -left, target
 
     def _uncommitted_bytes(self, target: NodeName, *, stopped_too: bool) -> int:
-        there = [one.memory for one in self.evac.resources.on(target) if one.is_running or stopped_too]
-        coming = [one.memory for one in self.arriving(target) if one.runs or stopped_too]
-        return self.evac.resources.nodes[target].memory - sum(there) - sum(coming)
+        resident = [guest.memory for guest in self.evac.resources.on(target) if guest.is_running or stopped_too]
+        coming = [guest.memory for guest in self.arriving(target) if guest.runs or stopped_too]
+        return self.evac.resources.nodes[target].memory - sum(resident) - sum(coming)
 
     def _obstacle(self, group: GuestGroup, target: NodeName) -> Text | None:
-        """What is in the way of any of them, with those before it there already."""
+        """Return the first obstacle for any guest in the group, assuming the earlier ones are on the target."""
         if not group:
             return None
-        one, *others = group
+        guest, *others = group
         own = (
-            target_obstacle(self.evac, one, target)
-            or self._storage_obstacle(one, target)
-            or self._affinity_obstacle(one, target)
+            target_obstacle(self.evac, guest, target)
+            or self._storage_obstacle(guest, target)
+            or self._affinity_obstacle(guest, target)
         )
-        return own or self._assign((one,), target)._obstacle(tuple(others), target)
+        return own or self._assign((guest,), target)._obstacle(tuple(others), target)
 
     def _storage_obstacle(self, guest: Guest, target: NodeName) -> Text | None:
-        """By what is copied there with all that goes there."""
+        """Return an obstacle if the guest's disks do not fit next to those already assigned to the target."""
         full = self._assign((guest,), target)._overfilled_by(guest, target, count_thin=False)
         return STORAGE_FULL.format(target=target, storage=full[0]) if full else None
 
@@ -106,7 +112,7 @@ class Placement:
         return sorted(own.intersection(self.overfilled(target, count_thin=count_thin))) if own else []
 
     def overfilled(self, target: NodeName, *, count_thin: bool) -> dict[str, int]:
-        """Return the bytes needed on each storage of *target* that has fewer free."""
+        """Return the bytes needed on each storage of `target` that has fewer free."""
         needed = Counter[str]()
         for guest in self.arriving(target):
             for disk in copied_disks(self.evac, guest, target):
@@ -116,27 +122,31 @@ class Placement:
         return {storage: size for storage, size in sorted(needed.items()) if size > rooms[target, storage].free}
 
     def _affinity_obstacle(self, guest: Guest, target: NodeName) -> Text | None:
-        """By HA's rules on which guests run together, and which never."""
+        """Return an obstacle if the placement violates an HA resource affinity rule."""
         for rule in self.evac.rules.affinities if guest.is_ha else ():
             if guest.sid not in rule.resources:
                 continue
-            there = self._partner_nodes(rule, guest)
-            if (target in there) if rule.apart else (there - {target}):
+            partner_nodes = self._partner_nodes(rule, guest)
+            if (target in partner_nodes) if rule.apart else (partner_nodes - {target}):
                 return BY_AFFINITY.format(target=target, rule=rule.name)
         return None
 
     def _partner_nodes(self, rule: Affinity, guest: Guest) -> set[NodeName]:
-        """Where they are, or will be; of those that wait for their turn nobody knows yet."""
+        """Return the current or planned nodes of the rule's other guests, skipping those not yet placed."""
         ids = {int(sid.partition(":")[2]) for sid in rule.resources} - {guest.id}
-        stay = {one.node for id_ in ids if (one := self.evac.resources.guests.get(id_)) and one.node != self.evac.node}
+        stay = {
+            partner.node
+            for id_ in ids
+            if (partner := self.evac.resources.guests.get(id_)) and partner.node != self.evac.node
+        }
         return stay | {self.homes[id_] for id_ in ids if id_ in self.homes}
 
 
 def place_guests(evac: Evacuation) -> Placement:
-    """The same for the same facts, in whatever order they come."""
-    able = [group for group in _groups(evac) if not any(any(guest_obstacles(evac, guest)) for guest in group)]
-    up_to = accumulate(map(len, able))
-    first = [group for group, count in zip(able, up_to, strict=True) if count <= MAX_GUESTS]
+    """Place all movable guests. The result does not depend on the order of the facts."""
+    eligible = [group for group in _groups(evac) if not any(any(guest_obstacles(evac, guest)) for guest in group)]
+    up_to = accumulate(map(len, eligible))
+    first = [group for group, count in zip(eligible, up_to, strict=True) if count <= MAX_GUESTS]
     in_order = sorted(
         first, key=lambda group: (not _any_running(group), -sum(one.memory for one in group), group[0].id)
     )
@@ -144,7 +154,7 @@ def place_guests(evac: Evacuation) -> Placement:
 
 
 def _groups(evac: Evacuation) -> Iterable[GuestGroup]:
-    """All that leave, in the order of their numbers, each with what HA moves along with it."""
+    """Group the leaving guests by HA affinity, in VMID order."""
     found = (affinity_group(evac, guest) for guest in evac.leaving)
     return {group[0].id: group for group in found}.values()
 

@@ -1,9 +1,4 @@
-"""MERGED
-
-One step for one guest, or for all that HA keeps together: what moves them, and what must still hold on the node right before.
-
-evacuate NODE: one step for each guest, or for all that HA keeps together, in the order of their numbers; and what it all rests on.
-"""
+"""The evacuation plan: one guarded migration step per guest or HA affinity group, in VMID order."""
 
 from __future__ import annotations
 
@@ -17,7 +12,7 @@ from bot.actions.evacuate.obstacles import local_disks
 from bot.actions.evacuate.placement import GuestGroup, place_guests
 from bot.cluster.changes import guards
 from bot.cluster.pve.resources import LXC, QEMU
-from bot.cluster.quorum.votes import failure_tolerance
+from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -30,12 +25,12 @@ _MIN_TIMEOUT_S = 900
 def migration_step(evac: Evacuation, group: GuestGroup, target: NodeName) -> Step:
     first, *along = group
     limit_s = timeout_s(evac, group)
-    by_itself = (*_command(first), str(target), *_migrate_options(evac, first))
+    direct = (*_command(first), str(target), *_migrate_options(evac, first))
     by_ha = scripts.ha_migrate(first.sid, target, limit_s - 60, *(guest.sid for guest in along))
     return Step(
         evac.node,
         step_title(group, target),
-        by_ha if first.is_ha else by_itself,
+        by_ha if first.is_ha else direct,
         guards.build_guard(*_guard_lines(evac, group, target)),
         timeout_s=limit_s,
         marker="" if first.is_ha else DONE_MARKER,
@@ -47,7 +42,7 @@ def _command(guest: Guest) -> tuple[str, ...]:
 
 
 def _migrate_options(evac: Evacuation, guest: Guest) -> tuple[str, ...]:
-    """`pct migrate --online` exists and does nothing but refuse; a guest that is stopped is copied as it is."""
+    """Return the migration options. Stopped guests need none, and `pct migrate --online` always fails."""
     if not guest.runs:
         return ()
     if guest.kind == LXC:
@@ -60,21 +55,21 @@ def timeout_s(evac: Evacuation, group: GuestGroup) -> int:
 
 
 def step_title(group: GuestGroup, target: NodeName) -> Text:
-    one = group[0]
-    text = BY_HA if one.is_ha else OFFLINE if not one.runs else RESTART if one.kind == LXC else ONLINE
+    first = group[0]
+    text = BY_HA if first.is_ha else OFFLINE if not first.runs else RESTART if first.kind == LXC else ONLINE
     return text.format(guest=verbatim(format_guests(group)), target=target)
 
 
 def undo_commands(evac: Evacuation, moves: Iterable[tuple[Guest, NodeName]]) -> Iterator[str]:
-    """One line for each node and way to move: what is typed there brings its guests back."""
+    """Yield the commands that migrate the guests back, one per target and migration method."""
     ways = sorted((target, *_undo_command_parts(evac, guest), guest.id) for guest, target in moves)
-    for (target, tool, options), same_way in groupby(ways, key=lambda one: one[:3]):
-        ids = " ".join(str(one[3]) for one in same_way)
+    for (target, tool, options), same_way in groupby(ways, key=lambda entry: entry[:3]):
+        ids = " ".join(str(entry[3]) for entry in same_way)
         yield f"{target}: for id in {ids}; do {tool}$id {evac.node}{options}; done"
 
 
 def _undo_command_parts(evac: Evacuation, guest: Guest) -> tuple[str, str]:
-    options = "".join(f" {one}" for one in _migrate_options(evac, guest))
+    options = "".join(f" {option}" for option in _migrate_options(evac, guest))
     if guest.is_ha:
         return f"ha-manager migrate {guest.sid.partition(':')[0]}:", ""
     return " ".join((*_command(guest)[:2], "")), options
@@ -104,28 +99,22 @@ def _members_guard(what: str, pattern: str) -> str:
 
 
 def _no_maintenance_guard(target: NodeName) -> str:
-    """HA would send its services away again; where it was never used, it has no such file."""
+    """Require a target outside maintenance, or HA would move the services again.
+
+    manager_status does not exist if HA was never used.
+    """
     found = f"""cat /etc/pve/ha/manager_status 2>/dev/null | grep -q '"{target}" *: *"maintenance"'"""
     return f"if {found}; then echo 'not so: {target} out of maintenance' >&2; exit 1; fi"
 
 
 def _ha_unchanged_guard(guest: Guest) -> str:
-    """`qm migrate` of what HA looks after returns before anything has moved; where there is no such file, it has none."""
+    """Require the guest's HA membership to be unchanged: for an HA guest, `qm migrate` only queues a request.
+
+    A missing resources.cfg means that there are no HA guests.
+    """
     kind, id_ = guest.sid.split(":")
     count = f"cat /etc/pve/ha/resources.cfg 2>/dev/null | grep -c '^{kind}: *{id_}$' || true"
     return guards.require_output(f"HA's entries for {guest.sid}", count, int(guest.is_in_ha))
-
-
-ONLINE = Text(en="Move {guest} to {target} while it runs", fr="Déplacer {guest} vers {target} sans l'arrêter")
-RESTART = Text(
-    en="Move {guest} to {target}: it stops here and starts there",
-    fr="Déplacer {guest} vers {target} : arrêt ici, démarrage là-bas",
-)
-OFFLINE = Text(en="Move {guest}, which is stopped, to {target}", fr="Déplacer {guest}, arrêtée, vers {target}")
-BY_HA = Text(
-    en="Have HA move {guest} to {target}, and wait until that is done",
-    fr="Faire déplacer {guest} vers {target} par la HA, et attendre que ce soit fait",
-)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -140,7 +129,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    """Each guest by its number, so that a change names it."""
+    """Return the preconditions, with one key per guest so that a mismatch names the guest."""
     evac = facts.of(args)
     of_all: dict[str, Json] = {
         "cluster": evac.views.name,
@@ -162,11 +151,22 @@ def describe_undo(args: Args, facts: Facts) -> Text:
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """Nobody's vote moves with a guest."""
+    """Return unchanged votes: migrations do not affect them."""
     view = facts.of(args).view
-    now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+    now = as_votes(view)
     return now, now
 
+
+ONLINE = Text(en="Move {guest} to {target} while it runs", fr="Déplacer {guest} vers {target} sans l'arrêter")
+RESTART = Text(
+    en="Move {guest} to {target}: it stops here and starts there",
+    fr="Déplacer {guest} vers {target} : arrêt ici, démarrage là-bas",
+)
+OFFLINE = Text(en="Move {guest}, which is stopped, to {target}", fr="Déplacer {guest}, arrêtée, vers {target}")
+BY_HA = Text(
+    en="Have HA move {guest} to {target}, and wait until that is done",
+    fr="Faire déplacer {guest} vers {target} par la HA, et attendre que ce soit fait",
+)
 
 SUMMARY = Text(en="Move {guests} from {node} to {targets}", fr="Déplacer {guests} de {node} vers {targets}")
 UNDO = Text(

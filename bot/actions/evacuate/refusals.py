@@ -1,4 +1,4 @@
-"""What forbids `evacuate NODE`, whoever approves."""
+"""The refusal messages of `evacuate`, used by both `obstacles` and `checks`."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ NO_SUCH_NODE = Text(
     en="The cluster {cluster} has no node “{node}”: it has {known}",
     fr="Le cluster {cluster} n'a pas de nœud « {node} » : il a {known}",
 )
-NOT_IN_THE_RING = Text(
+NODE_OFFLINE = Text(
     code="evacuate.node-offline",
     en="{node} is not in the ring, or does not say so: its guests cannot be moved, only recovered",
     fr="{node} n'est pas dans l'anneau, ou ne le dit pas : ses machines ne se déplacent pas, elles se récupèrent",
@@ -52,9 +52,9 @@ NO_SUCH_GUEST = Text(
     en="{node} has no guest {guests}, so none of that number can stay",
     fr="{node} n'a pas de machine {guests} : aucune de ce numéro ne peut rester",
 )
-NOTHING = Text(code="evacuate.no-guests", en="{node} has no guest to move", fr="{node} n'a aucune machine à déplacer")
+NO_GUESTS = Text(code="evacuate.no-guests", en="{node} has no guest to move", fr="{node} n'a aucune machine à déplacer")
 
-# Of guests: {guests} names each, with what it is about.
+# Refusals about guests: {guests} lists each guest with its details.
 STATE_UNKNOWN = Text(
     code="evacuate.guest-status-unknown",
     en="Nobody says whether they run: {guests}",
@@ -70,7 +70,7 @@ HIBERNATED = Text(
     en="Hibernated VMs cannot migrate: {guests}",
     fr="Les VM en hibernation ne peuvent pas migrer : {guests}",
 )
-CANNOT_TELL = Text(
+PRECONDITIONS_UNKNOWN = Text(
     code="evacuate.preconditions-unknown",
     en="Proxmox VE does not say whether they can be moved: {guests}",
     fr="Proxmox VE ne dit pas si elles peuvent être déplacées : {guests}",
@@ -130,12 +130,12 @@ KEPT_TOGETHER = Text(
     en="HA keeps them together with guests that are to stay, and would move those as well: {guests}",
     fr="La HA les garde ensemble avec des machines qui doivent rester, et déplacerait aussi celles-ci : {guests}",
 )
-HA_BRINGS_BACK = Text(
+HA_FAILS_BACK = Text(
     code="evacuate.ha-failback",
     en="HA would bring them back to {node}, which its rules prefer: {guests}",
     fr="La HA les ramènerait sur {node}, que ses règles préfèrent : {guests}",
 )
-NO_PLACE = Text(
+NO_ELIGIBLE_TARGET = Text(
     code="evacuate.no-eligible-target",
     en="No target can take them: {guests}",
     fr="Aucune cible ne peut les prendre : {guests}",

@@ -1,9 +1,4 @@
-"""MERGED
-
-What is told after `evacuate`: where each guest is now, what is still on the node, and what comes next.
-
-What is left when a guest did not move, or the evacuation was stopped: who has moved, who has not, and what to do.
-"""
+"""Reports for a finished, failed or stopped evacuation: where each guest is and what to do next."""
 
 from __future__ import annotations
 
@@ -19,7 +14,7 @@ from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
-SETTLE_S = 40  # each node says every ten seconds what runs there (pvestatd)
+SETTLE_S = 40  # pvestatd publishes guest states every 10 s
 Moves = tuple[tuple[Guest, NodeName], ...]
 
 
@@ -49,7 +44,7 @@ def _outcome(evac: Evacuation, moves: Moves) -> tuple[Severity, Text]:
         return Severity.BAD, NOT_MOVED
     if _stopped_guests(evac, moves):
         return Severity.WARNING, NOT_RUNNING
-    if not moves:  # who saw it before has died; it is what is there that counts
+    if not moves:  # the earlier facts were lost in a bot restart, so judge by the current state
         return (Severity.WARNING, GUESTS_REMAIN) if evac.guests else (Severity.GOOD, NO_GUESTS)
     return Severity.GOOD, (EMPTY if not evac.guests else MOVED)
 
@@ -60,7 +55,7 @@ def _unmoved_guests(evac: Evacuation, moves: Moves) -> list[Guest]:
 
 
 def _stopped_guests(evac: Evacuation, moves: Moves) -> list[Guest]:
-    """They ran before, and are not seen to run now."""
+    """Return the guests that were running before and are not reported as running now."""
     return [guest for guest, _ in moves if guest.runs and not _is_running(evac.resources.guests.get(guest.id))]
 
 
@@ -93,25 +88,6 @@ def report_data(evac: Evacuation, moves: Moves) -> dict[str, Json]:
     }
 
 
-STATE_UNKNOWN = Text(en="{node} does not say which guests are where", fr="{node} ne dit pas quelles machines sont où")
-NOT_MOVED = Text(en="Still on {node}: {left}", fr="Encore sur {node} : {left}")
-NOT_RUNNING = Text(
-    en="All have left {node}, but these ran before and are not seen to run now: {stopped}",
-    fr="Toutes ont quitté {node}, mais celles-ci tournaient et ne sont pas vues en marche : {stopped}",
-)
-MOVED = Text(en="{moved} left {node}", fr="{moved} : départ de {node} accompli")
-EMPTY = Text(
-    en="{moved} left {node}; it has none any more", fr="{moved} : départ de {node} accompli ; il n'en a plus aucune"
-)
-NO_GUESTS = Text(en="{node} has no guest any more", fr="{node} n'a plus aucune machine")
-GUESTS_REMAIN = Text(en="{node} still has guests, as is said below", fr="{node} a encore des machines, dites plus bas")
-TABLE_TITLE = Text(en="Guests", fr="Machines")
-GUEST = Text(en="Guest", fr="Machine")
-FROM = Text(en="Was on", fr="Était sur")
-TO = Text(en="Is on", fr="Est sur")
-STATE = Text(en="State", fr="État")
-
-
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
     evac = after.of(args)
     if not after.conditions.by_node:
@@ -141,7 +117,7 @@ def _failed_step_findings(evac: Evacuation, plan: Placement, number: int) -> Ite
 
 
 def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Finding]:
-    now = next((one for one in evac.guests if one.id == guest.id), None)
+    now = next((current for current in evac.guests if current.id == guest.id), None)
     if now is None:
         return _moved_guest_findings(evac, guest, target)
     found = [_lock_warning(now)] if now.conditions.lock else []
@@ -159,7 +135,7 @@ def _guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Fi
 
 
 def _moved_guest_findings(evac: Evacuation, guest: Guest, target: NodeName) -> list[Finding]:
-    """The command may fail after the guest has moved: copies that could not be removed, a start that failed."""
+    """Report a guest that moved although the command failed, for example during cleanup or startup."""
     now = evac.resources.guests.get(guest.id)
     found = [
         Finding(
@@ -190,6 +166,24 @@ def _tool(guest: Guest) -> str:
 def _start_command(guest: Guest) -> str:
     return f"{_tool(guest)} start {guest.id}"
 
+
+STATE_UNKNOWN = Text(en="{node} does not say which guests are where", fr="{node} ne dit pas quelles machines sont où")
+NOT_MOVED = Text(en="Still on {node}: {left}", fr="Encore sur {node} : {left}")
+NOT_RUNNING = Text(
+    en="All have left {node}, but these ran before and are not seen to run now: {stopped}",
+    fr="Toutes ont quitté {node}, mais celles-ci tournaient et ne sont pas vues en marche : {stopped}",
+)
+MOVED = Text(en="{moved} left {node}", fr="{moved} : départ de {node} accompli")
+EMPTY = Text(
+    en="{moved} left {node}; it has none any more", fr="{moved} : départ de {node} accompli ; il n'en a plus aucune"
+)
+NO_GUESTS = Text(en="{node} has no guest any more", fr="{node} n'a plus aucune machine")
+GUESTS_REMAIN = Text(en="{node} still has guests, as is said below", fr="{node} a encore des machines, dites plus bas")
+TABLE_TITLE = Text(en="Guests", fr="Machines")
+GUEST = Text(en="Guest", fr="Machine")
+FROM = Text(en="Was on", fr="Était sur")
+TO = Text(en="Is on", fr="Est sur")
+STATE = Text(en="State", fr="État")
 
 REMAINING_UNKNOWN = Text(
     en="{node} does not say which guests are still there: look before anything else is moved",

@@ -1,12 +1,12 @@
-"""How a guest that HA looks after is moved: HA is told, and seen to have done it, for its own command only queues."""
+"""The shell script that migrates an HA guest and waits, since `ha-manager migrate` only queues a request."""
 
 from __future__ import annotations
 
 POLL_INTERVAL_S = 2
-START_TIMEOUT_S = 90  # its manager takes commands every ten seconds, and moves a few guests at a time
+START_TIMEOUT_S = 90  # the CRM reads commands every 10 s, and only a few guests migrate at a time
 
 NAME = "move-by-ha"
-# The state of a service that is on its way is migrate or relocate; what it is afterwards is for HA to say.
+# A service in transit is in state migrate or relocate. HA decides its state on arrival.
 _MOVE = f"""set -eu
 sid=$1 target=$2 wait_s=$3
 shift 3
@@ -47,5 +47,5 @@ exit "$code"
 
 
 def ha_migrate(sid: str, target: str, wait_s: int, *along: str) -> tuple[str, ...]:
-    """*along*: what HA moves with it, unasked; that is waited for as well."""
+    """Return a command that migrates `sid` and waits for it and for the services that HA moves `along`."""
     return ("sh", "-c", _MOVE, NAME, sid, target, str(wait_s), *along)

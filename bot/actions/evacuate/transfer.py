@@ -20,7 +20,10 @@ def copied_disks(evac: Evacuation, guest: Guest, target: NodeName) -> tuple[Disk
 
 
 def has_replica(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
-    """Without a replication state, an enabled job is assumed to have run; the plan then carries a warning."""
+    """Return whether the target holds a replica of the guest.
+
+    Without a replication state, an enabled job is assumed to have run; the plan then carries a warning.
+    """
     job, synced = evac.replication.find(guest.id, target), evac.settings.synced
     if job is None or job.is_being_removed:
         return False
@@ -28,7 +31,7 @@ def has_replica(evac: Evacuation, guest: Guest, target: NodeName) -> bool:
 
 
 def is_thin(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
-    """Whether the copy may need far less than the disk's nominal size."""
+    """Return whether the copy may need far less than the disk's nominal size."""
     storage = evac.storage_of(disk)
     if storage.type == ZFS:
         return storage.is_sparse or disk.volume.partition(":")[2].startswith(("subvol-", "basevol-"))
@@ -37,7 +40,7 @@ def is_thin(evac: Evacuation, guest: Guest, disk: Disk) -> bool:
 
 
 def unsized_disks(evac: Evacuation, guest: Guest) -> tuple[Disk, ...]:
-    """Cloud-init images have no size either, but take only a few MiB."""
+    """Return the local disks of unknown size, except cloud-init images, which take only a few MiB."""
     return tuple(disk for disk in local_disks(evac, guest) if not disk.size and "cloudinit" not in disk.volume)
 
 

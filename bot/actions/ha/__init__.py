@@ -1,27 +1,26 @@
-"""/pve-cluster ha: which guests Proxmox VE keeps running when a node fails, and whether it is armed."""
+"""The `ha` command: show HA status, manage HA resources, and arm or disarm the watchdogs.
+
+Each subcommand has its own module. Parsing HA state belongs in `bot.cluster.ha`.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import replace
 from typing import TypeAlias, TypeVar
 
-from bot.actions.ha import add, arm, checks, disarm, remove, reporting, set_state, status
+from bot.actions.ha import add, arm, disarm, remove, reporting, set_state, status, steps
 from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs, followup_facts
 from bot.cluster.ha.facts import followup_guests
-from bot.core.action import Action, Change, ChangeModule, Finding, NoArgs, Report, Subcommand, change_from_module
+from bot.core.action import Action, Change, NoArgs, Report, Subcommand
 from bot.core.i18n import Text
 
 A = TypeVar("A")
 Reporter: TypeAlias = Callable[[A, Facts, Facts], Report]
 
 
-def _change(
-    by: ChangeModule[A, Facts], check_: Callable[[A, Facts], list[Finding]], seen: Reporter[A]
-) -> Change[A, Facts]:
-    """What did not succeed is told as what succeeded, from what is seen: HA goes on with what it was told."""
-    left = lambda args, before, after, _number: reporting.as_failure_report(seen(args, before, after))  # noqa: E731 - of a field
-    return replace(change_from_module(by, check_), settle_s=reporting.SETTLE_S, left=left)
+def _failure_report(report: Reporter[A]) -> Callable[[A, Facts, Facts, int], Report]:
+    """Derive a subcommand's failure report from its normal one: both describe the observed state."""
+    return lambda args, before, after, _number: reporting.as_failure_report(report(args, before, after))
 
 
 STATUS = Subcommand(
@@ -44,8 +43,17 @@ ADD = Subcommand(
     args=AddArgs,
     facts=Facts,
     further=followup_facts,
-    report=reporting.report_add,
-    change=_change(add, checks.check_add, reporting.report_add),
+    report=add.report,
+    change=Change(
+        words=add.summarize,
+        check=add.check,
+        plan=add.plan,
+        rests_on=steps.resource_preconditions,
+        undo=add.describe_undo,
+        votes=steps.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=_failure_report(add.report),
+    ),
 )
 REMOVE = Subcommand(
     name="remove",
@@ -56,8 +64,17 @@ REMOVE = Subcommand(
     args=RemoveArgs,
     facts=Facts,
     further=followup_facts,
-    report=reporting.report_remove,
-    change=_change(remove, checks.check_remove, reporting.report_remove),
+    report=remove.report,
+    change=Change(
+        words=remove.summarize,
+        check=remove.check,
+        plan=remove.plan,
+        rests_on=steps.resource_preconditions,
+        undo=remove.describe_undo,
+        votes=steps.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=_failure_report(remove.report),
+    ),
 )
 SET = Subcommand(
     name="set",
@@ -68,8 +85,17 @@ SET = Subcommand(
     args=SetArgs,
     facts=Facts,
     further=followup_facts,
-    report=reporting.report_set,
-    change=_change(set_state, checks.check_set, reporting.report_set),
+    report=set_state.report,
+    change=Change(
+        words=set_state.summarize,
+        check=set_state.check,
+        plan=set_state.plan,
+        rests_on=steps.resource_preconditions,
+        undo=set_state.describe_undo,
+        votes=steps.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=_failure_report(set_state.report),
+    ),
 )
 DISARM = Subcommand(
     name="disarm",
@@ -79,16 +105,35 @@ DISARM = Subcommand(
     ),
     args=DisarmArgs,
     facts=Facts,
-    report=reporting.report_disarm,
-    change=replace(_change(disarm, checks.check_disarm, reporting.report_disarm), lasts=disarm.REMINDER),
+    report=disarm.report,
+    change=Change(
+        words=disarm.summarize,
+        check=disarm.check,
+        plan=disarm.plan,
+        rests_on=steps.crm_preconditions,
+        undo=disarm.describe_undo,
+        votes=steps.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=_failure_report(disarm.report),
+        lasts=disarm.REMINDER,
+    ),
 )
 ARM = Subcommand(
     name="arm",
     summary=Text(en="Take up the watchdogs again; needs approval", fr="Reprendre les watchdogs ; demande approbation"),
     args=NoArgs,
     facts=Facts,
-    report=reporting.report_arm,
-    change=_change(arm, checks.check_arm, reporting.report_arm),
+    report=arm.report,
+    change=Change(
+        words=arm.summarize,
+        check=arm.check,
+        plan=arm.plan,
+        rests_on=steps.crm_preconditions,
+        undo=arm.describe_undo,
+        votes=steps.predict_votes,
+        settle_s=reporting.SETTLE_S,
+        left=_failure_report(arm.report),
+    ),
 )
 HELP = Text(
     en="`add SID` runs `ha-manager add SID --state started`: HA starts the guest again elsewhere when its node fails. From the first one "

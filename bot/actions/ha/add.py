@@ -1,16 +1,35 @@
-"""ha add SID: HA looks after a guest from then on."""
+"""`ha add SID`: put a guest under HA management."""
 
 from __future__ import annotations
 
-from bot.actions.ha import steps
+from collections.abc import Iterator
+
+from bot.actions.ha import messages, steps
+from bot.actions.ha.args import ServiceId
+from bot.actions.ha.checks import (
+    ALREADY_MANAGED,
+    NO_SUCH_GUEST,
+    STARTS,
+    TEMPLATE,
+    WRONG_KIND,
+    check_prerequisites,
+    warn_disarmed,
+    warn_shutdown,
+    warn_watchdog_armed,
+)
 from bot.actions.ha.facts import AddArgs, Facts
-from bot.core.action import Step
+from bot.actions.ha.reporting import build_report, state_outcome
+from bot.actions.ha.steps import DEFAULT_STATE
+from bot.cluster.ha import checks
+from bot.cluster.ha.facts import service_id
+from bot.cluster.ha.status import ERROR
+from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
-rests_on, votes = steps.resource_preconditions, steps.predict_votes
+MIN_NODES = 3  # ha-manager.adoc: fewer nodes have no reliable quorum
 
 
-def words(args: AddArgs, facts: Facts) -> Text:
+def summarize(args: AddArgs, facts: Facts) -> Text:
     return SUMMARY.format(sid=facts.full_sid(args.sid), cluster=facts.views.name, state=requested_state(args))
 
 
@@ -28,8 +47,79 @@ def requested_state(args: AddArgs) -> str:
     return str(args.state or steps.DEFAULT_STATE)
 
 
-def undo(args: AddArgs, facts: Facts) -> Text:
+def describe_undo(args: AddArgs, facts: Facts) -> Text:
     return steps.undo_command(f"ha remove {facts.full_sid(args.sid)}")
+
+
+def describe_impact(args: AddArgs, facts: Facts) -> Iterator[Finding]:
+    sid, guest, state = facts.full_sid(args.sid), facts.guest(args.sid), requested_state(args)
+    if guest is None:
+        return
+    # A new stopped service passes through request_stop, which activates the LRM (5.2.0, Tools.pm, count_active_services).
+    if state != "ignored":
+        yield from warn_watchdog_armed(guest.node, facts)
+    if state == "started" and not guest.is_running:
+        yield Finding(Severity.WARNING, STARTS.format(sid=sid, node=guest.node))
+    elif state == "stopped" and guest.is_running:
+        yield from warn_shutdown(sid, guest.node)
+    yield from _recovery_warnings(args, facts)
+    if len(facts.nodes) < MIN_NODES:
+        yield Finding(Severity.WARNING, TOO_FEW.format(count=len(facts.nodes)))
+
+
+def _recovery_warnings(args: AddArgs, facts: Facts) -> Iterator[Finding]:
+    """Warn about anything that prevents recovering the guest on another node."""
+    file, resources, guest = facts.file.any, facts.resources.any, facts.guest(args.sid)
+    if file is None or resources is None or guest is None:
+        return
+    sid = facts.full_sid(args.sid)
+    shared = {storage for (_, storage), room in resources.rooms.items() if room.is_shared}
+    if local := [storage for storage in file.storages if storage not in shared]:
+        yield Finding(Severity.WARNING, LOCAL_DISKS.format(sid=sid, storages=", ".join(local), node=guest.node))
+    if file.devices:
+        yield Finding(Severity.WARNING, DEVICES.format(sid=sid, devices=", ".join(file.devices), node=guest.node))
+    if file.lock:
+        yield Finding(Severity.WARNING, LOCKED.format(sid=sid, lock=file.lock))
+
+
+def check(args: AddArgs, facts: Facts) -> list[Finding]:
+    known = ((facts.resources, checks.GUESTS_LABEL), (facts.file, messages.FACT_FILE))
+    if bad := check_prerequisites(facts, *known) or [
+        *facts.require_master(),
+        *facts.offerable(_check_guest(args, facts)),
+    ]:
+        return bad
+    return [*warn_disarmed(facts), *describe_impact(args, facts)]
+
+
+def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:
+    """Check that the guest can be added. For a wrong type prefix, suggest a command only if it would be accepted."""
+    guest = facts.guest(args.sid)
+    if guest is None:
+        yield blocker(NO_SUCH_GUEST.format(id=args.sid.id))
+        return
+    sid = service_id(guest)
+    others = [*_check_eligible(args, facts, ServiceId(sid))]
+    if args.sid.kind and sid != args.sid:
+        yield blocker(WRONG_KIND.format(typed=args.sid, is_=sid), ask="" if others else f"ha add {sid}")
+    yield from others
+
+
+def _check_eligible(args: AddArgs, facts: Facts, sid: ServiceId) -> Iterator[Finding]:
+    if facts.file.any and facts.file.any.is_template:
+        yield blocker(TEMPLATE.format(sid=sid))
+    if config := facts.resource_config(sid):
+        state, status = args.state or DEFAULT_STATE, facts.service_status(sid)
+        can_set = state != config.state and not (status and status[1] == ERROR)
+        yield blocker(
+            ALREADY_MANAGED.format(sid=sid, state=config.state), ask=f"ha set {sid} --state {state}" if can_set else ""
+        )
+
+
+def report(args: AddArgs, _before: Facts, after: Facts) -> Report:
+    sid = after.full_sid(args.sid)
+    level, text = state_outcome(after, args, requested_state(args))
+    return build_report(after, level, text.format(sid=sid, state=requested_state(args)))
 
 
 SUMMARY = Text(
@@ -37,3 +127,23 @@ SUMMARY = Text(
     fr="Faire garder {sid} {state} par la HA du cluster {cluster}",
 )
 ADD = Text(en="Tell HA to look after {sid}", fr="Dire à la HA de s'occuper de {sid}")
+LOCAL_DISKS = Text(
+    code="ha.local-disks",
+    en="{sid} has disks on {storages}, which no other node has: if {node} fails, HA can start it nowhere, unless they are replicated",
+    fr="{sid} a des disques sur {storages}, qu'aucun autre nœud n'a : si {node} tombe, la HA ne peut le démarrer nulle part, sauf réplication",
+)
+DEVICES = Text(
+    code="ha.local-devices",
+    en="{sid} uses devices of {node} ({devices}): HA can start it only where there are the same",
+    fr="{sid} utilise des périphériques de {node} ({devices}) : la HA ne peut le démarrer que là où il y a les mêmes",
+)
+LOCKED = Text(
+    code="ha.guest-locked",
+    en="{sid} is locked ({lock}): HA waits until that is over",
+    fr="{sid} est verrouillé ({lock}) : la HA attend que cela finisse",
+)
+TOO_FEW = Text(
+    code="ha.too-few-nodes",
+    en="With {count} nodes HA cannot rely on the quorum: it wants three at least",
+    fr="Avec {count} nœuds la HA ne peut compter sur le quorum : il en faut trois au moins",
+)

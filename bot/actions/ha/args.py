@@ -1,4 +1,4 @@
-"""What is typed after `ha`: a service, what it shall be, and how HA is disarmed."""
+"""Argument types for `ha`. Invalid input raises `UserError`."""
 
 from __future__ import annotations
 
@@ -12,9 +12,10 @@ _SID = re.compile(r"(?:(vm|ct):)?([1-9]\d{2,8})", re.ASCII)
 
 
 class ServiceId(str):
-    """`vm:100`, `ct:101`, or the guest's number alone. Raise `Refused` for anything else (HA/Tools.pm, pve-ha-resource-or-vm-id).
+    """An HA service ID: `vm:100`, `ct:101` or a bare VMID (HA/Tools.pm, pve-ha-resource-or-vm-id).
 
-    *kind*: "vm", "ct", or "" where only the number was typed.
+    Attributes:
+        kind: "vm", "ct", or "" for a bare VMID.
     """
 
     SHOWN: ClassVar = "SID"
@@ -31,7 +32,7 @@ class ServiceId(str):
 
 
 class RequestedState(str):
-    """What HA shall keep a service at. Raise `Refused` for anything else, and with a reason for what the notes have."""
+    """The state to request for a service. `enabled` and `disabled` are rejected with an explanation."""
 
     SHOWN: ClassVar = "started|stopped|ignored"
     __slots__ = ()
@@ -45,7 +46,7 @@ class RequestedState(str):
 
 
 class DisarmMode(str):
-    """What becomes of services while HA is disarmed. Raise `Refused` for anything else."""
+    """The treatment of services while HA is disarmed."""
 
     SHOWN: ClassVar = "freeze|ignore"
     __slots__ = ()
@@ -57,7 +58,7 @@ class DisarmMode(str):
 
 
 class AttemptCount(int):
-    """How often HA tries, from 0 on. Raise `Refused` if *word* is no such number."""
+    """A number of restart or relocation attempts, from 0 to 99."""
 
     SHOWN: ClassVar = "N"
 

@@ -1,16 +1,21 @@
-"""ha arm: HA takes up its watchdogs again, and looks after its services."""
+"""`ha arm`: arm the watchdogs and resume service recovery."""
 
 from __future__ import annotations
 
-from bot.actions.ha import steps
+from collections.abc import Iterator
+
+from bot.actions.ha import messages, steps
+from bot.actions.ha.checks import NOT_DISARMED, check_disarm_supported, check_prerequisites, failure_count
 from bot.actions.ha.facts import Facts
-from bot.core.action import NoArgs, Step
+from bot.actions.ha.reporting import build_report
+from bot.cluster.ha import checks
+from bot.cluster.ha.status import Ha
+from bot.cluster.quorum.votes import as_votes
+from bot.core.action import Finding, NoArgs, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
-rests_on, votes = steps.crm_preconditions, steps.predict_votes
 
-
-def words(_args: NoArgs, facts: Facts) -> Text:
+def summarize(_args: NoArgs, facts: Facts) -> Text:
     return SUMMARY.format(cluster=facts.views.name)
 
 
@@ -18,8 +23,34 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
     return (steps.crm_step(facts, ARM, "arm-ha"),)
 
 
-def undo(_args: NoArgs, _facts: Facts) -> Text:
+def describe_undo(_args: NoArgs, _facts: Facts) -> Text:
     return steps.undo_command("ha disarm")
+
+
+def describe_impact(facts: Facts) -> Iterator[Finding]:
+    best = facts.views.best
+    if best is not None:
+        yield Finding(
+            Severity.NOTE, SELF_FENCING.format(seconds=Ha.WATCHDOG_S, failures=failure_count(as_votes(best).survives))
+        )
+
+
+def check(_args: NoArgs, facts: Facts) -> list[Finding]:
+    if bad := check_prerequisites(facts, (facts.ha_package, checks.PACKAGE_LABEL)):
+        return bad
+    is_disarmed = facts.state is not None and bool(facts.state.disarm)
+    bad = [*facts.require_master(), *check_disarm_supported(facts), *([] if is_disarmed else [blocker(NOT_DISARMED)])]
+    return bad or [*describe_impact(facts)]
+
+
+def report(_args: NoArgs, _before: Facts, after: Facts) -> Report:
+    if after.state is None:
+        return build_report(after, Severity.UNKNOWN, messages.STATE_UNKNOWN)
+    return (
+        build_report(after, Severity.WARNING, STILL_DISARMED)
+        if after.state.disarm
+        else build_report(after, Severity.GOOD, IS_ARMED)
+    )
 
 
 SUMMARY = Text(en="Arm HA of the cluster {cluster} again", fr="Réarmer la HA du cluster {cluster}")
@@ -27,3 +58,12 @@ ARM = Text(
     en="Tell HA to take up its watchdogs again, and to look after its services",
     fr="Dire à la HA de reprendre ses watchdogs, et de s'occuper de ses services",
 )
+SELF_FENCING = Text(
+    code="ha.enables-fencing",
+    en="From then on nodes with services reset themselves {seconds} s after they have lost the quorum; the cluster survives {failures} "
+    "before that",
+    fr="Dès lors les nœuds ayant des services se réinitialisent {seconds} s après avoir perdu le quorum ; le cluster survit à {failures} "
+    "avant cela",
+)
+IS_ARMED = Text(en="HA is armed", fr="La HA est armée")
+STILL_DISARMED = Text(en="HA is still disarmed", fr="La HA est encore désarmée")

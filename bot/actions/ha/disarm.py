@@ -1,24 +1,23 @@
-"""MERGED
-
-ha disarm: every watchdog is let go, and HA recovers nothing until it is armed again.
-
-What people are reminded of while HA is disarmed.
-"""
+"""`ha disarm`: release all watchdogs and suspend recovery until HA is armed again."""
 
 from __future__ import annotations
 
-from bot.actions.ha import messages, steps
-from bot.actions.ha.facts import DisarmArgs, Facts
-from bot.actions.ha.reporting import report_data
-from bot.core.action import Finding, ReminderSpec, Report, Severity, Step
-from bot.core.i18n import Text, UserError
+from collections.abc import Iterator
+from dataclasses import replace
 
-rests_on, votes = steps.crm_preconditions, steps.predict_votes
+from bot.actions.ha import messages, steps
+from bot.actions.ha.checks import DISARMED_ALREADY, NOT_USED, check_disarm_supported, check_prerequisites
+from bot.actions.ha.facts import DisarmArgs, Facts
+from bot.actions.ha.reporting import build_report, report_data
+from bot.cluster.ha import checks
+from bot.cluster.ha.status import DISARMED, FENCE, RECOVERY, Ha
+from bot.core.action import Finding, ReminderSpec, Report, Severity, Step, blocker
+from bot.core.i18n import Text, UserError
 
 FREEZE = "freeze"
 
 
-def words(args: DisarmArgs, facts: Facts) -> Text:
+def summarize(args: DisarmArgs, facts: Facts) -> Text:
     return SUMMARY.format(cluster=facts.views.name, mode=mode(args))
 
 
@@ -30,19 +29,16 @@ def mode(args: DisarmArgs) -> str:
     return str(args.mode or FREEZE)
 
 
-def undo(_args: DisarmArgs, _facts: Facts) -> Text:
+def describe_undo(_args: DisarmArgs, _facts: Facts) -> Text:
     return steps.undo_command("ha arm")
 
 
-SUMMARY = Text(en="Disarm HA of the cluster {cluster} ({mode})", fr="Désarmer la HA du cluster {cluster} ({mode})")
-DISARM = Text(
-    en="Tell HA to let go of every watchdog: no node resets itself, and nothing is recovered",
-    fr="Dire à la HA de lâcher tous les watchdogs : aucun nœud ne se réinitialise, rien n'est récupéré",
-)
-
-
 def remind(_args: DisarmArgs, facts: Facts) -> Report | None:
-    """None once it is armed again. Raise `Refused` where nobody with quorum says: another has an old state."""
+    """Return a reminder while HA is disarmed, or None once it is armed.
+
+    Raises:
+        UserError: No quorate node reported the HA state. Other nodes may have a stale copy.
+    """
     best = facts.views.best
     if best is None or not best.quorate or facts.state is None:
         raise UserError(messages.STATE_UNKNOWN)
@@ -58,9 +54,93 @@ def remind(_args: DisarmArgs, facts: Facts) -> Report | None:
 
 
 REMINDER = ReminderSpec(of=lambda _args: "ha disarm", remind=remind)
+
+
+def describe_impact(args: DisarmArgs, facts: Facts) -> Iterator[Finding]:
+    running = [
+        sid for sid, (_, state) in (facts.state.services if facts.state else {}).items() if state not in Ha.AT_REST
+    ]
+    yield Finding(Severity.WARNING, NOTHING_RECOVERED.format(services=", ".join(sorted(running)) or "–"))
+    # pve-ha-manager 5.2.0, Manager.pm, handle_disarm
+    if waiting := [
+        sid for sid in sorted(running) if facts.state and facts.state.display_state(sid) in {FENCE, RECOVERY}
+    ]:
+        yield Finding(Severity.WARNING, DISARM_DEFERRED.format(services=", ".join(waiting)))
+    if facts.state and args.mode == "ignore" and (armed := replace(facts.state, disarm=DISARMED).armed):
+        yield Finding(Severity.WARNING, WATCHDOG_STAYS_ARMED.format(nodes=", ".join(sorted(armed))), ask="ha disarm")
+    yield Finding(Severity.NOTE, ARM_AGAIN)
+
+
+def check(args: DisarmArgs, facts: Facts) -> list[Finding]:
+    if bad := check_prerequisites(facts, (facts.ha_package, checks.PACKAGE_LABEL)):
+        return bad
+    bad = [*facts.require_master(), *check_disarm_supported(facts), *facts.offerable(_check_armed(facts))]
+    return bad or [*describe_impact(args, facts)]
+
+
+def _check_armed(facts: Facts) -> Iterator[Finding]:
+    state = facts.state
+    if state and state.disarm:
+        yield blocker(DISARMED_ALREADY.format(state=state.disarm), ask="ha arm")
+    if not (state and state.services) and not facts.armed:
+        yield blocker(NOT_USED)
+
+
+def report(_args: DisarmArgs, _before: Facts, after: Facts) -> Report:
+    if after.state is None:
+        return build_report(after, Severity.UNKNOWN, messages.STATE_UNKNOWN)
+    if after.state.disarm == DISARMED:
+        armed = ", ".join(sorted(after.armed))
+        level, text = (Severity.WARNING, PARTLY_DISARMED.format(nodes=armed)) if armed else (Severity.GOOD, IS_DISARMED)
+        return build_report(after, level, text, Finding(Severity.WARNING, STAYS_DISARMED, ask="ha arm"))
+    return build_report(after, Severity.WARNING, DISARM_PENDING if after.state.disarm else STILL_ARMED)
+
+
+SUMMARY = Text(en="Disarm HA of the cluster {cluster} ({mode})", fr="Désarmer la HA du cluster {cluster} ({mode})")
+DISARM = Text(
+    en="Tell HA to let go of every watchdog: no node resets itself, and nothing is recovered",
+    fr="Dire à la HA de lâcher tous les watchdogs : aucun nœud ne se réinitialise, rien n'est récupéré",
+)
 STILL_DISARMED = Text(en="HA is still {state}", fr="La HA est encore {state}")
 NO_RECOVERY = Text(
     code="ha.still-disarmed",
     en="No guest is started elsewhere when its node fails",
     fr="Aucune machine n'est redémarrée ailleurs si son nœud tombe",
 )
+NOTHING_RECOVERED = Text(
+    code="ha.disables-recovery",
+    en="While HA is disarmed, nothing is recovered: {services}",
+    fr="Tant que la HA est désarmée, rien n'est récupéré : {services}",
+)
+WATCHDOG_STAYS_ARMED = Text(
+    code="ha.watchdog-kept",
+    en="In maintenance, and with services still there: {nodes}. In mode `ignore` the watchdog stays armed there; in mode `freeze`, which is "
+    "the usual one, it does not",
+    fr="En maintenance, et avec encore des services : {nodes}. En mode `ignore` le watchdog y reste armé ; en mode `freeze`, le mode "
+    "habituel, non",
+)
+ARM_AGAIN = Text(
+    code="ha.disarm-persists",
+    en="It stays so, also over reboots, until somebody arms it again; the bot reminds of it",
+    fr="Cela reste ainsi, même après un redémarrage, jusqu'à ce que quelqu'un la réarme ; le bot le rappelle",
+)
+DISARM_DEFERRED = Text(
+    code="ha.disarm-deferred",
+    en="HA finishes disarming only after it has recovered {services}",
+    fr="La HA ne termine son désarmement qu'après avoir récupéré {services}",
+)
+IS_DISARMED = Text(
+    en="HA is disarmed: no node resets itself, and nothing is recovered",
+    fr="La HA est désarmée : aucun nœud ne se réinitialise, rien n'est récupéré",
+)
+PARTLY_DISARMED = Text(
+    en="HA is disarmed, but its watchdog is still armed on {nodes}",
+    fr="La HA est désarmée, mais son watchdog est encore armé sur {nodes}",
+)
+STAYS_DISARMED = Text(
+    code="ha.rearm-needed",
+    en="It stays so until somebody arms it again",
+    fr="Cela reste ainsi jusqu'à ce que quelqu'un la réarme",
+)
+DISARM_PENDING = Text(en="HA is on its way to being disarmed", fr="La HA est en train d'être désarmée")
+STILL_ARMED = Text(en="HA is still armed", fr="La HA est encore armée")

@@ -1,4 +1,4 @@
-"""What `ha` looks at: the ring, what HA was told and what it does, and the guests that it looks after or may."""
+"""Arguments and facts for `ha`: membership, HA configuration and status, and guests."""
 
 from __future__ import annotations
 
@@ -43,12 +43,12 @@ class Facts(HaFacts):
 
     @property
     def executor(self) -> NodeName | None:
-        """Where the command is given: the one with the lowest number."""
+        """The eligible node with the lowest ID, which runs `ha-manager`."""
         return next(iter(self.command_nodes), None)
 
     @property
     def armed(self) -> frozenset[str]:
-        """The nodes that reset themselves without quorum."""
+        """The nodes that fence themselves when they lose quorum."""
         holding = self.lrm_statuses.watchdog_nodes if self.lrm_statuses else frozenset[str]()
         return holding | (self.state.armed if self.state else frozenset())
 
@@ -56,20 +56,20 @@ class Facts(HaFacts):
         return self.resources.any.guests.get(sid.id) if self.resources.any else None
 
     def full_sid(self, sid: ServiceId) -> str:
-        """`vm:100`, also where only the number was typed; then of what HA has, if no guest has it."""
+        """Expand a bare VMID to `vm:100` or `ct:100`, using the guest list or else the HA configuration."""
         if sid.kind:
             return str(sid)
         if guest := self.guest(sid):
             return service_id(guest)
         known = self.resource_config.by_sid if self.resource_config else {}
-        return next((one for one in (f"vm:{sid.id}", f"ct:{sid.id}") if one in known), f"vm:{sid.id}")
+        return next((candidate for candidate in (f"vm:{sid.id}", f"ct:{sid.id}") if candidate in known), f"vm:{sid.id}")
 
     def resource_config(self, sid: ServiceId) -> HaResource | None:
-        """What HA was told of it; None: it does not look after it."""
+        """Return the service's entry in resources.cfg, or None if it has none."""
         return self.resource_config.by_sid.get(self.full_sid(sid)) if self.resource_config else None
 
     def service_status(self, sid: ServiceId) -> tuple[str, str] | None:
-        """The node where HA has it, and in which state; None: HA has not begun with it."""
+        """Return the service's (node, state), or None if the HA manager has not picked it up."""
         return self.state.services.get(self.full_sid(sid)) if self.state else None
 
     @property
@@ -79,12 +79,12 @@ class Facts(HaFacts):
         return package.purges_rules if package else None
 
     def rules_of(self, sid: ServiceId) -> tuple[str, ...]:
-        """The rules of HA that name it."""
+        """Return the names of the HA rules that refer to the service."""
         return self.rule_config.names_for_service(self.full_sid(sid)) if self.rule_config else ()
 
 
 def followup_facts(args: RemoveArgs | AddArgs | SetArgs, facts: Facts) -> FollowupReads:
-    """One of the ring knows all guests, and can read the file of each."""
+    """Request the guest list and the guest's configuration from one member; any member can read both."""
     if not facts.views.ring:
         return {}
     node = facts.views.lowest_node

@@ -1,4 +1,4 @@
-"""What is said in more than one verb of `ha`: what nodes were asked, cures outside the bot, columns."""
+"""Messages shared by the `ha` subcommands."""
 
 from bot.core.i18n import Text, verbatim
 

@@ -1,20 +1,29 @@
-"""ha remove SID: HA keeps its hands off a guest from then on."""
+"""`ha remove SID`: take a guest out of HA management, leaving it in its current state."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from shlex import join
 
-from bot.actions.ha import steps
+from bot.actions.ha import messages, steps
 from bot.actions.ha.args import RequestedState
+from bot.actions.ha.checks import (
+    UNPROTECTED,
+    check_managed,
+    check_prerequisites,
+    warn_disarmed,
+    warn_no_master,
+    watchdog_release_note,
+)
 from bot.actions.ha.facts import Facts, RemoveArgs
+from bot.actions.ha.reporting import build_report
+from bot.cluster.ha import checks
 from bot.cluster.ha.config import HaResource
-from bot.core.action import Step
+from bot.core.action import Finding, Report, Severity, Step
 from bot.core.i18n import Text
 
-rests_on, votes = steps.resource_preconditions, steps.predict_votes
 
-
-def words(args: RemoveArgs, facts: Facts) -> Text:
+def summarize(args: RemoveArgs, facts: Facts) -> Text:
     return SUMMARY.format(sid=facts.full_sid(args.sid), cluster=facts.views.name)
 
 
@@ -22,18 +31,59 @@ def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
     return (steps.resource_step(args, facts, REMOVE, "remove", facts.full_sid(args.sid)),)
 
 
-def undo(args: RemoveArgs, facts: Facts) -> Text:
+def describe_undo(args: RemoveArgs, facts: Facts) -> Text:
     line = _add_command(facts.full_sid(args.sid), facts.resource_config(args.sid) or HaResource(steps.DEFAULT_STATE))
     rules = facts.rules_of(args.sid)
     return UNDO.format(line=line, rules=", ".join(rules)) if rules and facts.purges_rules is not False else line
 
 
-def _add_command(name: str, told: HaResource) -> Text:
-    """As it was, whole: by hand where `ha add` has no word for something."""
-    options = (word for key, value in told.settings.items() for word in (f"--{key}", value))
-    words = ("add", name, "--state", told.state, *options)
-    is_ours = told.state in RequestedState.SHOWN.split("|") and told.settings.keys() <= {"max_restart", "max_relocate"}
-    return steps.undo_command(join(("ha", *words))) if is_ours else steps.manual_undo(*words)
+def _add_command(name: str, config: HaResource) -> Text:
+    """Return the command that restores the resource, using `ha-manager` if `ha add` lacks an option."""
+    options = (word for key, value in config.settings.items() for word in (f"--{key}", value))
+    summarize = ("add", name, "--state", config.state, *options)
+    is_ours = config.state in RequestedState.SHOWN.split("|") and config.settings.keys() <= {
+        "max_restart",
+        "max_relocate",
+    }
+    return steps.undo_command(join(("ha", *summarize))) if is_ours else steps.manual_undo(*summarize)
+
+
+def describe_impact(args: RemoveArgs, facts: Facts) -> Iterator[Finding]:
+    yield Finding(Severity.NOTE, UNPROTECTED.format(sid=facts.full_sid(args.sid)))
+    if rules := facts.rules_of(args.sid):
+        yield from _rule_changes(facts.full_sid(args.sid), rules, facts)
+    yield from watchdog_release_note(args, facts)
+
+
+def _rule_changes(sid: str, names: tuple[str, ...], facts: Facts) -> Iterator[Finding]:
+    """Describe the effect on HA rules (pve-ha-manager 5.2.0, HA/Config.pm, delete_service_from_config)."""
+    text = {True: LEAVES_RULES, False: STAYS_IN_RULES, None: RULES_UNKNOWN}[facts.purges_rules]
+    yield Finding(Severity.WARNING, text.format(sid=sid, rules=", ".join(names)))
+    if facts.purges_rules and facts.rule_config:
+        members = {rule.name: rule.resources for rule in facts.rule_config.rules}
+        members |= {rule.name: rule.resources for rule in facts.rule_config.affinities}
+        if emptied := [name for name in names if members[name] == (sid,)]:
+            yield Finding(Severity.WARNING, DELETES_RULES.format(rules=", ".join(emptied)))
+
+
+def check(args: RemoveArgs, facts: Facts) -> list[Finding]:
+    known = ((facts.resources, checks.GUESTS_LABEL), (facts.rules, messages.FACT_RULES))
+    if bad := check_prerequisites(facts, *known) or [*check_managed(args, facts)]:
+        return bad
+    return [*warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+
+
+def report(args: RemoveArgs, _before: Facts, after: Facts) -> Report:
+    level, text = _removal_outcome(args, after)
+    return build_report(after, level, text.format(sid=after.full_sid(args.sid)))
+
+
+def _removal_outcome(args: RemoveArgs, after: Facts) -> tuple[Severity, Text]:
+    if after.resource_config is None or after.state is None:
+        return Severity.UNKNOWN, messages.STATE_UNKNOWN
+    if after.resource_config(args.sid) is not None:
+        return Severity.BAD, STILL_MANAGED
+    return (Severity.WARNING, REMOVAL_PENDING) if after.service_status(args.sid) else (Severity.GOOD, REMOVED)
 
 
 SUMMARY = Text(
@@ -48,3 +98,29 @@ UNDO = Text(
     en="{line}; it is put back into its rules by hand: {rules}",
     fr="{line} ; ses règles se remettent à la main : {rules}",
 )
+LEAVES_RULES = Text(
+    code="ha.removed-from-rules",
+    en="{sid} is also taken out of HA's rules: {rules}",
+    fr="{sid} est aussi retiré des règles de la HA : {rules}",
+)
+STAYS_IN_RULES = Text(
+    code="ha.stays-in-rules",
+    en="{sid} stays in these HA rules: {rules}. Before pve-ha-manager 5.0.7, you must edit them yourself",
+    fr="{sid} reste dans ces règles HA : {rules}. Avant pve-ha-manager 5.0.7, vous devez les modifier vous-même",
+)
+RULES_UNKNOWN = Text(
+    code="ha.rule-cleanup-unknown",
+    en="The pve-ha-manager version is unknown. From 5.0.7, {sid} is also removed from these rules, and empty ones are deleted: {rules}",
+    fr="La version de pve-ha-manager est inconnue. Depuis 5.0.7, {sid} est aussi retiré de ces règles, supprimées si vides : {rules}",
+)
+DELETES_RULES = Text(
+    code="ha.deletes-rules",
+    en="HA rules left without resources are deleted: {rules}",
+    fr="Les règles HA qui n'ont plus de ressource sont supprimées : {rules}",
+)
+REMOVED = Text(en="HA no longer looks after {sid}", fr="La HA ne s'occupe plus de {sid}")
+REMOVAL_PENDING = Text(
+    en="HA was told to let go of {sid}, and has not done it yet",
+    fr="La HA doit lâcher {sid}, et ne l'a pas encore fait",
+)
+STILL_MANAGED = Text(en="HA still looks after {sid}", fr="La HA s'occupe toujours de {sid}")

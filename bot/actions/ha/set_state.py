@@ -1,16 +1,33 @@
-"""ha set SID --state STATE: HA starts, stops or leaves alone a guest that it looks after."""
+"""`ha set SID --state STATE`: have HA start, stop or ignore a managed guest."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+
 from bot.actions.ha import steps
+from bot.actions.ha.checks import (
+    IN_ERROR,
+    STARTS,
+    STATE_UNCHANGED,
+    UNPROTECTED,
+    check_managed,
+    check_prerequisites,
+    warn_disarmed,
+    warn_no_master,
+    warn_shutdown,
+    warn_watchdog_armed,
+    watchdog_release_note,
+)
 from bot.actions.ha.facts import Facts, SetArgs
-from bot.core.action import Step
+from bot.actions.ha.reporting import build_report, state_outcome
+from bot.cluster.ha import checks
+from bot.cluster.ha.checks import CLEAR_ERROR
+from bot.cluster.ha.status import ERROR
+from bot.core.action import Finding, Report, Severity, Step, blocker
 from bot.core.i18n import Text
 
-rests_on, votes = steps.resource_preconditions, steps.predict_votes
 
-
-def words(args: SetArgs, facts: Facts) -> Text:
+def summarize(args: SetArgs, facts: Facts) -> Text:
     return SUMMARY.format(sid=facts.full_sid(args.sid), cluster=facts.views.name, state=args.state)
 
 
@@ -19,12 +36,46 @@ def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
     return (steps.resource_step(args, facts, title, "set", facts.full_sid(args.sid), "--state", str(args.state)),)
 
 
-def undo(args: SetArgs, facts: Facts) -> Text:
-    told = facts.resource_config(args.sid)
-    before = told.state if told else steps.DEFAULT_STATE
+def describe_undo(args: SetArgs, facts: Facts) -> Text:
+    config = facts.resource_config(args.sid)
+    before = config.state if config else steps.DEFAULT_STATE
     if before in {"started", "stopped", "ignored"}:
         return steps.undo_command(f"ha set {facts.full_sid(args.sid)} --state {before}")
     return steps.manual_undo("set", facts.full_sid(args.sid), "--state", before)
+
+
+def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
+    sid, status = facts.full_sid(args.sid), facts.service_status(args.sid)
+    guest = facts.guest(args.sid)  # an ignored service is not in manager_status
+    node = status[0] if status else guest.node if guest else "?"
+    if args.state == "started":
+        yield Finding(Severity.NOTE, STARTS.format(sid=sid, node=node))
+        yield from warn_watchdog_armed(node, facts) if status or guest else ()
+    elif args.state == "stopped":
+        yield from warn_shutdown(sid, node)
+        yield from warn_watchdog_armed(node, facts) if guest and not status else ()
+    else:
+        yield Finding(Severity.NOTE, UNPROTECTED.format(sid=sid))
+        yield from watchdog_release_note(args, facts)
+
+
+def check(args: SetArgs, facts: Facts) -> list[Finding]:
+    if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [*check_managed(args, facts)]:
+        return bad
+    config, status, sid = facts.resource_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
+    # Only `disabled` is accepted then (pve-ha-manager 5.2.0, API2/HA/Resources.pm, check_service_state).
+    if status and status[1] == ERROR:
+        return [blocker(IN_ERROR.format(sid=sid), CLEAR_ERROR.format(sid=sid, node=status[0]))]
+    if config and config.state == args.state:
+        return [blocker(STATE_UNCHANGED.format(sid=sid, state=config.state))]
+    if args.state != "ignored" and (bad := [*facts.require_master()]):
+        return bad
+    return [*warn_no_master(facts), *warn_disarmed(facts), *describe_impact(args, facts)]
+
+
+def report(args: SetArgs, _before: Facts, after: Facts) -> Report:
+    level, text = state_outcome(after, args, str(args.state))
+    return build_report(after, level, text.format(sid=after.full_sid(args.sid), state=args.state))
 
 
 SUMMARY = Text(

@@ -1,4 +1,4 @@
-"""ha status: who decides, which watchdogs are armed, each service, and what is wrong."""
+"""`ha status`: show the master, armed watchdogs, services and any problems."""
 
 from __future__ import annotations
 
@@ -16,11 +16,11 @@ from bot.core.i18n import Text, pluralize
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if facts.views.best is None or facts.state is None or facts.resource_config is None:
-        unheard = tuple(no_answer_finding(*one) for one in facts.quorum.silent.items())
+        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.silent.items())
         return Report(
             Severity.UNKNOWN,
             messages.STATE_UNKNOWN,
-            findings=unheard,
+            findings=unreachable,
             next=(messages.slash_command("status"),),
             data={"services": None},
         )
@@ -35,11 +35,11 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     guests = pluralize(len(service_ids(facts)), en=("guest", "guests"), fr=("machine", "machines"))
     armed = ", ".join(sorted(facts.armed)) or "–"
     text = HEALTHY
-    if any(one.level is Severity.BAD for one in found):
+    if any(item.level is Severity.BAD for item in found):
         text = NO_MASTER if facts.master_problem else DEGRADED
     headline = text.format(guests=guests, master=facts.state.master or "?", armed=armed)
     return Report(
-        worst_severity(one.level for one in found),
+        worst_severity(item.level for item in found),
         headline,
         findings=found,
         tables=(service_table(facts), node_table(facts)),
@@ -48,7 +48,10 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _report_unused(facts: Facts) -> Report:
-    """An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work)."""
+    """Report on a cluster without HA services.
+
+    An LRM keeps its watchdog for 60 idle rounds after its last service (pve-ha-manager 5.2.0, LRM.pm, work).
+    """
     found = [*facts.health, *warn_disarmed(facts)]
     if facts.armed:
         text = STILL_ARMED.format(nodes=", ".join(sorted(facts.armed)), seconds=Ha.WATCHDOG_S)
@@ -56,7 +59,7 @@ def _report_unused(facts: Facts) -> Report:
     elif facts.lrm_statuses is None:
         found.append(Finding(Severity.UNKNOWN, LRM_UNKNOWN))
     headline = NO_GUESTS if facts.armed or facts.lrm_statuses is None else UNUSED
-    level = Severity.BAD if any(one.level is Severity.BAD for one in found) else Severity.NOTE
+    level = Severity.BAD if any(finding.level is Severity.BAD for finding in found) else Severity.NOTE
     return Report(level, headline, findings=tuple(found), next=(SEE_HELP,), data=report_data(facts))
 
 
@@ -71,8 +74,8 @@ def _check_quorum(facts: Facts) -> Iterator[Finding]:
 
 
 def _check_services(facts: Facts) -> Iterator[Finding]:
-    for sid, one in (facts.resource_config.by_sid if facts.resource_config else {}).items():
-        if one.state == "disabled" and not (facts.state and facts.state.display_state(sid) == ERROR):
+    for sid, config in (facts.resource_config.by_sid if facts.resource_config else {}).items():
+        if config.state == "disabled" and not (facts.state and facts.state.display_state(sid) == ERROR):
             yield Finding(Severity.WARNING, IS_DISABLED.format(sid=sid), ask=f"ha set {sid} --state started")
         if _has_no_guest(sid, facts):
             yield Finding(Severity.WARNING, NO_GUEST.format(sid=sid), ask=f"ha remove {sid}")

@@ -1,9 +1,4 @@
-"""MERGED
-
-ha add, remove and set: what HA is told of one guest, on a node of the ring.
-
-ha disarm and ha arm: HA is told, on a node of the ring, if it still is as it was approved.
-"""
+"""Guarded `ha-manager` steps and their preconditions, shared by the `ha` subcommands."""
 
 from __future__ import annotations
 
@@ -21,7 +16,7 @@ from bot.core.names import NodeName
 
 ResourceArgs = RemoveArgs | AddArgs | SetArgs
 COMMAND_TIMEOUT_S = 60
-DEFAULT_STATE = "started"  # what HA takes it for where nobody said (HA/Resources.pm)
+DEFAULT_STATE = "started"  # HA's default requested state (HA/Resources.pm)
 
 
 def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) -> Step:
@@ -36,35 +31,39 @@ def resource_step(args: ResourceArgs, facts: Facts, title: Text, *words: str) ->
 
 
 def require_executor(facts: Facts) -> NodeName:
-    """Raise `ValueError` where nobody can be told; `check` refuses then."""
+    """Return the node that runs the command.
+
+    Raises:
+        ValueError: No node is eligible. `check` refuses in that case.
+    """
     if facts.executor is None:
         raise ValueError("nobody can be told")
     return facts.executor
 
 
 def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
-    """Right before: the same cluster and ring, the guest where it was, and HA told the same of it."""
-    node, told, name = require_executor(facts), facts.resource_config(args.sid), facts.full_sid(args.sid)
+    """Require the approved cluster, membership, guest location and requested state."""
+    node, config, name = require_executor(facts), facts.resource_config(args.sid), facts.full_sid(args.sid)
     return guards.build_guard(
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
         guards.require_output(
-            "what HA is told of it", _configured_state_command(name), told.state if told else "nothing"
+            "what HA is told of it", _configured_state_command(name), config.state if config else "nothing"
         ),
         *_guest_location_guard(args, facts),
     )
 
 
 def _configured_state_command(name: str) -> str:
-    """The state that stands in the resource's section; `started` where none does, `nothing` without a section."""
+    """Return a command that prints the requested state: `started` if unset, `nothing` if the resource is absent."""
     head = quote(f"/^{name.replace(':', ': ')}$/,/^$/p")
     found = f"cat {HaResources.ARGV[-1]} 2>/dev/null | sed -n {head}"
     return f"""{found} | awk '{{ s = "{DEFAULT_STATE}" }} $1 == "state" {{ w = $2 }} END {{ print w ? w : s ? s : "nothing" }}'"""
 
 
 def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:
-    """Its file is where its node keeps it."""
+    """Require the guest's configuration file to be on the same node as at approval."""
     guest = facts.guest(args.sid)
     if guest is None:
         return ()
@@ -73,7 +72,7 @@ def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:
 
 
 def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
-    view, told, seen, guest = (
+    view, config, status, guest = (
         facts.view(require_executor(facts)),
         facts.resource_config(args.sid),
         facts.service_status(args.sid),
@@ -85,8 +84,8 @@ def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
         "ring": [*sorted(view.member_ids)],
         "votes": view.total,
         "service": facts.full_sid(args.sid),
-        "told": told.state if told else None,
-        "seen": [*seen] if seen else None,
+        "told": config.state if config else None,
+        "seen": [*status] if status else None,
         "guest": [guest.node, guest.kind] if guest else None,
         "armed": [*sorted(facts.armed)],
         "rules": [*facts.rules_of(args.sid)],
@@ -94,7 +93,7 @@ def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(_args: object, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """The same: HA has no vote."""
+    """Return unchanged votes: HA does not affect them."""
     best = facts.views.best
     now = as_votes(best) if best else None
     return now, now
@@ -105,12 +104,8 @@ def undo_command(line: str) -> Text:
 
 
 def manual_undo(*words: str) -> Text:
-    """What the bot itself does not take."""
+    """Describe an undo that the bot has no command for."""
     return MANUAL_FIX.format(command=join(("ha-manager", *words)))
-
-
-UNDO = Text(en="Take it back with {line}", fr="Revenir en arrière avec {line}")
-MANUAL_FIX = Text(en="On any node: {command}", fr="Sur un nœud : {command}")
 
 
 def crm_step(facts: Facts, title: Text, *words: str) -> Step:
@@ -140,3 +135,7 @@ def crm_preconditions(_args: object, facts: Facts) -> dict[str, Json]:
         "disarm": facts.state.disarm if facts.state else None,
         "armed": [*sorted(facts.armed)],
     }
+
+
+UNDO = Text(en="Take it back with {line}", fr="Revenir en arrière avec {line}")
+MANUAL_FIX = Text(en="On any node: {command}", fr="Sur un nœud : {command}")

@@ -1,4 +1,7 @@
-"""/pve-cluster links: the networks between the nodes."""
+"""The `links` command: inspect, add, remove, prioritize and test corosync links.
+
+Each subcommand has its own module. `common` holds the plan and report of those that edit corosync.conf.
+"""
 
 from __future__ import annotations
 

@@ -1,11 +1,4 @@
-"""MERGED
-
-What forbids `links add` alone.
-
-links add N NODE=ADDRESS…: one more link between all nodes.
-
-What forbids `links add`, all of it at once, and what its approvers must know of the new network.
-"""
+"""`links add N NODE=ADDRESS…`: add a corosync link between all nodes."""
 
 from __future__ import annotations
 
@@ -27,63 +20,11 @@ from bot.cluster.links import preflight
 from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.node_args import NodeAddress
 from bot.cluster.links.planned import LinkRoute, PlannedLinks, pings_for_routes
-from bot.cluster.links.preflight import LOOPBACK, NOT_LOCAL
 from bot.core.action import Finding, FollowupReads, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-__all__ = [
-    "ADDRESSES_UNKNOWN",
-    "GIVEN_TWICE",
-    "LOOPBACK",
-    "NOT_KNET",
-    "NOT_LOCAL",
-    "NO_ADDRESS",
-    "NO_SUCH_NODE",
-    "OTHER_FAMILY",
-    "TAKEN",
-    "TWO_NETWORKS",
-]
-TAKEN = Text(
-    code="links.link-exists",
-    en="There is a link {link} already: the cluster has {links}",
-    fr="Il y a déjà un lien {link} : le cluster a {links}",
-)
-NO_ADDRESS = Text(
-    code="links.address-missing",
-    en="{nodes}: no address on link {link} is given, and a link has one on every node",
-    fr="{nodes} : aucune adresse sur le lien {link} n'est donnée, et un lien en a une sur chaque nœud",
-)
-NO_SUCH_NODE = Text(
-    code="links.add-unknown-node",
-    en="{nodes}: not in the cluster {cluster}, which has {known}",
-    fr="{nodes} : pas dans le cluster {cluster}, qui a {known}",
-)
-GIVEN_TWICE = Text(
-    code="links.duplicate-node",
-    en="{nodes}: more than one address is given, and a node has one on each link",
-    fr="{nodes} : plus d'une adresse est donnée, et un nœud en a une par lien",
-)
-ADDRESSES_UNKNOWN = Text(
-    code="links.addresses-unknown",
-    en="{node} does not say which addresses it has ({why}), and corosync takes any without a word",
-    fr="{node} ne dit pas quelles adresses il a ({why}), et corosync les prend toutes sans un mot",
-)
-TWO_NETWORKS = Text(
-    code="links.several-networks",
-    en="Link {link} would lie in several networks: {networks}",
-    fr="Le lien {link} serait dans plusieurs réseaux : {networks}",
-)
-OTHER_FAMILY = Text(
-    code="links.wrong-address-family",
-    en="ip_version of this cluster is {version}, and {addresses} is not of it",
-    fr="ip_version de ce cluster est {version}, et {addresses} n'en est pas",
-)
-NOT_KNET = Text(
-    code="links.knet-required",
-    en="The transport of this cluster is {transport}: only knet has more than one link that heals by itself",
-    fr="Le transport de ce cluster est {transport} : seul knet a plus d'un lien qui se répare de lui-même",
-)
+FAMILIES = {"ipv4": 4, "ipv6": 6}  # ipv4-6 and ipv6-4 take both (corosync.conf(5))
 
 
 @dataclass(frozen=True)
@@ -101,11 +42,11 @@ class Args:
 
     @property
     def ips(self) -> dict[NodeName, str]:
-        return {one.node: one.ip for one in self.addresses}
+        return {address.node: address.ip for address in self.addresses}
 
     @property
     def duplicates(self) -> list[NodeName]:
-        return [node for node, count in Counter(one.node for one in self.addresses).items() if count > 1]
+        return [node for node, count in Counter(address.node for address in self.addresses).items() if count > 1]
 
     def candidate(self, old: str) -> str:
         return common.edit_conf(old, lambda root: with_link(root, self.link, self.ips))
@@ -118,7 +59,7 @@ class Args:
 
     @property
     def routes(self) -> Iterator[LinkRoute]:
-        """Each two nodes, both ways."""
+        """The routes between every pair of nodes, in both directions."""
         for (node, ip), (peer, their) in combinations(sorted(self.ips.items()), 2):
             yield from PlannedLinks(node, {self.link: ip}, {peer: {self.link: their}}).routes
 
@@ -126,12 +67,6 @@ class Args:
 def followup_facts(args: Args, facts: AddFacts) -> FollowupReads:
     pings = pings_for_routes(args.routes, facts.addresses)
     return {**common.followup_facts(args, facts), "paths": {node: Paths.argv(own) for node, own in pings.items()}}
-
-
-SUMMARY = Text(en="Add link {link}: {addresses}", fr="Ajouter le lien {link} : {addresses}")
-
-
-FAMILIES = {"ipv4": 4, "ipv6": 6}  # ipv4-6 and ipv6-4 take both (corosync.conf(5))
 
 
 def check(args: Args, facts: AddFacts) -> list[Finding]:
@@ -145,7 +80,7 @@ def check(args: Args, facts: AddFacts) -> list[Finding]:
         *_check_ip_version(args, conf),
         *_check_same_subnet(args, facts),
     ]
-    if incomplete:  # of half a link there is no file that could be tried
+    if incomplete:  # an incomplete link gives no file to validate
         return [*own, *general_blockers(facts)]
     return [
         *check_conf_update(args, facts, own),
@@ -191,8 +126,9 @@ def _check_ip_version(args: Args, conf: CorosyncConf) -> Iterator[Finding]:
 
 
 def _check_same_subnet(args: Args, facts: AddFacts) -> Iterator[Finding]:
-    """The nodes of one link reach each other without a router, or its failure is that of another network. Where each address is
-    alone in its network, they are meant to be routed: in a full mesh, or a fabric of Proxmox VE's SDN.
+    """Require one subnet, because a routed link depends on another network.
+
+    Host addresses (/32, /128) are exempt: they are meant to be routed, in a full mesh or an SDN fabric.
     """
     found = {node: _network(node, ip, facts) for node, ip in args.ips.items()}
     networks = {node: network for node, network in found.items() if network}
@@ -208,7 +144,7 @@ def _network(node: NodeName, ip: str, facts: AddFacts) -> Network | None:
 
 
 def _check_connectivity(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
-    """As `create` and `join` look at theirs; a link carries UDP alone, so no TCP port is tried."""
+    """Run the network checks of `create` and `join`, without the TCP ports: a link only carries UDP."""
     for node, ip in args.ips.items():
         yield from preflight.check_interfaces(PlannedLinks(node, {args.link: ip}), facts.addresses)
     (node, ip), *others = args.ips.items()
@@ -220,13 +156,13 @@ def _check_connectivity(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iter
 
 
 def _check_shared_networks(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
-    """What every node would say is told once."""
-    told: dict[str, Finding] = {}
+    """Compare the new network with the existing links, reporting identical findings once."""
+    unique: dict[str, Finding] = {}
     for node, ip in args.ips.items():
         others = {link: its for link, its in conf.nodes[node].addresses.items() if is_ip(its)}
         wanted = PlannedLinks(node, {**others, args.link: ip})
-        told |= {found.text.render("en"): found for found in preflight.check_subnets(wanted, facts.addresses)}
-    yield from told.values()
+        unique |= {found.text.render("en"): found for found in preflight.check_subnets(wanted, facts.addresses)}
+    yield from unique.values()
 
 
 def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterator[Finding]:
@@ -236,6 +172,49 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: AddFacts) -> Iterat
     if active_link({**conf.priorities, args.link: DEFAULT_PRIORITY}) != args.link:
         yield Finding(Severity.NOTE, STANDBY_LINK.format(link=args.link), RAISE_PRIORITY.format(link=args.link))
 
+
+TAKEN = Text(
+    code="links.link-exists",
+    en="There is a link {link} already: the cluster has {links}",
+    fr="Il y a déjà un lien {link} : le cluster a {links}",
+)
+NO_ADDRESS = Text(
+    code="links.address-missing",
+    en="{nodes}: no address on link {link} is given, and a link has one on every node",
+    fr="{nodes} : aucune adresse sur le lien {link} n'est donnée, et un lien en a une sur chaque nœud",
+)
+NO_SUCH_NODE = Text(
+    code="links.add-unknown-node",
+    en="{nodes}: not in the cluster {cluster}, which has {known}",
+    fr="{nodes} : pas dans le cluster {cluster}, qui a {known}",
+)
+GIVEN_TWICE = Text(
+    code="links.duplicate-node",
+    en="{nodes}: more than one address is given, and a node has one on each link",
+    fr="{nodes} : plus d'une adresse est donnée, et un nœud en a une par lien",
+)
+ADDRESSES_UNKNOWN = Text(
+    code="links.addresses-unknown",
+    en="{node} does not say which addresses it has ({why}), and corosync takes any without a word",
+    fr="{node} ne dit pas quelles adresses il a ({why}), et corosync les prend toutes sans un mot",
+)
+TWO_NETWORKS = Text(
+    code="links.several-networks",
+    en="Link {link} would lie in several networks: {networks}",
+    fr="Le lien {link} serait dans plusieurs réseaux : {networks}",
+)
+OTHER_FAMILY = Text(
+    code="links.wrong-address-family",
+    en="ip_version of this cluster is {version}, and {addresses} is not of it",
+    fr="ip_version de ce cluster est {version}, et {addresses} n'en est pas",
+)
+NOT_KNET = Text(
+    code="links.knet-required",
+    en="The transport of this cluster is {transport}: only knet has more than one link that heals by itself",
+    fr="Le transport de ce cluster est {transport} : seul knet a plus d'un lien qui se répare de lui-même",
+)
+
+SUMMARY = Text(en="Add link {link}: {addresses}", fr="Ajouter le lien {link} : {addresses}")
 
 USE_FREE_NUMBER = Text(
     en="Take another number, from 0 to 7; another address of a link that is there: remove it, then add it",

@@ -1,13 +1,4 @@
-"""MERGED
-
-What forbids `links add`, `remove` and `priority` as it does any change of corosync.conf.
-
-What a change of the links is, whichever it is: its plan, and what it rests on.
-
-What is told after a change of the links: which connect all nodes now; and, where it broke off, which file is in force.
-
-A change of the links as the bot takes it: all of it is alike, but for what forbids it.
-"""
+"""The checks, plan and report shared by `links add`, `remove` and `priority`."""
 
 from __future__ import annotations
 
@@ -18,23 +9,10 @@ from bot.actions.links.facts import Facts
 from bot.cluster.changes import guards
 from bot.cluster.changes.conf_outcome import LIST_BACKUPS, SETTLE_S, UpdateOutcome
 from bot.cluster.changes.conf_refusals import (
-    COPIES_DIFFER,
-    HAS_KEY,
-    INVALID,
-    LOADED_VERSION_MISMATCH,
-    LOCKED,
-    MIXED_COROSYNC,
     NO_CLUSTER,
-    NO_QUORUM,
-    NODE_OFFLINE,
-    NODE_UNREACHABLE,
-    NOT_CONFIGURED,
-    NOTHING_CHANGES,
-    REJECTED,
-    UNTESTED,
 )
 from bot.cluster.changes.conf_update import ConfUpdate, failed_edit_blockers
-from bot.cluster.conf.edit import NO_VERSION, with_next_version
+from bot.cluster.conf.edit import with_next_version
 from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.conf.parser import ConfSyntaxError, Section, parse, render
 from bot.cluster.links.planned import FIRST_UDP_PORT
@@ -43,46 +21,47 @@ from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Cell, Change, Finding, FollowupReads, Json, Report, Severity, Step, Table, Votes, blocker
 from bot.core.i18n import Text, UserError, verbatim
 
-__all__ = [
-    "COPIES_DIFFER",
-    "HAS_KEY",
-    "INVALID",
-    "LOADED_VERSION_MISMATCH",
-    "LOCKED",
-    "MIXED_COROSYNC",
-    "NODE_OFFLINE",
-    "NODE_UNREACHABLE",
-    "NOTHING_CHANGES",
-    "NOT_CONFIGURED",
-    "NO_CLUSTER",
-    "NO_QUORUM",
-    "NO_VERSION",
-    "REJECTED",
-    "UNTESTED",
-]
+F = TypeVar("F", bound=Facts)
 
 
 class LinkChangeArgs(Protocol):
-    """*words*: what will be done. *back*: what undoes it, given the file of before. *wanted*: the links that must connect
-    every two nodes afterwards, given those that do now.
-    """
+    """Arguments that describe a change to the links."""
 
     @property
-    def what(self) -> str: ...
+    def what(self) -> str:
+        """A short label for reports."""
+        ...
+
     @property
-    def words(self) -> Text: ...
+    def words(self) -> Text:
+        """The summary shown to approvers."""
+        ...
+
     def candidate(self, old: str) -> str: ...
-    def back(self, conf: CorosyncConf) -> str: ...
-    def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]: ...
+    def back(self, conf: CorosyncConf) -> str:
+        """Return the command that undoes the change, given the previous configuration."""
+        ...
+
+    def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]:
+        """Return the links that must connect all nodes afterwards, given those that do now."""
+        ...
 
 
 def edit_conf(old: str, change: Callable[[Section], Section]) -> str:
-    """*old* with *change*, under the next version. Raise `Refused` or `BadCorosyncConf`."""
+    """Apply `change` to the old file and increment its config_version.
+
+    Raises:
+        UserError, ConfSyntaxError: No valid file can be produced.
+    """
     return with_next_version(old, render(change(parse(old))))
 
 
 def build_update(args: LinkChangeArgs, facts: Facts) -> ConfUpdate:
-    """Raise `Refused` or `BadCorosyncConf` where there is no file that it could give; `check` asks first."""
+    """Build the configuration update.
+
+    Raises:
+        UserError, ConfSyntaxError: No valid file can be produced. `check` reports this before planning.
+    """
     return ConfUpdate(facts, args.candidate(facts.text), args.wanted(facts.healthy_links))
 
 
@@ -98,16 +77,17 @@ def summarize(args: LinkChangeArgs, facts: Facts) -> Text:
 
 
 def plan(args: LinkChangeArgs, facts: Facts) -> tuple[Step, ...]:
-    """The links that are to stay must connect the node of the step to as many others as were seen: without quorum in the
-    middle of it nothing could be put back.
+    """Build the update step, guarded by the peer count of each remaining link.
+
+    If quorum were lost during the update, the old file could not be restored.
     """
-    made = build_update(args, facts)
-    stay = {link: count for link, count in facts.peer_counts(made.executor).items() if link in made.candidate.links}
-    return (made.step(SWAP, *(guards.require_link_peers(link, count) for link, count in stay.items())),)
+    update = build_update(args, facts)
+    stay = {link: count for link, count in facts.peer_counts(update.executor).items() if link in update.candidate.links}
+    return (update.step(SWAP, *(guards.require_link_peers(link, count) for link, count in stay.items())),)
 
 
 def preconditions(args: LinkChangeArgs, facts: Facts) -> dict[str, Json]:
-    """On which links connect all nodes, too: these must do so afterwards."""
+    """Return the preconditions, including the healthy links, which must still be healthy afterwards."""
     return {**build_update(args, facts).preconditions(), "connecting": list(facts.healthy_links)}
 
 
@@ -124,51 +104,33 @@ def describe_undo(args: LinkChangeArgs, facts: Facts) -> Text:
 
 
 def check_conf_update(args: LinkChangeArgs, facts: Facts, own: list[Finding]) -> list[Finding]:
-    """*own*, and what forbids any change of the file, or is told of this one."""
+    """Combine the subcommand's `own` findings with those of any corosync.conf update."""
     if not facts.text:
         return [*own, blocker(NO_CLUSTER)]
     try:
-        made = build_update(args, facts)
-        found = made.findings()
+        update = build_update(args, facts)
+        found = update.findings()
     except (UserError, ConfSyntaxError) as why:
         return [*own, *failed_edit_blockers(facts, why)]
-    return [*own, *found, *([made.diff_finding, *_traffic_note(made)] if made.ring else [])]
+    return [*own, *found, *([update.diff_finding, *_traffic_note(update)] if update.ring else [])]
 
 
 def redundancy_finding(links: tuple[int, int], networks: tuple[int, int]) -> Finding:
-    """How many links there are, and how many networks may fail, before and after."""
+    """Describe the number of links and of tolerated network failures, each given as (before, after)."""
     (before, after), (now, then) = links, (max(number, 0) for number in networks)
     text = REDUNDANCY.format(before=before, after=after, now=now, then=then)
     return Finding(Severity.NOTE if then else Severity.WARNING, text)
 
 
-def _traffic_note(made: ConfUpdate) -> Iterator[Finding]:
-    before, after = active_link(made.conf.priorities), active_link(made.candidate.priorities)
+def _traffic_note(update: ConfUpdate) -> Iterator[Finding]:
+    before, after = active_link(update.conf.priorities), active_link(update.candidate.priorities)
     if before != after and before is not None:
         yield Finding(Severity.NOTE, TRAFFIC_MOVES.format(before=before, after=after))
 
 
 def active_link(priorities: Mapping[int, int]) -> int | None:
-    """The link that carries the traffic while all are up: the highest priority, of equal ones the lowest number."""
+    """Return the link that carries traffic when all are up: highest priority, then lowest number."""
     return max(priorities, key=lambda link: (priorities[link], -link), default=None)
-
-
-SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
-SWAP = Text(
-    en="Put the file with these links in the place of the old one on all nodes, and go back by itself if it does not hold",
-    fr="Mettre le fichier avec ces liens à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
-)
-REDUNDANCY = Text(
-    code="links.redundancy",
-    en="Links: {before} → {after}. Before two nodes lose each other, this many networks may fail: {now} → {then}",
-    fr="Liens : {before} → {after}. Avant que deux nœuds se perdent, tant de réseaux peuvent tomber : {now} → {then}",
-)
-UNDO = Text(en="/pve-cluster {back}; it goes the same way", fr="/pve-cluster {back} ; par le même chemin")
-TRAFFIC_MOVES = Text(
-    code="links.active-link-changes",
-    en="The traffic goes over link {before} now and will go over link {after}",
-    fr="Le trafic passe par le lien {before} et passera par le lien {after}",
-)
 
 
 def report(args: LinkChangeArgs, before: Facts, after: Facts) -> Report:
@@ -194,7 +156,7 @@ def failure_report(args: LinkChangeArgs, before: Facts, after: Facts, _number: i
 
 
 def _check_connected(args: LinkChangeArgs, before: Facts, after: Facts) -> Iterator[Finding]:
-    """The step looked from one node: here is what every other one sees."""
+    """Check connectivity between all nodes. The step only checked it from one."""
     wanted, back = args.wanted(before.healthy_links), args.back(before.newest_conf) if before.newest_conf else ""
     for link in after.newest_conf.links if after.newest_conf else ():
         missing = [pair for pair in after.pairs if pair.link == link and not pair.connected]
@@ -242,6 +204,40 @@ def _data(outcome: UpdateOutcome, after: Facts) -> dict[str, Json]:
     return {**outcome.data, "links": links}
 
 
+A = TypeVar("A", bound=LinkChangeArgs)
+
+
+def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
+    return Change(
+        words=summarize,
+        check=check,
+        plan=plan,
+        rests_on=preconditions,
+        undo=describe_undo,
+        votes=predict_votes,
+        statement=attestation,
+        settle_s=SETTLE_S,
+        left=failure_report,
+    )
+
+
+SUMMARY = Text(en="{what}, of the cluster {cluster}", fr="{what}, du cluster {cluster}")
+SWAP = Text(
+    en="Put the file with these links in the place of the old one on all nodes, and go back by itself if it does not hold",
+    fr="Mettre le fichier avec ces liens à la place de l'ancien sur tous les nœuds, et revenir de soi-même s'il ne tient pas",
+)
+REDUNDANCY = Text(
+    code="links.redundancy",
+    en="Links: {before} → {after}. Before two nodes lose each other, this many networks may fail: {now} → {then}",
+    fr="Liens : {before} → {after}. Avant que deux nœuds se perdent, tant de réseaux peuvent tomber : {now} → {then}",
+)
+UNDO = Text(en="/pve-cluster {back}; it goes the same way", fr="/pve-cluster {back} ; par le même chemin")
+TRAFFIC_MOVES = Text(
+    code="links.active-link-changes",
+    en="The traffic goes over link {before} now and will go over link {after}",
+    fr="Le trafic passe par le lien {before} et passera par le lien {after}",
+)
+
 STATUS = verbatim("/pve-cluster links status")
 LINK = Text(en="Link", fr="Lien")
 PRIORITY = Text(en="Priority", fr="Priorité")
@@ -261,21 +257,3 @@ CHECK_NETWORK = Text(
     en="See cable, VLAN and firewall of that network: UDP {port} must pass both ways; or go back: /pve-cluster {back}",
     fr="Voyez câble, VLAN et pare-feu de ce réseau : UDP {port} doit passer dans les deux sens ; ou revenez : /pve-cluster {back}",
 )
-
-
-A = TypeVar("A", bound=LinkChangeArgs)
-F = TypeVar("F", bound=Facts)
-
-
-def build_change(check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
-    return Change(
-        words=summarize,
-        check=check,
-        plan=plan,
-        rests_on=preconditions,
-        undo=describe_undo,
-        votes=predict_votes,
-        statement=attestation,
-        settle_s=SETTLE_S,
-        left=failure_report,
-    )

@@ -1,4 +1,4 @@
-"""What a change of the links looks at: what any change of corosync.conf does, and which link connects whom."""
+"""Facts for link changes: those of any corosync.conf update, plus link connectivity."""
 
 from __future__ import annotations
 
@@ -25,18 +25,18 @@ class Facts(conf_update.ConfUpdateFacts):
 
     @property
     def pairs(self) -> tuple[LinkPair, ...]:
-        """Each link of each two nodes."""
+        """The state of each link between each pair of nodes."""
         conf = self.newest_conf
         return link_pairs(state.LinkFacts(self.conf, self.stats, PerNode({}, {})), conf) if conf else ()
 
     @property
     def healthy_links(self) -> tuple[int, ...]:
-        """The links on which all nodes are connected, as far as those that answer say."""
+        """The links that connect all nodes, according to the reachable ones."""
         links = self.newest_conf.links if self.newest_conf else ()
         return tuple(link for link in links if all(pair.connected for pair in self.pairs if pair.link == link))
 
     def peer_counts(self, node: NodeName) -> dict[int, int]:
-        """To how many others *node* says that each link connects it; empty: it does not say."""
+        """Return the node's number of connected peers per link, or {} if unknown."""
         own = self.stats.by_node.get(node)
         if self.newest_conf is None or own is None or own.links is None:
             return {}
@@ -47,14 +47,14 @@ class Facts(conf_update.ConfUpdateFacts):
 
 @dataclass(frozen=True, kw_only=True)
 class AddFacts(Facts):
-    """*paths*: along the link that is to be."""
+    """Facts for `links add`. `paths` holds the ping results over the new link."""
 
     addresses: PerNode[Addresses]
     paths: PerNode[Paths] = NOT_QUERIED
 
 
 def count_redundant_links(found: Sequence[LinkPair]) -> int:
-    """How many of the links in *found* may fail before two nodes are apart; -1: two of them are."""
+    """Return how many links may fail before two nodes are disconnected, or -1 if two already are."""
     between: dict[tuple[str, str], int] = {}
     for pair in found:
         ends = (pair.a, pair.b)

@@ -1,16 +1,7 @@
-"""MERGED
+"""`links test N --node NODE`: block one link temporarily and verify that another takes over.
 
-What `links test` looks at: the link, the node at whose end it is cut, the others, and which links connect them now.
-
-What forbids `links test`.
-
-What forbids `links test`, all of it at once, and what its approvers must know.
-
-links test N --node NODE: one step on that node, which cuts the link, watches, and ends the cut; and what it rests on.
-
-How each node lived through a link test: when its log says that the link went and came, and whether its ring is the same.
-
-What is told after `links test`: how fast another link carried, from every node's view; and what a test that broke off left.
+A single step on the node blocks the link, observes corosync and unblocks it. The report combines that step's record
+with the log of every node.
 """
 
 from __future__ import annotations
@@ -45,7 +36,7 @@ from bot.cluster.links.state import LinkStats
 from bot.cluster.pve.members import Members
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import CONFIGURE, ClusterViews, errors_by_node
-from bot.cluster.quorum.votes import failure_tolerance
+from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Cell, CodeBlock, Finding, Json, PerNode, Report, Severity, Step, Table, Votes, blocker
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
@@ -55,11 +46,15 @@ PASSIVE = "passive"
 MIN_SECONDS, MAX_SECONDS = (
     3,
     30,
-)  # with the grace well below the 60 s after which HA's watchdog resets a node without quorum
+)  # including the grace period, well below HA's 60 s watchdog timeout
+
+_CLOCK_TOLERANCE_US = 300_000  # clock offsets are only as accurate as a round trip
+
+SETTLE_S = 10
 
 
 class Seconds(int):
-    """How long a link is cut. Raise `Refused` unless *typed* is a number from 3 to 30."""
+    """The duration of the test. Anything but an integer from 3 to 30 raises `UserError`."""
 
     def __new__(cls, typed: str | int) -> Self:
         digits = str(typed)
@@ -102,7 +97,7 @@ class Facts:
 
 @dataclass(frozen=True)
 class Failover:
-    """One link of one node, among *facts*. Of what `conf` and `view` say nothing, `check` refuses first."""
+    """The facts about the tested link of one node. `check` refuses if `conf` or `view` is unavailable."""
 
     facts: Facts
     node: NodeName
@@ -124,24 +119,24 @@ class Failover:
 
     @property
     def view(self) -> QuorumView:
-        """Of the node itself: what it sees is cut."""
+        """The quorum view of the tested node."""
         return self.facts.views.by_node[self.node]
 
     @property
     def peers(self) -> tuple[NodeName, ...]:
-        """The others in its ring."""
+        """The other members of the tested node's partition."""
         return tuple(
-            name for name, one in self.conf.nodes.items() if one.id in self.view.member_ids and name != self.node
+            name for name, member in self.conf.nodes.items() if member.id in self.view.member_ids and name != self.node
         )
 
     @property
     def token_ms(self) -> int:
-        """In force; where the node does not say it, by the file."""
+        """The runtime token timeout, or the configured one if the node does not report it."""
         return self._runtime_value(self.node, "token") or self.conf.timeouts.effective_token_ms
 
     @property
     def stale_timers(self) -> dict[NodeName, int]:
-        """The nodes that take the link for down no sooner than the token is lost, and after how many milliseconds."""
+        """The link timeout in ms of each node that would not detect the failure before the token times out."""
         running = self.facts.running.by_node
         found = {
             node: stale_ping_timeouts(running[node], self.token_ms)
@@ -157,26 +152,26 @@ class Failover:
 
     @property
     def addresses(self) -> dict[NodeName, str]:
-        """Of the link, by node: those of the file."""
+        """The configured address of each node on the link."""
         nodes = self.conf.nodes.items()
-        return {name: one.addresses[self.link] for name, one in nodes if self.link in one.addresses}
+        return {name: member.addresses[self.link] for name, member in nodes if self.link in member.addresses}
 
     @property
     def has_ip_addresses(self) -> bool:
-        """Whether every node has an address there, and all are of one family."""
+        """Whether every node has an IP address on the link, all of the same family."""
         found = self.addresses
-        ips = [ip_address(one) for one in found.values() if is_ip(one)]
+        ips = [ip_address(address) for address in found.values() if is_ip(address)]
         return len(ips) == len(self.conf.nodes) and len({ip.version for ip in ips}) == 1
 
     @property
     def link_mode(self) -> str:
-        """By the file; corosync's own where that says nothing is `passive`: one link carries at a time."""
+        """The configured link mode. In the default, `passive`, one link carries traffic at a time."""
         found = self.conf.root.last("totem", "link_mode")
         return found.value if found else PASSIVE
 
     @property
     def transport(self) -> str:
-        """`udp` where it is knet's usual."""
+        """The link's transport; knet defaults to `udp`."""
         return link_transport(self.conf.root, self.link)
 
     @property
@@ -189,7 +184,7 @@ class Failover:
         return FailoverTest(self.link, seconds, self.addresses[self.node], tuple(others), self.port, tuple(ids))
 
     def connected(self, one: NodeName, other: NodeName, link: int) -> bool | None:
-        """Whether *one* says that the link to *other* is; None: it says nothing."""
+        """Return whether node `one` reports the link to `other` as connected, or None if unknown."""
         stats = self.facts.stats.by_node.get(one)
         if stats is None or stats.links is None:
             return None
@@ -197,106 +192,17 @@ class Failover:
         return found is not None and found.connected
 
     def is_connected_both_ways(self, peer: NodeName, link: int) -> bool:
-        """Whether nobody of the two says that it is not."""
+        """Return whether neither end reports the link as down."""
         return all(self.connected(*ends, link) is not False for ends in ((self.node, peer), (peer, self.node)))
 
     def disconnected_peers(self) -> list[NodeName]:
-        """The peers to which the link itself is not connected."""
+        """Return the peers to which the tested link is down."""
         return [peer for peer in self.peers if not self.is_connected_both_ways(peer, self.link)]
 
     def peers_without_fallback(self) -> list[NodeName]:
-        """The peers that no other link connects."""
+        """Return the peers that no other link reaches."""
         others = [link for link in self.conf.links if link != self.link]
         return [peer for peer in self.peers if not any(self.is_connected_both_ways(peer, link) for link in others)]
-
-
-INVALID_SECONDS = Text(
-    en="--seconds takes a number from {least} to {most}", fr="--seconds prend un nombre de {least} à {most}"
-)
-
-
-NO_CLUSTER = Text(
-    code="links.test-no-cluster",
-    en="No node that answers has a corosync.conf: there is no link to test",
-    fr="Aucun nœud qui répond n'a de corosync.conf : il n'y a pas de lien à tester",
-)
-NO_SUCH_NODE = Text(
-    code="links.test-unknown-node",
-    en="{node} is not in {cluster}: it has {known}",
-    fr="{node} n'est pas dans {cluster}, qui a {known}",
-)
-NOT_CONFIGURED = Text(
-    code="links.test-node-not-configured",
-    en="{node} is a member, and the bot was not told of it: it can cut nothing there",
-    fr="{node} est membre, et le bot ne le connaît pas : il n'y peut rien couper",
-)
-NO_SUCH_LINK = Text(
-    code="links.test-unknown-link",
-    en="There is no link {link}: there is {known}",
-    fr="Il n'y a pas de lien {link} : il y a {known}",
-)
-ONE_LINK = Text(
-    code="links.test-single-link",
-    en="Link {link} is the only one: cutting it would cut {node} off",
-    fr="Le lien {link} est le seul : le couper isolerait {node}",
-)
-SILENT = Text(
-    code="links.test-node-unreachable",
-    en="{node} does not say how it is ({why}), and the test runs there",
-    fr="{node} ne dit pas comment il va ({why}), et le test s'y exécute",
-)
-NOT_RUNNING = Text(
-    code="links.test-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
-)
-NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
-NO_MARGIN = Text(
-    code="links.test-no-quorum-margin",
-    en="If link {link} is all that carries after all, the others lose the quorum without {node}: {rest} {rest:vote is|votes are} left, {needed} needed",
-    fr="Si le lien {link} est finalement seul à porter, les autres perdent le quorum sans {node} : il reste {rest} voix, il en faut {needed}",
-)
-LINK_DOWN = Text(
-    code="links.test-link-down",
-    en="Link {link} of {node} is not connected to {peers}: there is nothing to switch over from",
-    fr="Le lien {link} de {node} n'est pas connecté à {peers} : il n'y a rien à basculer",
-)
-OTHERS_DOWN = Text(
-    code="links.test-no-fallback",
-    en="No other link connects {node} and {peers} right now: it would be cut off",
-    fr="Aucun autre lien ne relie {node} et {peers} en ce moment : il serait isolé",
-)
-FENCED = Text(
-    code="links.test-node-ha-armed",
-    en="HA is armed on {node}: if the test cuts it off, it resets itself with all its guests",
-    fr="La HA est armée sur {node} : si le test l'isole, il se réinitialise avec toutes ses machines",
-)
-TOO_SHORT = Text(
-    code="links.test-too-short",
-    en="{seconds} s are too short: with a token of {token} ms a cut that long need not be noticed",
-    fr="{seconds} s, c'est trop court : avec un token de {token} ms, une telle coupure peut passer inaperçue",
-)
-LATE_TIMERS = Text(
-    code="links.test-stale-timers",
-    en="{node} takes a link for down after {ping} ms only, and the token is lost after {token} ms: its timers are those of an older "
-    "token, and a member would be lost before another link carries",
-    fr="{node} ne tient un lien pour coupé qu'après {ping} ms, et le token est perdu après {token} ms : ses minuteries sont celles "
-    "d'un ancien token, et un membre serait perdu avant qu'un autre lien porte",
-)
-NO_NFT = Text(code="links.test-nft-missing", en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
-LEFT_OVER = Text(
-    code="links.test-leftover-table",
-    en="The table {table} of another test is on {node}",
-    fr="La table {table} d'un autre test est sur {node}",
-)
-NO_ADDRESS = Text(
-    code="links.test-address-unknown",
-    en="corosync.conf does not give every node an address on link {link}, all of one family: what would be cut is not known",
-    fr="corosync.conf ne donne pas à chaque nœud une adresse sur le lien {link}, toutes d'une même famille : on ne sait pas ce qui serait coupé",
-)
-OTHER_TRANSPORT = Text(
-    code="links.test-udp-required",
-    en="Link {link} does not go over UDP but {transport}: the test knows only UDP",
-    fr="Le lien {link} ne passe pas par UDP mais par {transport} : le test ne connaît qu'UDP",
-)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -305,7 +211,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _check_args(args: Args, test: Failover) -> Iterator[Finding]:
-    """What makes every other question moot."""
+    """Check that the cluster, node and link exist. All other checks depend on this."""
     conf = test.known_conf
     if conf is None:
         yield blocker(NO_CLUSTER)
@@ -318,9 +224,9 @@ def _check_args(args: Args, test: Failover) -> Iterator[Finding]:
 
 def _check_node(args: Args, test: Failover) -> Iterator[Finding]:
     facts = test.facts
-    asked = (facts.quorum, facts.conf, facts.stats, facts.tables, facts.running, facts.ha, facts.lrm)
-    for why in errors_by_node(*asked).get(args.node, ()):
-        yield blocker(SILENT.format(node=args.node, why=why))
+    required = (facts.quorum, facts.conf, facts.stats, facts.tables, facts.running, facts.ha, facts.lrm)
+    for reason in errors_by_node(*required).get(args.node, ()):
+        yield blocker(UNREACHABLE.format(node=args.node, why=reason))
     known = facts.quorum.by_node.get(args.node)
     if known is None and args.node not in facts.quorum.silent:
         yield blocker(NOT_CONFIGURED.format(node=args.node), CONFIGURE.format(node=args.node))
@@ -336,16 +242,16 @@ def _check_safety(args: Args, test: Failover) -> Iterator[Finding]:
     if args.seconds * 1000 <= test.token_ms:
         yield blocker(TOO_SHORT.format(seconds=args.seconds, token=test.token_ms), LONGER)
     for node, ping in test.stale_timers.items():
-        yield blocker(LATE_TIMERS.format(node=node, ping=ping, token=test.token_ms), RELOAD)
+        yield blocker(STALE_TIMERS.format(node=node, ping=ping, token=test.token_ms), RELOAD)
 
 
 def _check_links(args: Args, test: Failover) -> Iterator[Finding]:
     if len(test.conf.links) == 1:
         yield blocker(ONE_LINK.format(link=args.link, node=args.node), ADD)
     elif alone := test.peers_without_fallback():
-        yield blocker(OTHERS_DOWN.format(node=args.node, peers=", ".join(alone)), SEE_STATUS)
+        yield blocker(OTHERS_DOWN.format(node=args.node, peers=", ".join(alone)), STATUS)
     if down := test.disconnected_peers():
-        yield blocker(LINK_DOWN.format(link=args.link, node=args.node, peers=", ".join(down)), SEE_STATUS)
+        yield blocker(LINK_DOWN.format(link=args.link, node=args.node, peers=", ".join(down)), STATUS)
     if test.transport != "udp":
         yield blocker(OTHER_TRANSPORT.format(link=args.link, transport=test.transport))
     elif not test.has_ip_addresses:
@@ -396,12 +302,326 @@ def _notes(args: Args, test: Failover) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, PEERS_UNKNOWN.format(peers=", ".join(unseen)))
 
 
+def summarize(args: Args, facts: Facts) -> Text:
+    cluster = Failover.of(args, facts).conf.name
+    return SUMMARY.format(link=args.link, node=args.node, seconds=args.seconds, cluster=cluster)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    test = Failover.of(args, facts)
+    cut = test.cut(args.seconds)
+    lines = (
+        guards.require_hostname(args.node),
+        *guards.require_conf(test.conf.name, test.conf.version),
+        *guards.require_ring(test.view),
+    )
+    title = CUT.format(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
+    return (Step(args.node, title, cut.argv, guards.build_guard(*lines), timeout_s=cut.timeout_s, marker=QUORUM_HELD),)
+
+
+def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
+    test = Failover.of(args, facts)
+    view = test.view
+    return {
+        "cluster": test.conf.name,
+        "config_version": test.conf.version,
+        "node": args.node,
+        "link": int(args.link),
+        "addresses": dict(sorted(test.addresses.items())),
+        "port": test.port,
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "expected": view.expected,
+        "quorate": view.quorate,
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
+    """Return unchanged votes: a successful test loses no member."""
+    view = Failover.of(args, facts).view
+    now = as_votes(view)
+    return now, now
+
+
+def describe_undo(args: Args, _facts: Facts) -> Text:
+    return UNDO.format(node=args.node, command=DELETE, ends=args.seconds + GRACE_S)
+
+
+@dataclass(frozen=True)
+class NodeObservation:
+    """One node's observation of a link test.
+
+    Attributes:
+        down_ms: Time from the cut until the link went down, on the tested node's clock. None if not logged.
+        up_ms: Time from the cut until the link came up, measured the same way.
+        held: Whether the node kept quorum and its ring ID, so that no member was lost. None if unknown.
+    """
+
+    node: NodeName
+    down_ms: int | None
+    up_ms: int | None
+    held: bool | None
+
+
+def observe_nodes(test: Failover, record: LinkRecord) -> tuple[NodeObservation, ...]:
+    """Collect the observations of the tested node and its peers."""
+    return tuple(_observe_node(test, record, node) for node in (test.node, *test.peers))
+
+
+def _observe_node(test: Failover, record: LinkRecord, node: NodeName) -> NodeObservation:
+    view = test.facts.views.by_node.get(node)
+    turns = list(_link_events(test, record, node))
+    downs = [at for at, up in turns if not up]
+    ups = [at for at, up in turns if up]
+    held = None if view is None else view.quorate and view.ring == record.ring
+    return NodeObservation(node, max(downs, default=None), max(ups, default=None), held)
+
+
+def _link_events(test: Failover, record: LinkRecord, node: NodeName) -> Iterator[tuple[int, bool]]:
+    """Yield (ms since the cut, is up) for each logged state change of the tested link."""
+    log, clocks = test.facts.log.by_node.get(node), test.facts.clock.by_node
+    if log is None or record.cut_us is None or not {node, test.node} <= clocks.keys():
+        return
+    since_us = record.cut_us + clocks[node].offset_us - clocks[test.node].offset_us
+    for turn in log.link_events:
+        if _is_tested_link(test, node, turn) and turn.at_us >= since_us - _CLOCK_TOLERANCE_US:
+            yield max(turn.at_us - since_us, 0) // 1000, turn.up
+
+
+def _is_tested_link(test: Failover, node: NodeName, turn: LinkEvent) -> bool:
+    return turn.link == test.link and (node == test.node or turn.peer_id == test.conf.nodes[test.node].id)
+
+
+def report(args: Args, before: Facts, after: Facts) -> Report:
+    test, record = Failover.of(args, after), _current_record(args, before, after)
+    if record is None or not record.held or args.node not in after.views.by_node:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(STATUS,))
+    views = observe_nodes(test, record)
+    level, text = _outcome(test, record, views)
+    return Report(
+        level,
+        text.format(
+            link=args.link, node=args.node, time=_seconds_cell(record.switched_ms), down=_seconds_cell(record.down_ms)
+        ),
+        pairs=_times(test, record),
+        findings=_warn_unobserved(views),
+        tables=(_table(views),),
+        next=(STATUS,),
+        data=_data(test, record, views),
+    )
+
+
+def _current_record(args: Args, before: Facts, after: Facts) -> LinkRecord | None:
+    """Return the record written by this test, or None.
+
+    After a bot restart `before` is `after`, so an older record for the same link cannot be told apart.
+    """
+    record = after.record.by_node.get(args.node)
+    if record is None or record.link != args.link:
+        return None
+    return record if before is after or record != before.record.by_node.get(args.node) else None
+
+
+def _outcome(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> tuple[Severity, Text]:
+    if any(observation.held is False for observation in views):
+        return Severity.BAD, MEMBERSHIP_CHANGED
+    if test.disconnected_peers():
+        return Severity.WARNING, NOT_RECONNECTED
+    level = Severity.WARNING if any(observation.held is None for observation in views) else Severity.GOOD
+    if not record.carried:
+        return level, WAS_STANDBY
+    return level, SWITCHED if _has_switchover_time(test, record) else TRAFFIC_WAS_SHARED
+
+
+def _has_switchover_time(test: Failover, record: LinkRecord) -> bool:
+    """Return whether the other links were idle before, so that their first packet marks the switchover."""
+    return record.carried and not record.shared and test.link_mode == PASSIVE
+
+
+def _times(test: Failover, record: LinkRecord) -> tuple[tuple[Text, Cell], ...]:
+    switched = ((SWITCHED_AFTER, _seconds_cell(record.switched_ms)),) if _has_switchover_time(test, record) else ()
+    return (*switched, (DOWN_AFTER, _seconds_cell(record.down_ms)), (BACK_AFTER, _seconds_cell(record.back_ms)))
+
+
+def _warn_unobserved(views: tuple[NodeObservation, ...]) -> tuple[Finding, ...]:
+    silent = ", ".join(observation.node for observation in views if observation.held is None)
+    return (Finding(Severity.WARNING, NODES_UNOBSERVED.format(nodes=silent)),) if silent else ()
+
+
+def _table(views: tuple[NodeObservation, ...]) -> Table:
+    rows = tuple(
+        (
+            observation.node,
+            _seconds_cell(observation.down_ms),
+            _seconds_cell(observation.up_ms),
+            HELD_LABELS[observation.held],
+        )
+        for observation in views
+    )
+    return Table((NODE, DOWN_AT, UP_AT, QUORUM), rows, BY_NODE)
+
+
+def _seconds_cell(ms: int | None) -> Cell:
+    return "–" if ms is None else SECONDS.format(seconds=ms / 1000)
+
+
+def _data(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> dict[str, Json]:
+    return {
+        "link": record.link,
+        "carried_before": record.carried,
+        "shared_before": record.shared,
+        "switched_ms": record.switched_ms if _has_switchover_time(test, record) else None,
+        "down_ms": record.down_ms,
+        "back_ms": record.back_ms,
+        "nodes": [
+            {
+                "node": observation.node,
+                "down_ms": observation.down_ms,
+                "up_ms": observation.up_ms,
+                "held": observation.held,
+            }
+            for observation in views
+        ],
+    }
+
+
+def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
+    """Report whether the link is still blocked. The script unblocks it on exit; after SIGKILL a timer does."""
+    tables = after.tables.by_node.get(args.node)
+    ends = args.seconds + GRACE_S
+    command = CodeBlock(END_MANUALLY.format(node=args.node), DELETE)
+    if tables is None:
+        return Report(Severity.UNKNOWN, CUT_UNKNOWN.format(node=args.node, ends=ends), code=(command,), next=(STATUS,))
+    if tables.has_test:
+        return _report_still_cut(args, after, command)
+    record = _current_record(args, before, after) if before is not after else None
+    return Report(
+        *_failure_outcome(record),
+        findings=_membership_findings(after),
+        next=(STATUS,),
+        data={"table": False, "lost": record.lost if record else ""},
+    )
+
+
+def _report_still_cut(args: Args, after: Facts, command: CodeBlock) -> Report:
+    timer = after.timer.by_node.get(args.node)
+    if timer is None:
+        text = TIMER_UNKNOWN.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
+        return Report(Severity.UNKNOWN, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+    if timer.at_us is None:
+        text = NO_TIMER.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
+        return Report(Severity.BAD, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+    text = STILL_CUT.format(link=args.link, node=args.node, at=format_timestamp(timer.at_us))
+    return Report(Severity.WARNING, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
+
+
+def _failure_outcome(record: LinkRecord | None) -> tuple[Severity, Text]:
+    if record is None or not record.lost:
+        return Severity.WARNING, NOTHING_CUT.format(table=TABLE)
+    return Severity.BAD, FAILURE_MESSAGES.get(record.lost, NOTHING_CUT).format(table=TABLE, link=record.link)
+
+
+def _membership_findings(after: Facts) -> tuple[Finding, ...]:
+    """Report lost quorum or offline nodes after the test."""
+    views = after.views
+    if views.best is None or not views.best.quorate:
+        return (Finding(Severity.BAD, NO_QUORUM_NOW),)
+    away = [name for name in views.ids if views.online(name) is False]
+    return tuple(Finding(Severity.BAD, NODE_OFFLINE.format(node=name)) for name in away)
+
+
+INVALID_SECONDS = Text(
+    en="--seconds takes a number from {least} to {most}", fr="--seconds prend un nombre de {least} à {most}"
+)
+
+NO_CLUSTER = Text(
+    code="links.test-no-cluster",
+    en="No node that answers has a corosync.conf: there is no link to test",
+    fr="Aucun nœud qui répond n'a de corosync.conf : il n'y a pas de lien à tester",
+)
+NO_SUCH_NODE = Text(
+    code="links.test-unknown-node",
+    en="{node} is not in {cluster}: it has {known}",
+    fr="{node} n'est pas dans {cluster}, qui a {known}",
+)
+NOT_CONFIGURED = Text(
+    code="links.test-node-not-configured",
+    en="{node} is a member, and the bot was not told of it: it can cut nothing there",
+    fr="{node} est membre, et le bot ne le connaît pas : il n'y peut rien couper",
+)
+NO_SUCH_LINK = Text(
+    code="links.test-unknown-link",
+    en="There is no link {link}: there is {known}",
+    fr="Il n'y a pas de lien {link} : il y a {known}",
+)
+ONE_LINK = Text(
+    code="links.test-single-link",
+    en="Link {link} is the only one: cutting it would cut {node} off",
+    fr="Le lien {link} est le seul : le couper isolerait {node}",
+)
+UNREACHABLE = Text(
+    code="links.test-node-unreachable",
+    en="{node} does not say how it is ({why}), and the test runs there",
+    fr="{node} ne dit pas comment il va ({why}), et le test s'y exécute",
+)
+NOT_RUNNING = Text(
+    code="links.test-corosync-stopped", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+NO_QUORUM = Text(code="links.test-no-quorum", en="{node} has no quorum now", fr="{node} n'a pas le quorum en ce moment")
+NO_MARGIN = Text(
+    code="links.test-no-quorum-margin",
+    en="If link {link} is all that carries after all, the others lose the quorum without {node}: {rest} {rest:vote is|votes are} left, {needed} needed",
+    fr="Si le lien {link} est finalement seul à porter, les autres perdent le quorum sans {node} : il reste {rest} voix, il en faut {needed}",
+)
+LINK_DOWN = Text(
+    code="links.test-link-down",
+    en="Link {link} of {node} is not connected to {peers}: there is nothing to switch over from",
+    fr="Le lien {link} de {node} n'est pas connecté à {peers} : il n'y a rien à basculer",
+)
+OTHERS_DOWN = Text(
+    code="links.test-no-fallback",
+    en="No other link connects {node} and {peers} right now: it would be cut off",
+    fr="Aucun autre lien ne relie {node} et {peers} en ce moment : il serait isolé",
+)
+FENCED = Text(
+    code="links.test-node-ha-armed",
+    en="HA is armed on {node}: if the test cuts it off, it resets itself with all its guests",
+    fr="La HA est armée sur {node} : si le test l'isole, il se réinitialise avec toutes ses machines",
+)
+TOO_SHORT = Text(
+    code="links.test-too-short",
+    en="{seconds} s are too short: with a token of {token} ms a cut that long need not be noticed",
+    fr="{seconds} s, c'est trop court : avec un token de {token} ms, une telle coupure peut passer inaperçue",
+)
+STALE_TIMERS = Text(
+    code="links.test-stale-timers",
+    en="{node} takes a link for down after {ping} ms only, and the token is lost after {token} ms: its timers are those of an older "
+    "token, and a member would be lost before another link carries",
+    fr="{node} ne tient un lien pour coupé qu'après {ping} ms, et le token est perdu après {token} ms : ses minuteries sont celles "
+    "d'un ancien token, et un membre serait perdu avant qu'un autre lien porte",
+)
+NO_NFT = Text(code="links.test-nft-missing", en="There is no nft on {node}", fr="Il n'y a pas de nft sur {node}")
+LEFT_OVER = Text(
+    code="links.test-leftover-table",
+    en="The table {table} of another test is on {node}",
+    fr="La table {table} d'un autre test est sur {node}",
+)
+NO_ADDRESS = Text(
+    code="links.test-address-unknown",
+    en="corosync.conf does not give every node an address on link {link}, all of one family: what would be cut is not known",
+    fr="corosync.conf ne donne pas à chaque nœud une adresse sur le lien {link}, toutes d'une même famille : on ne sait pas ce qui serait coupé",
+)
+OTHER_TRANSPORT = Text(
+    code="links.test-udp-required",
+    en="Link {link} does not go over UDP but {transport}: the test knows only UDP",
+    fr="Le lien {link} ne passe pas par UDP mais par {transport} : le test ne connaît qu'UDP",
+)
+
 START = Text(en="/pve-cluster corosync start --node {node}", fr="/pve-cluster corosync start --node {node}")
 ADD = Text(
     en="A second link makes a cluster outlive a dead switch: /pve-cluster help network",
     fr="Un second lien fait survivre un cluster à un commutateur mort : /pve-cluster help network",
 )
-SEE_STATUS = verbatim("/pve-cluster links status")
 LONGER = Text(en="Give it more: --seconds", fr="Donnez-lui plus : --seconds")
 INSTALL = Text(en="On {node}: apt-get install nftables", fr="Sur {node} : apt-get install nftables")
 REMOVE = Text(
@@ -438,52 +658,6 @@ PEERS_UNKNOWN = Text(
     fr="On ne sait pas comment {peers} voit les liens : rien n'en est parvenu",
 )
 
-
-def summarize(args: Args, facts: Facts) -> Text:
-    cluster = Failover.of(args, facts).conf.name
-    return SUMMARY.format(link=args.link, node=args.node, seconds=args.seconds, cluster=cluster)
-
-
-def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    test = Failover.of(args, facts)
-    cut = test.cut(args.seconds)
-    lines = (
-        guards.require_hostname(args.node),
-        *guards.require_conf(test.conf.name, test.conf.version),
-        *guards.require_ring(test.view),
-    )
-    title = CUT.format(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
-    return (Step(args.node, title, cut.argv, guards.build_guard(*lines), timeout_s=cut.timeout_s, marker=QUORUM_HELD),)
-
-
-def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    test = Failover.of(args, facts)
-    view = test.view
-    return {
-        "cluster": test.conf.name,
-        "config_version": test.conf.version,
-        "node": args.node,
-        "link": int(args.link),
-        "addresses": dict(sorted(test.addresses.items())),
-        "port": test.port,
-        "ring": [*sorted(view.member_ids)],
-        "votes": view.total,
-        "expected": view.expected,
-        "quorate": view.quorate,
-    }
-
-
-def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
-    """It should change nothing of them."""
-    view = Failover.of(args, facts).view
-    now = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
-    return now, now
-
-
-def describe_undo(args: Args, _facts: Facts) -> Text:
-    return UNDO.format(node=args.node, command=DELETE, ends=args.seconds + GRACE_S)
-
-
 SUMMARY = Text(
     en="Cut link {link} of {node} for {seconds} s, to see whether another link of the cluster {cluster} carries",
     fr="Couper le lien {link} de {node} pendant {seconds} s, pour voir si un autre lien du cluster {cluster} porte",
@@ -498,177 +672,7 @@ UNDO = Text(
     en="It ends by itself, after {ends} s at the latest; at once, on {node}: {command}",
     fr="Cela finit tout seul, après {ends} s au plus tard ; tout de suite, sur {node} : {command}",
 )
-
-
-_CLOCK_TOLERANCE_US = 300_000  # clocks are known no better than an answer takes
-
-
-@dataclass(frozen=True)
-class NodeObservation:
-    """*down_ms*, *up_ms*: after the cut began, by the clock of the tested node; None: not in its log.
-
-    *held*: its ring is the one of before, so no member was lost in between and no quorum; None: it says nothing.
-    """
-
-    node: NodeName
-    down_ms: int | None
-    up_ms: int | None
-    held: bool | None
-
-
-def observe_nodes(test: Failover, record: LinkRecord) -> tuple[NodeObservation, ...]:
-    """Of the tested node and of those in its ring."""
-    return tuple(_observe_node(test, record, node) for node in (test.node, *test.peers))
-
-
-def _observe_node(test: Failover, record: LinkRecord, node: NodeName) -> NodeObservation:
-    view = test.facts.views.by_node.get(node)
-    turns = list(_link_events(test, record, node))
-    downs = [at for at, up in turns if not up]
-    ups = [at for at, up in turns if up]
-    held = None if view is None else view.quorate and view.ring == record.ring
-    return NodeObservation(node, max(downs, default=None), max(ups, default=None), held)
-
-
-def _link_events(test: Failover, record: LinkRecord, node: NodeName) -> Iterator[tuple[int, bool]]:
-    """Milliseconds after the cut, and whether the link came up: of the tested node those to all others."""
-    log, clocks = test.facts.log.by_node.get(node), test.facts.clock.by_node
-    if log is None or record.cut_us is None or not {node, test.node} <= clocks.keys():
-        return
-    since_us = record.cut_us + clocks[node].offset_us - clocks[test.node].offset_us
-    for turn in log.link_events:
-        if _is_tested_link(test, node, turn) and turn.at_us >= since_us - _CLOCK_TOLERANCE_US:
-            yield max(turn.at_us - since_us, 0) // 1000, turn.up
-
-
-def _is_tested_link(test: Failover, node: NodeName, turn: LinkEvent) -> bool:
-    return turn.link == test.link and (node == test.node or turn.peer_id == test.conf.nodes[test.node].id)
-
-
-SETTLE_S = 10
 STATUS = verbatim("/pve-cluster links status")
-
-
-def report(args: Args, before: Facts, after: Facts) -> Report:
-    test, record = Failover.of(args, after), _current_record(args, before, after)
-    if record is None or not record.held or args.node not in after.views.by_node:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(STATUS,))
-    views = observe_nodes(test, record)
-    level, text = _outcome(test, record, views)
-    return Report(
-        level,
-        text.format(
-            link=args.link, node=args.node, time=_seconds_cell(record.switched_ms), down=_seconds_cell(record.down_ms)
-        ),
-        pairs=_times(test, record),
-        findings=_warn_unobserved(views),
-        tables=(_table(views),),
-        next=(STATUS,),
-        data=_data(test, record, views),
-    )
-
-
-def _current_record(args: Args, before: Facts, after: Facts) -> LinkRecord | None:
-    """What this test wrote down; where whoever began it died, nobody knows which one was there before."""
-    record = after.record.by_node.get(args.node)
-    if record is None or record.link != args.link:
-        return None
-    return record if before is after or record != before.record.by_node.get(args.node) else None
-
-
-def _outcome(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> tuple[Severity, Text]:
-    if any(one.held is False for one in views):
-        return Severity.BAD, MEMBERSHIP_CHANGED
-    if test.disconnected_peers():
-        return Severity.WARNING, NOT_RECONNECTED
-    level = Severity.WARNING if any(one.held is None for one in views) else Severity.GOOD
-    if not record.carried:
-        return level, WAS_STANDBY
-    return level, SWITCHED if _has_switchover_time(test, record) else TRAFFIC_WAS_SHARED
-
-
-def _has_switchover_time(test: Failover, record: LinkRecord) -> bool:
-    """Whether the first packet over another link says when that took over: it carried nothing while this one did."""
-    return record.carried and not record.shared and test.link_mode == PASSIVE
-
-
-def _times(test: Failover, record: LinkRecord) -> tuple[tuple[Text, Cell], ...]:
-    switched = ((SWITCHED_AFTER, _seconds_cell(record.switched_ms)),) if _has_switchover_time(test, record) else ()
-    return (*switched, (DOWN_AFTER, _seconds_cell(record.down_ms)), (BACK_AFTER, _seconds_cell(record.back_ms)))
-
-
-def _warn_unobserved(views: tuple[NodeObservation, ...]) -> tuple[Finding, ...]:
-    silent = ", ".join(one.node for one in views if one.held is None)
-    return (Finding(Severity.WARNING, NODES_UNOBSERVED.format(nodes=silent)),) if silent else ()
-
-
-def _table(views: tuple[NodeObservation, ...]) -> Table:
-    rows = tuple(
-        (one.node, _seconds_cell(one.down_ms), _seconds_cell(one.up_ms), HELD_LABELS[one.held]) for one in views
-    )
-    return Table((NODE, DOWN_AT, UP_AT, QUORUM), rows, BY_NODE)
-
-
-def _seconds_cell(ms: int | None) -> Cell:
-    return "–" if ms is None else SECONDS.format(seconds=ms / 1000)
-
-
-def _data(test: Failover, record: LinkRecord, views: tuple[NodeObservation, ...]) -> dict[str, Json]:
-    return {
-        "link": record.link,
-        "carried_before": record.carried,
-        "shared_before": record.shared,
-        "switched_ms": record.switched_ms if _has_switchover_time(test, record) else None,
-        "down_ms": record.down_ms,
-        "back_ms": record.back_ms,
-        "nodes": [{"node": one.node, "down_ms": one.down_ms, "up_ms": one.up_ms, "held": one.held} for one in views],
-    }
-
-
-def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
-    """A script that is ended ends the cut; one that is killed leaves it to the timer."""
-    tables = after.tables.by_node.get(args.node)
-    ends = args.seconds + GRACE_S
-    command = CodeBlock(END_MANUALLY.format(node=args.node), DELETE)
-    if tables is None:
-        return Report(Severity.UNKNOWN, CUT_UNKNOWN.format(node=args.node, ends=ends), code=(command,), next=(STATUS,))
-    if tables.has_test:
-        return _report_still_cut(args, after, command)
-    record = _current_record(args, before, after) if before is not after else None
-    return Report(
-        *_failure_outcome(record),
-        findings=_membership_findings(after),
-        next=(STATUS,),
-        data={"table": False, "lost": record.lost if record else ""},
-    )
-
-
-def _report_still_cut(args: Args, after: Facts, command: CodeBlock) -> Report:
-    timer = after.timer.by_node.get(args.node)
-    if timer is None:
-        text = TIMER_UNKNOWN.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
-        return Report(Severity.UNKNOWN, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
-    if timer.at_us is None:
-        text = NO_TIMER.format(table=TABLE, node=args.node, ends=args.seconds + GRACE_S)
-        return Report(Severity.BAD, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
-    text = STILL_CUT.format(link=args.link, node=args.node, at=format_timestamp(timer.at_us))
-    return Report(Severity.WARNING, text, findings=_membership_findings(after), code=(command,), next=(STATUS,))
-
-
-def _failure_outcome(record: LinkRecord | None) -> tuple[Severity, Text]:
-    if record is None or not record.lost:
-        return Severity.WARNING, NOTHING_CUT.format(table=TABLE)
-    return Severity.BAD, FAILURE_MESSAGES.get(record.lost, NOTHING_CUT).format(table=TABLE, link=record.link)
-
-
-def _membership_findings(after: Facts) -> tuple[Finding, ...]:
-    """What the nodes see now: whether the node is back among them."""
-    views = after.views
-    if views.best is None or not views.best.quorate:
-        return (Finding(Severity.BAD, NO_QUORUM_NOW),)
-    away = [name for name in views.ids if views.online(name) is False]
-    return tuple(Finding(Severity.BAD, NODE_OFFLINE.format(node=name)) for name in away)
-
 
 SWITCHED = Text(
     en="The failover works: {time} after link {link} of {node} was cut, another one carried, and no member was lost",

@@ -1,11 +1,4 @@
-"""MERGED
-
-What forbids `links priority` alone.
-
-links priority N=P…: which link carries the traffic.
-
-What forbids `links priority`, all of it at once, and which link the traffic will take.
-"""
+"""`links priority N=P…`: set link priorities, which decide the link that carries the traffic."""
 
 from __future__ import annotations
 
@@ -23,17 +16,6 @@ from bot.cluster.links.node_args import LinkPriority
 from bot.core.action import Finding, Severity, blocker
 from bot.core.i18n import Text
 
-NO_SUCH_LINK = Text(
-    code="links.priority-unknown-link",
-    en="No link {unknown} to rank: the cluster has {links}",
-    fr="Pas de lien {unknown} à classer : le cluster a {links}",
-)
-RANKED_TWICE = Text(
-    code="links.duplicate-priority",
-    en="Link {ranked} is given more than one priority",
-    fr="Plus d'une priorité est donnée au lien {ranked}",
-)
-
 
 @dataclass(frozen=True)
 class Args:
@@ -49,11 +31,11 @@ class Args:
 
     @property
     def by_link(self) -> Mapping[int, int]:
-        return {one.link: one.priority for one in self.priorities}
+        return {entry.link: entry.priority for entry in self.priorities}
 
     @property
     def duplicates(self) -> list[int]:
-        return [link for link, count in Counter(one.link for one in self.priorities).items() if count > 1]
+        return [link for link, count in Counter(entry.link for entry in self.priorities).items() if count > 1]
 
     def candidate(self, old: str) -> str:
         return common.edit_conf(old, lambda root: with_priorities(root, self.by_link))
@@ -64,9 +46,6 @@ class Args:
 
     def wanted(self, steady: tuple[int, ...]) -> tuple[int, ...]:
         return steady
-
-
-SUMMARY = Text(en="Set the priority of links: {priorities}", fr="Régler la priorité des liens : {priorities}")
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -99,6 +78,19 @@ def _traffic_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Fin
     if carries is not None and carries not in facts.healthy_links:
         yield Finding(Severity.WARNING, ACTIVE_LINK_DEGRADED.format(link=carries), SEE_STATUS)
 
+
+NO_SUCH_LINK = Text(
+    code="links.priority-unknown-link",
+    en="No link {unknown} to rank: the cluster has {links}",
+    fr="Pas de lien {unknown} à classer : le cluster a {links}",
+)
+RANKED_TWICE = Text(
+    code="links.duplicate-priority",
+    en="Link {ranked} is given more than one priority",
+    fr="Plus d'une priorité est donnée au lien {ranked}",
+)
+
+SUMMARY = Text(en="Set the priority of links: {priorities}", fr="Régler la priorité des liens : {priorities}")
 
 PRIORITIES = Text(code="links.priorities", en="Priority by link: {listed}", fr="Priorité par lien : {listed}")
 OTHER_MODE = Text(

@@ -1,11 +1,4 @@
-"""MERGED
-
-What forbids `links remove` alone.
-
-links remove N: one link less between all nodes.
-
-What forbids `links remove`, all of it at once, and what is left afterwards.
-"""
+"""`links remove N`: remove a corosync link from all nodes."""
 
 from __future__ import annotations
 
@@ -21,27 +14,6 @@ from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf
 from bot.cluster.links.args import LinkNumber
 from bot.core.action import Finding, blocker
 from bot.core.i18n import Text
-
-NOT_THERE = Text(
-    code="links.remove-unknown-link",
-    en="There is no link {link}: the cluster has {links}",
-    fr="Il n'y a pas de lien {link} : le cluster a {links}",
-)
-LAST = Text(
-    code="links.last-link",
-    en="Link {link} is the only one: without it no node reaches another",
-    fr="Le lien {link} est le seul : sans lui, aucun nœud n'en atteint un autre",
-)
-APART = Text(
-    code="links.remove-would-partition",
-    en="Without link {link} these would be apart, for no other link connects them now: {pairs}",
-    fr="Sans le lien {link}, ceux-ci seraient séparés, car aucun autre lien ne les relie maintenant : {pairs}",
-)
-UNSEEN = Text(
-    code="links.remove-state-unknown",
-    en="{node} does not say which links connect it ({why}), and the others may be down",
-    fr="{node} ne dit pas quels liens le relient ({why}), et les autres peuvent être coupés",
-)
 
 
 @dataclass(frozen=True)
@@ -70,32 +42,29 @@ class Args:
         return tuple(link for link in steady if link != self.link)
 
 
-SUMMARY = Text(en="Remove link {link}", fr="Retirer le lien {link}")
-
-
 def check(args: Args, facts: Facts) -> list[Finding]:
     conf = facts.newest_conf
     if conf is None:
         return check_conf_update(args, facts, [])
     if args.link not in conf.links:
-        missing = NOT_THERE.format(link=args.link, links=", ".join(map(str, conf.links)))
+        missing = NO_SUCH_LINK.format(link=args.link, links=", ".join(map(str, conf.links)))
         return [blocker(missing), *general_blockers(facts)]
     lone = len(conf.links) == 1
-    forbids = [blocker(LAST.format(link=args.link), ADD_FIRST)] if lone else [*_check_other_links(args, facts)]
-    return [*check_conf_update(args, facts, forbids), *_redundancy_notes(args, conf, facts)]
+    blockers = [blocker(LAST_LINK.format(link=args.link), ADD_FIRST)] if lone else [*_check_other_links(args, facts)]
+    return [*check_conf_update(args, facts, blockers), *_redundancy_notes(args, conf, facts)]
 
 
 def _check_other_links(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Every end is asked: what only one of them sees of the other links may be half of it."""
-    for node, why in facts.stats.silent.items():
-        yield blocker(UNSEEN.format(node=node, why=why))
+    """Require another connected link for every pair. Both ends must answer, as a link can fail one way."""
+    for node, reason in facts.stats.silent.items():
+        yield blocker(LINKS_UNKNOWN.format(node=node, why=reason))
     by_ends: dict[str, bool] = {}
     for pair in (each for each in facts.pairs if each.link != args.link):
         ends = f"{pair.a} ↔ {pair.b}"
         by_ends[ends] = by_ends.get(ends, False) or pair.connected is True
     apart = [ends for ends, connected in by_ends.items() if not connected]
     if apart:
-        yield blocker(APART.format(link=args.link, pairs=", ".join(apart)), FIX_OTHER_LINKS)
+        yield blocker(WOULD_DISCONNECT.format(link=args.link, pairs=", ".join(apart)), FIX_OTHER_LINKS)
 
 
 def _redundancy_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[Finding]:
@@ -105,6 +74,29 @@ def _redundancy_notes(args: Args, conf: CorosyncConf, facts: Facts) -> Iterator[
             (links, links - 1), (count_redundant_links(facts.pairs), count_redundant_links(others))
         )
 
+
+NO_SUCH_LINK = Text(
+    code="links.remove-unknown-link",
+    en="There is no link {link}: the cluster has {links}",
+    fr="Il n'y a pas de lien {link} : le cluster a {links}",
+)
+LAST_LINK = Text(
+    code="links.last-link",
+    en="Link {link} is the only one: without it no node reaches another",
+    fr="Le lien {link} est le seul : sans lui, aucun nœud n'en atteint un autre",
+)
+WOULD_DISCONNECT = Text(
+    code="links.remove-would-partition",
+    en="Without link {link} these would be apart, for no other link connects them now: {pairs}",
+    fr="Sans le lien {link}, ceux-ci seraient séparés, car aucun autre lien ne les relie maintenant : {pairs}",
+)
+LINKS_UNKNOWN = Text(
+    code="links.remove-state-unknown",
+    en="{node} does not say which links connect it ({why}), and the others may be down",
+    fr="{node} ne dit pas quels liens le relient ({why}), et les autres peuvent être coupés",
+)
+
+SUMMARY = Text(en="Remove link {link}", fr="Retirer le lien {link}")
 
 ADD_FIRST = Text(
     en="Add another one first: /pve-cluster links add N NODE=ADDRESS…",

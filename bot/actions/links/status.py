@@ -1,4 +1,4 @@
-"""links status: which node reaches which over which network, how fast, and how steadily."""
+"""`links status`: show the connectivity, latency and stability of each link between each pair of nodes."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, 
 from bot.core.i18n import Text, pluralize, verbatim
 from bot.core.timeparse import format_timestamp
 
-MAX_ROWS = 30  # with more nobody finds the ones that matter, and Slack cuts
+MAX_ROWS = 30  # more rows would hide the important ones, and Slack truncates them
 
 
 def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
@@ -26,7 +26,7 @@ def report(_args: NoArgs, facts: LinkFacts, _after: LinkFacts) -> Report:
     if conf.transport != "knet" and running and not any(pair.ends for pair in found):
         headline = NOT_KNET.format(nodes=", ".join(running), transport=conf.transport)
         return Report(
-            worst_severity(one.level for one in wrong), headline, findings=wrong, data=_data(found, conf, facts)
+            worst_severity(finding.level for finding in wrong), headline, findings=wrong, data=_data(found, conf, facts)
         )
     level = _level(found, wrong)
     odd = found if len(found) <= MAX_ROWS else problem_pairs(found, facts)
@@ -86,7 +86,7 @@ def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
 
 
 def _omitted_counts(found: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> Iterator[tuple[Text, Cell]]:
-    """How many more there are than rows, and why."""
+    """Count the connections left out of the table, by reason."""
     more = len(odd[MAX_ROWS:])
     normal = sum(bool(pair.connected) for pair in found) - sum(bool(pair.connected) for pair in odd)
     rest = len(found) - len(odd) - normal
@@ -131,7 +131,7 @@ def _data(found: tuple[LinkPair, ...], conf: CorosyncConf, facts: LinkFacts) -> 
         "links": [{"link": link, "priority": conf.priorities[link]} for link in conf.links],
         "pairs": [_pair_data(pair) for pair in found],
         "stopped": list(stopped_nodes(facts)),
-        "silent": {node: why.render("en") for node, why in facts.stats.silent.items()},
+        "silent": {node: reason.render("en") for node, reason in facts.stats.silent.items()},
     }
 
 

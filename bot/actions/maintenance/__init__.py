@@ -1,8 +1,11 @@
-"""/pve-cluster maintenance: HA's own maintenance mode of a node, and which nodes are in it."""
+"""The `maintenance` command: enter, leave and show HA node maintenance mode.
+
+Each subcommand has its own module. `impact` and `failback` predict which services leave a node and return.
+"""
 
 from __future__ import annotations
 
-from bot.actions.maintenance import enter, leave, reporting, status
+from bot.actions.maintenance import enter, leave, reporting, status, steps
 from bot.actions.maintenance.facts import Args, Facts, followup_facts
 from bot.cluster.ha.facts import followup_guests
 from bot.core.action import Action, Change, NoArgs, Subcommand
@@ -28,16 +31,16 @@ ENTER = Subcommand(
     args=Args,
     facts=Facts,
     further=followup_facts,
-    report=reporting.report_enter,
+    report=enter.report,
     change=Change(
         words=enter.summarize,
         check=enter.check,
         plan=enter.plan,
-        rests_on=enter.preconditions,
+        rests_on=steps.preconditions,
         undo=enter.describe_undo,
-        votes=enter.predict_votes,
+        votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=lambda args, before, after, _number: reporting.report_enter_failure(args, before, after),
+        left=lambda args, before, after, _number: enter.failure_report(args, before, after),
         lasts=enter.REMINDER,
     ),
 )
@@ -50,16 +53,16 @@ LEAVE = Subcommand(
     args=Args,
     facts=Facts,
     further=followup_guests,
-    report=reporting.report_leave,
+    report=leave.report,
     change=Change(
         words=leave.summarize,
         check=leave.check,
         plan=leave.plan,
         rests_on=leave.preconditions,
         undo=leave.describe_undo,
-        votes=leave.predict_votes,
+        votes=steps.predict_votes,
         settle_s=reporting.SETTLE_S,
-        left=lambda args, before, after, _number: reporting.report_leave_failure(args, before, after),
+        left=lambda args, before, after, _number: leave.failure_report(args, before, after),
     ),
 )
 HELP = Text(

@@ -1,9 +1,4 @@
-"""MERGED
-
-What forbids to put a node into maintenance, or to take it out.
-
-What forbids to tell HA anything of a node's maintenance, whichever way: nobody to tell, nobody who listens.
-"""
+"""Checks and refusals shared by `maintenance enter` and `leave`."""
 
 from __future__ import annotations
 
@@ -16,6 +11,66 @@ from bot.cluster.ha import checks
 from bot.cluster.parsing.results import no_answer_finding
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
+
+
+def check_prerequisites(args: Args, facts: Facts) -> list[Finding]:
+    """Check that corosync runs and the node is a member. All other checks depend on this."""
+    best = facts.views.best
+    if best is None:
+        return [blocker(NO_VIEW, facts.start_advice)]
+    if args.node not in facts.views.ids:
+        return [blocker(NO_SUCH_NODE.format(node=args.node, known=", ".join(facts.nodes)))]
+    return []
+
+
+def check_ha_ready(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Check for quorum, a node to run the command and an HA manager that will process it."""
+    best = facts.views.best
+    if best is not None and not best.quorate:
+        yield blocker(NO_QUORUM.format(present=best.total, needed=best.needed), checks.RESTORE_QUORUM)
+    elif facts.executor(args.node) is None:
+        yield blocker(NO_WRITABLE_NODE, checks.READ_ONLY_FIX)
+    yield from facts.require_master()
+    yield from _require_facts(facts)
+    yield from _check_versions(facts)
+    yield from (
+        no_answer_finding(node, reason) for node, reason in facts.identity.silent.items() if facts.views.online(node)
+    )
+
+
+def _require_facts(facts: Facts) -> Iterator[Finding]:
+    required: tuple[tuple[PerNode[Any], Text], ...] = (
+        (facts.ha, checks.STATE_LABEL),
+        (facts.lrm, messages.FACT_MANAGERS),
+        (facts.services, checks.SERVICES_LABEL),
+        (facts.resources, checks.GUESTS_LABEL),
+        (facts.ha_package, checks.PACKAGE_LABEL),
+    )
+    yield from (blocker(NOT_KNOWN.format(what=what), checks.RETRY_LATER) for each, what in required if each.any is None)
+
+
+def _check_versions(facts: Facts) -> Iterator[Finding]:
+    """Check pve-ha-manager on every online node, since any may become master or have to move services."""
+    packages = {node: package for node, package in facts.ha_package.by_node.items() if facts.views.online(node)}
+    if old := [node for node, package in packages.items() if not package.has_maintenance]:
+        yield blocker(TOO_OLD.format(nodes=", ".join(old)), messages.UPGRADE)
+        return
+    sleepers = [node for node, package in packages.items() if not package.accepts_commands_when_idle]
+    if sleepers and facts.resource_config is not None and not facts.resource_config.by_sid:
+        yield blocker(MANAGER_IDLE.format(nodes=", ".join(sleepers)), messages.UPGRADE)
+
+
+def manager_notes(facts: Facts) -> Iterator[Finding]:
+    """Name the HA master and warn about LRMs whose status is stale."""
+    state, managers = facts.state, facts.lrm_statuses
+    if state is None or managers is None or not (facts.resource_config and facts.resource_config.by_sid):
+        return
+    if state.master and facts.master_problem is None:
+        yield Finding(Severity.NOTE, messages.MASTER.format(node=state.master))
+    stale = [node for node in facts.nodes if facts.views.online(node) and managers.is_stale(node)]
+    if stale:
+        yield Finding(Severity.WARNING, messages.LRM_STALE.format(nodes=", ".join(stale)), messages.CHECK_LRM)
+
 
 NO_VIEW = Text(
     code="maintenance.no-corosync",
@@ -32,7 +87,7 @@ NO_QUORUM = Text(
     en="There is no quorum ({present} of {needed} votes needed): HA takes no commands and moves nothing",
     fr="Il n'y a pas de quorum ({present} voix sur {needed} nécessaires) : la HA ne prend pas d'ordre et ne déplace rien",
 )
-NO_TELLER = Text(
+NO_WRITABLE_NODE = Text(
     code="maintenance.no-writable-node",
     en="No node of the ring can be told: on none that answers does /etc/pve take writes",
     fr="Aucun nœud de l'anneau ne peut recevoir l'ordre : /etc/pve n'accepte d'écriture sur aucun de ceux qui répondent",
@@ -52,65 +107,8 @@ TOO_OLD = Text(
     en="{nodes}: this pve-ha-manager has no maintenance mode, which came with 3.6.0 (Proxmox VE 7.4)",
     fr="{nodes} : ce pve-ha-manager n'a pas de mode maintenance, venu avec 3.6.0 (Proxmox VE 7.4)",
 )
-ASLEEP = Text(
+MANAGER_IDLE = Text(
     code="maintenance.manager-idle",
     en="HA has no services, and on {nodes} its manager then sleeps and takes no command: pve-ha-manager before 4.0.6",
     fr="La HA n'a aucun service, et sur {nodes} son gestionnaire dort alors et ne prend pas d'ordre : pve-ha-manager avant 4.0.6",
 )
-
-
-def check_prerequisites(args: Args, facts: Facts) -> list[Finding]:
-    """Without these nothing else can be said."""
-    best = facts.views.best
-    if best is None:
-        return [blocker(NO_VIEW, facts.start_advice)]
-    if args.node not in facts.views.ids:
-        return [blocker(NO_SUCH_NODE.format(node=args.node, known=", ".join(facts.nodes)))]
-    return []
-
-
-def check_ha_ready(args: Args, facts: Facts) -> Iterator[Finding]:
-    """That there is quorum, somebody to tell, and a manager that listens."""
-    best = facts.views.best
-    if best is not None and not best.quorate:
-        yield blocker(NO_QUORUM.format(present=best.total, needed=best.needed), checks.RESTORE_QUORUM)
-    elif facts.executor(args.node) is None:
-        yield blocker(NO_TELLER, checks.READ_ONLY_FIX)
-    yield from facts.require_master()
-    yield from _require_facts(facts)
-    yield from _check_versions(facts)
-    yield from (no_answer_finding(node, why) for node, why in facts.identity.silent.items() if facts.views.online(node))
-
-
-def _require_facts(facts: Facts) -> Iterator[Finding]:
-    asked: tuple[tuple[PerNode[Any], Text], ...] = (
-        (facts.ha, checks.STATE_LABEL),
-        (facts.lrm, messages.FACT_MANAGERS),
-        (facts.services, checks.SERVICES_LABEL),
-        (facts.resources, checks.GUESTS_LABEL),
-        (facts.ha_package, checks.PACKAGE_LABEL),
-    )
-    yield from (blocker(NOT_KNOWN.format(what=what), checks.RETRY_LATER) for each, what in asked if each.any is None)
-
-
-def _check_versions(facts: Facts) -> Iterator[Finding]:
-    """Each node may be the manager that takes the command, and the one that is to move its services."""
-    said = {node: one for node, one in facts.ha_package.by_node.items() if facts.views.online(node)}
-    if old := [node for node, one in said.items() if not one.has_maintenance]:
-        yield blocker(TOO_OLD.format(nodes=", ".join(old)), messages.UPGRADE)
-        return
-    sleepers = [node for node, one in said.items() if not one.accepts_commands_when_idle]
-    if sleepers and facts.resource_config is not None and not facts.resource_config.by_sid:
-        yield blocker(ASLEEP.format(nodes=", ".join(sleepers)), messages.UPGRADE)
-
-
-def manager_notes(facts: Facts) -> Iterator[Finding]:
-    """Who decides in HA, and whether it and the others still write."""
-    state, managers = facts.state, facts.lrm_statuses
-    if state is None or managers is None or not (facts.resource_config and facts.resource_config.by_sid):
-        return
-    if state.master and facts.master_problem is None:
-        yield Finding(Severity.NOTE, messages.MASTER.format(node=state.master))
-    mute = [node for node in facts.nodes if facts.views.online(node) and managers.is_stale(node)]
-    if mute:
-        yield Finding(Severity.WARNING, messages.LRM_STALE.format(nodes=", ".join(mute)), messages.CHECK_LRM)

@@ -1,4 +1,4 @@
-"""What maintenance looks at: the ring, what HA says of the node and of its services, and the room that the others have."""
+"""Arguments and facts for `maintenance`: membership, HA state, guests and node capacity."""
 
 from __future__ import annotations
 
@@ -16,13 +16,17 @@ from bot.core.action import NOT_QUERIED, FollowupReads, PerNode
 from bot.core.names import NodeName, Number
 
 ONLINE, MAINTENANCE = "online", "maintenance"
-# What HA moves by itself; the others it leaves where they are (Manager.pm, next_state_started).
+# HA only moves services in these states (Manager.pm, next_state_started).
 _MOVABLE_STATES = frozenset({"started", "request_start", "request_start_balance", "migrate", "relocate", "recovery"})
 
 
 @dataclass(frozen=True)
 class Args:
-    """*minutes*: how long the guests are waited for; None for the usual time."""
+    """Arguments of `maintenance enter` and `leave`.
+
+    Attributes:
+        minutes: How long to wait for the services to move, or None for the default.
+    """
 
     node: NodeName
     minutes: Number | None = field(default=None, kw_only=True)
@@ -33,54 +37,54 @@ class Facts(HaFacts):
     conditions: PerNode[MoveConditions] = NOT_QUERIED
 
     def executor(self, node: NodeName) -> NodeName | None:
-        """Where the command is given: the one with the lowest id; not *node* itself while there is another, for it may be
-        shut down soon.
-        """
-        return next((one for one in self.command_nodes if one != node), next(iter(self.command_nodes), None))
+        """Choose the eligible node with the lowest ID to run the command, avoiding `node`, which may shut down."""
+        return next(
+            (candidate for candidate in self.command_nodes if candidate != node), next(iter(self.command_nodes), None)
+        )
 
     def guest(self, sid: str) -> Resource | None:
-        """The guest that is HA's service of that name."""
+        """Return the guest behind a service ID."""
         found = self.resources.any.guests.get(_vmid(sid)) if self.resources.any else None
         return found if found and service_id(found) == sid else None
 
     def condition(self, sid: str) -> GuestConditions | None:
-        """What stands in its way, as its node says."""
+        """Return the migration preconditions that the guest's node reported."""
         return self.conditions.any.by_id.get(_vmid(sid)) if self.conditions.any else None
 
     def is_requested(self, node: NodeName) -> bool:
-        """Whether HA has taken the wish that it be in maintenance."""
+        """Return whether HA has recorded a maintenance request for the node."""
         return self.state is not None and node in self.state.asked
 
     def is_in_maintenance(self, node: NodeName) -> bool:
-        """Whether its own part of HA says so."""
+        """Return whether the node's LRM reports maintenance mode."""
         return self.lrm_statuses is not None and self.lrm_statuses.in_maintenance(node)
 
     @property
     def maintenance_nodes(self) -> tuple[str, ...]:
-        """Members only: HA keeps the maintenance request of a removed node."""
+        """The members in or entering maintenance. Requests that HA keeps for removed nodes are ignored."""
         return tuple(sorted(node for node in self.nodes if self.is_requested(node) or self.is_in_maintenance(node)))
 
     def services_on(self, node: NodeName) -> tuple[str, ...]:
-        """The services of HA that `ha-manager status` shows on *node*: those that HA has not yet seen lie with their guest."""
+        """Return the services that `ha-manager status` shows on the node, including newly added ones."""
         return tuple(sorted(sid for sid, where in self.service_nodes.items() if where == node))
 
     @cached_property
     def service_nodes(self) -> Mapping[str, str]:
-        seen = self.state.services if self.state else {}
-        found = {sid: where for sid, (where, _) in seen.items()}
+        status = self.state.services if self.state else {}
+        found = {sid: where for sid, (where, _) in status.items()}
         for sid in self.resource_config.by_sid if self.resource_config else ():
             if guest := self.guest(sid):
                 found.setdefault(sid, guest.node)
         return found
 
     def movable_services(self, node: NodeName) -> tuple[str, ...]:
-        """Those of them that HA will move away: what runs, or is about to."""
+        """Return the node's services that HA will try to move: those running or about to start."""
         return tuple(sid for sid in self.services_on(node) if self._state(sid) in _MOVABLE_STATES)
 
     def _state(self, sid: str) -> str:
-        seen = self.state.services.get(sid) if self.state else None
-        if seen is not None:
-            return seen[1]
+        status = self.state.services.get(sid) if self.state else None
+        if status is not None:
+            return status[1]
         return (
             self.resource_config.by_sid[sid].state
             if self.resource_config and sid in self.resource_config.by_sid
@@ -91,20 +95,20 @@ class Facts(HaFacts):
         return self._state(sid) or "–"
 
     def returning_services(self, node: NodeName) -> tuple[str, ...]:
-        """The services that a maintenance of *node* moved away, and that go back to it."""
+        """Return the services that maintenance moved off the node and HA will move back."""
         staying = self.staying_away(node)
         return tuple(sid for sid in self._displaced(node) if sid not in staying)
 
     def staying_away(self, node: NodeName) -> dict[str, str]:
-        """The services that its maintenance moved away and HA will not move back, with the reason."""
+        """Return the displaced services that HA will not move back, each with the reason."""
         return self.not_returning(node, self._displaced(node))
 
     def not_returning(self, node: NodeName, sids: Iterable[str]) -> dict[str, str]:
         targets = self.targets
-        return {sid: why for sid in sids if (why := failback.find_obstacle(self, sid, node, targets))}
+        return {sid: reason for sid in sids if (reason := failback.find_obstacle(self, sid, node, targets))}
 
     def _displaced(self, node: NodeName) -> list[str]:
-        """HA also marks the services that it could not move."""
+        """Return the services moved off the node. HA also marks those that it could not move."""
         ha = self.state or Ha()
         unmoved = {
             sid for sid, (at, state) in ha.services.items() if at == node and state not in {"migrate", "relocate"}
@@ -116,14 +120,14 @@ class Facts(HaFacts):
 
     @property
     def targets(self) -> tuple[NodeName, ...]:
-        """The nodes that take services: in the ring, and by HA's own word online."""
+        """The nodes that accept services: online for both corosync and HA, and not in maintenance."""
         known, others = self.state.nodes if self.state else {}, self.maintenance_nodes
         online = (node for node in self.nodes if self.views.online(node) and node not in others)
         return tuple(node for node in online if known.get(node, ONLINE) == ONLINE)
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """What keeps guests where they are only their own node can say."""
+    """Request the guest list and the migration preconditions, which only the guests' own node knows."""
     configured, known = facts.resource_config or HaResources(), facts.state or Ha()
     is_unplaced = any(configured.manages(sid) and sid not in known.services for sid in configured.by_sid)
     if not facts.movable_services(args.node) and not is_unplaced:  # each guest costs a pvesh start

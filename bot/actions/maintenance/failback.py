@@ -16,9 +16,9 @@ _NOT_RUNNING = frozenset({"stopped", "request_stop", "disabled", "ignored", "err
 
 
 def find_obstacle(facts: HaFacts, sid: str, home: NodeName, targets: Sequence[NodeName]) -> str:
-    """Return the state, option or rule that keeps *sid* from returning to *home*, or "" if it returns.
+    """Return the state, option or rule that keeps `sid` from returning to `home`, or "" if it returns.
 
-    *targets*: the other nodes that accept services.
+    `targets`: the other nodes that accept services.
     """
     configured, bound = facts.resource_config or HaResources(), facts.rule_config or HaRules()
     services = facts.state.services if facts.state else {}
@@ -28,10 +28,10 @@ def find_obstacle(facts: HaFacts, sid: str, home: NodeName, targets: Sequence[No
             return state
     if resource and not resource.failback:
         return "failback 0"
-    rules = [rule for one in sorted(bound.colocated(sid)) for rule in bound.for_service(one, group)]
+    rules = [rule for other in sorted(bound.colocated(sid)) for rule in bound.for_service(other, group)]
     if any(not rule.failback for rule in rules):
         return "nofailback 1"
-    if names := bound.excluding(sid, home, {one: node for one, (node, _) in services.items()}, group):
+    if names := bound.excluding(sid, home, {other: node for other, (node, _) in services.items()}, group):
         return ", ".join(names)
     has_partner = bool((bound.colocated(sid) - {sid}) & services.keys())
     shared = (rule.name for rule in bound.affinities if has_partner and not rule.apart and sid in rule.resources)

@@ -1,9 +1,4 @@
-"""MERGED
-
-Where the services of a node can go, what keeps one of them there, and whether the others have the memory. Pure.
-
-What follows from putting a node into maintenance: what moves, what does not, what that costs, what is left of the quorum.
-"""
+"""Predict the impact of maintenance: which guests move or stay, memory on the targets, and quorum."""
 
 from __future__ import annotations
 
@@ -21,10 +16,15 @@ from bot.core.action import Finding, Severity
 from bot.core.i18n import Text, pluralize
 from bot.core.names import NodeName
 
+_GIB = 1024**3
+_MAX_LISTED = 12  # longer lists are truncated
+
+GUESTS_EN, GUESTS_FR = ("guest", "guests"), ("machine", "machines")
+
 
 @dataclass(frozen=True)
 class MigrationForecast:
-    """Of the services that HA would move away from *node*. All memory is in bytes."""
+    """A prediction of where HA can move a node's services. Memory sizes are in bytes."""
 
     node: NodeName
     facts: Facts
@@ -38,11 +38,11 @@ class MigrationForecast:
         return self._others
 
     def allowed_targets(self, sid: str) -> tuple[NodeName, ...]:
-        """The nodes to which HA's rules let it go. Those that it is kept apart from count where they are now."""
+        """Return the nodes that HA rules allow. Negative affinity uses the other services' current nodes."""
         return tuple(node for node, rules in self._excluding_rules(sid).items() if not rules)
 
     def pinned_by(self, sid: str) -> tuple[str, ...]:
-        """The rules and groups that keep it off other nodes."""
+        """Return the rules and groups that keep the service off other nodes."""
         return tuple(sorted({name for rules in self._excluding_rules(sid).values() for name in rules}))
 
     def _excluding_rules(self, sid: str) -> dict[NodeName, tuple[str, ...]]:
@@ -52,35 +52,38 @@ class MigrationForecast:
 
     @cached_property
     def _others(self) -> tuple[NodeName, ...]:
-        return tuple(one for one in self.facts.targets if one != self.node)
+        return tuple(node for node in self.facts.targets if node != self.node)
 
     @cached_property
     def leaving(self) -> tuple[str, ...]:
-        """Those that have a node to go to."""
+        """The services that have an allowed target."""
         return tuple(sid for sid in self.moving if self.allowed_targets(sid))
 
     def pinned_services(self) -> tuple[str, ...]:
-        """Those that HA's rules let go nowhere."""
+        """Return the services that have no allowed target."""
         return tuple(sid for sid in self.moving if not self.allowed_targets(sid))
 
     def local_resources(self) -> Mapping[str, tuple[str, ...]]:
-        """Those that use something of their node itself, and what."""
-        found = {sid: (*one.devices, *one.mounts, *one.wants) for sid, one in self._conditions.items()}
+        """Return the node-local devices and mounts of each leaving service that has any."""
+        found = {
+            sid: (*conditions.devices, *conditions.mounts, *conditions.wants)
+            for sid, conditions in self._conditions.items()
+        }
         return {sid: what for sid, what in found.items() if what}
 
     def local_disks(self) -> Mapping[str, tuple[str, ...]]:
-        """The virtual machines with disks on storages that only their node has."""
-        vms = {sid: one.disks for sid, one in self._conditions.items() if sid.startswith("vm:")}
+        """Return the local storages of each leaving VM that has disks on them."""
+        vms = {sid: conditions.disks for sid, conditions in self._conditions.items() if sid.startswith("vm:")}
         found = {sid: sorted({disk.storage for disk in disks if not disk.is_cdrom}) for sid, disks in vms.items()}
         return {sid: tuple(storages) for sid, storages in found.items() if storages}
 
     @property
     def _conditions(self) -> Mapping[str, GuestConditions]:
         found = {sid: self.facts.condition(sid) for sid in self.leaving}
-        return {sid: one for sid, one in found.items() if one is not None}
+        return {sid: conditions for sid, conditions in found.items() if conditions is not None}
 
     def unchecked_services(self) -> Mapping[str, str]:
-        """Those of which the node does not say what keeps them, and why."""
+        """Return the services whose migration preconditions are unknown, each with the reason."""
         known = self._conditions
         return {
             sid: known[sid].said if sid in known else "" for sid in self.leaving if sid not in known or known[sid].said
@@ -103,31 +106,27 @@ class MigrationForecast:
         return max(0, known.memory - known.used) if known else 0
 
     def nodes_without_metrics(self) -> tuple[NodeName, ...]:
-        """The others of whose memory nothing is known."""
+        """Return the target nodes whose memory usage is unknown."""
         known = self.facts.resources.any.nodes if self.facts.resources.any else {}
         return tuple(node for node in self.others if node not in known)
 
     def too_large(self) -> tuple[str, ...]:
-        """Those for which no node that they may go to has the memory."""
+        """Return the services for which no allowed target has enough free memory."""
         return tuple(sid for sid in self.moving if self.allowed_targets(sid) and self._max_free(sid) < self._size(sid))
 
     def _max_free(self, sid: str) -> int:
         return max(map(self._free, self.allowed_targets(sid)))
 
     def staying(self) -> tuple[Resource, ...]:
-        """The guests of *node* that HA leaves there; templates do not run, and stay too."""
-        there = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
+        """Return the guests that HA does not try to move, including templates."""
+        guests = self.facts.resources.any.on(self.node) if self.facts.resources.any else ()
         moving = self.moving
-        return tuple(guest for guest in there if service_id(guest) not in moving)
+        return tuple(guest for guest in guests if service_id(guest) not in moving)
 
 
 def may_run(guest: Resource) -> bool:
-    """Also where nobody says: what may run is taken to run. A template is always stopped."""
+    """Return whether the guest may be running. An unknown state counts as running; templates are stopped."""
     return guest.status != "stopped"
-
-
-_GIB = 1024**3
-_MAX_LISTED = 12  # of very many only so many are named
 
 
 def describe_impact(room: MigrationForecast) -> Iterator[Finding]:
@@ -160,9 +159,9 @@ def _migration_findings(room: MigrationForecast) -> Iterator[Finding]:
 
 
 def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
-    """Running guests that HA does not know go off with the node; what is stopped only cannot be started meanwhile."""
-    there = room.staying()
-    running = [format_guest(guest) for guest in there if may_run(guest)]
+    """Report the guests that HA does not move. Running ones go down with the node, so they get a warning."""
+    guests = room.staying()
+    running = [format_guest(guest) for guest in guests if may_run(guest)]
     if running:
         fix = suggest_evacuate(room)
         yield Finding(
@@ -171,7 +170,7 @@ def _unmanaged_findings(room: MigrationForecast) -> Iterator[Finding]:
             fix,
             ask=f"evacuate {evacuate_args(room)}",
         )
-    if idle := len(there) - len(running):
+    if idle := len(guests) - len(running):
         yield Finding(
             Severity.NOTE, STOPPED_GUESTS.format(guests=pluralize(idle, en=GUESTS_EN, fr=GUESTS_FR), node=room.node)
         )
@@ -184,10 +183,10 @@ def _constraint_findings(room: MigrationForecast) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, DEVICES.format(services=_format_details(tied)), MANUAL_FIX)
     if disks := room.local_disks():
         yield Finding(Severity.WARNING, LOCAL_DISKS.format(services=_format_details(disks)))
-    if unsaid := room.unchecked_services():
+    if unchecked := room.unchecked_services():
         yield Finding(
             Severity.UNKNOWN,
-            CONSTRAINTS_UNKNOWN.format(services=format_list([*unsaid]), why=next(iter(unsaid.values())) or "–"),
+            CONSTRAINTS_UNKNOWN.format(services=format_list([*unchecked]), why=next(iter(unchecked.values())) or "–"),
         )
 
 
@@ -206,7 +205,7 @@ def no_failback_note(reasons: Mapping[str, str], node: str) -> Iterator[Finding]
 
 
 def format_reasons(reasons: Mapping[str, str]) -> str:
-    return format_list([f"{sid} ({why})" for sid, why in reasons.items()])
+    return format_list([f"{sid} ({reason})" for sid, reason in reasons.items()])
 
 
 def _format_details(found: Mapping[str, tuple[str, ...]]) -> str:
@@ -216,8 +215,8 @@ def _format_details(found: Mapping[str, tuple[str, ...]]) -> str:
 def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
     if not room.leaving:
         return
-    if mute := room.nodes_without_metrics():
-        yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(mute)))
+    if unknown := room.nodes_without_metrics():
+        yield Finding(Severity.UNKNOWN, MEMORY_UNKNOWN.format(nodes=", ".join(unknown)))
         return
     amounts = {"needed": room.needed_bytes / _GIB, "free": room.free_bytes / _GIB, "others": ", ".join(room.others)}
     if large := room.too_large():
@@ -229,7 +228,7 @@ def _check_memory(room: MigrationForecast) -> Iterator[Finding]:
 
 
 def _check_quorum(room: MigrationForecast) -> Iterator[Finding]:
-    """The node stays a voter; it is meant to be switched off, though."""
+    """Show the quorum without the node, which keeps its vote but is likely to be powered off."""
     best, after = room.facts.views.best, votes_without(room.facts.views, room.node)
     if best is None or after is None:
         return
@@ -250,7 +249,7 @@ def suggest_evacuate(room: MigrationForecast) -> Text:
 
 
 def evacuate_args(room: MigrationForecast) -> str:
-    """`evacuate` is refused unless pinned services are kept."""
+    """Return the arguments for `evacuate`, which is refused unless pinned services are kept."""
     keep = ",".join(sid.partition(":")[2] for sid in room.pinned_services())
     return f"{room.node} --keep {keep}" if keep else room.node
 
@@ -264,7 +263,6 @@ def format_guest(guest: Resource) -> str:
     return f"{service_id(guest)} {guest.name}".rstrip()
 
 
-GUESTS_EN, GUESTS_FR = ("guest", "guests"), ("machine", "machines")
 NO_SERVICES = Text(
     code="maintenance.no-services",
     en="HA has no services here at all: maintenance would move nothing",

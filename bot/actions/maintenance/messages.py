@@ -1,4 +1,4 @@
-"""What is said in more than one of enter, leave and status: what nodes were asked, the cures outside the bot, columns."""
+"""Messages shared by the `maintenance` subcommands: fixes, fact names and column titles."""
 
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

@@ -1,4 +1,4 @@
-"""The step that waits, on a node, until HA has done what it was told: the node in maintenance, or out, each service where it belongs."""
+"""The shell script that waits until HA has changed a node's maintenance mode and moved its services."""
 
 from __future__ import annotations
 
@@ -6,14 +6,14 @@ from collections.abc import Sequence
 
 DONE_MARKER, TIMEOUT_MARKER, ERROR_MARKER = "HA has done it", "s: ", "HA gave up on"
 IN, OUT = "in", "out"
-TIMEOUT_MARGIN_S = 60  # for the last look and its last words
+TIMEOUT_MARGIN_S = 60  # time for the final poll and its output
 NAME = "wait-maintenance"
 
-# Comments would be shown on the card as commands; why each line stands here:
+# The script is explained here because its own comments would appear on the approval card:
 # is_in    as API2/HA/Status.pm prints it: "lrm pve03 (maintenance mode, watchdog active, Thu …)"
-# now      "pve01, started"; nothing where HA has the service no more, which nobody waits for
-# hope     in the state "error" HA does nothing with a service until somebody mends it
-# last     only what is new is said
+# now      "pve01, started"; empty for a removed service, which is not waited for
+# hope     whether waiting can help: HA does not touch a service in the error state
+# last     suppresses repeated progress lines
 SCRIPT = f"""set -eu
 node=$1 way=$2 wait_s=$3; shift 3
 services="$*" last=""
@@ -52,5 +52,5 @@ say "{DONE_MARKER}"
 
 
 def wait(node: str, way: str, *, wait_s: int, sids: Sequence[str]) -> tuple[str, ...]:
-    """Ends well when *node* is IN maintenance with none of *sids* on it, or OUT of it with all of them back."""
+    """Return a command that waits for maintenance with `sids` gone (IN), or for its end with them back (OUT)."""
     return ("sh", "-c", SCRIPT, NAME, node, way, str(wait_s), *sids)

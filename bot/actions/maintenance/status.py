@@ -1,4 +1,4 @@
-"""maintenance: which nodes are in it, since when, and what HA moved away from them."""
+"""`maintenance status`: show the nodes in maintenance, since when, and their displaced services."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 from bot.actions.maintenance import checks, messages
-from bot.actions.maintenance import facts as seen
+from bot.actions.maintenance.facts import Facts as MaintenanceFacts
 from bot.actions.maintenance.impact import format_list, no_failback_note
 from bot.actions.maintenance.reporting import node_table, report_data
 from bot.cluster.ha.log import HaLog
@@ -18,40 +18,40 @@ from bot.core.timeparse import format_timestamp
 
 
 @dataclass(frozen=True, kw_only=True)
-class Facts(seen.Facts):
+class Facts(MaintenanceFacts):
     log: PerNode[HaLog]
 
     def since_us(self, node: NodeName) -> int | None:
-        """By the last word of any manager on it: another node may have been master then."""
-        said = (log.maintenance_since_us(node) for log in self.log.by_node.values())
-        return max((at_us for at_us in said if at_us is not None), default=None)
+        """Return when maintenance began, from the logs of all nodes: the master may have changed since."""
+        timestamps = (log.maintenance_since_us(node) for log in self.log.by_node.values())
+        return max((at_us for at_us in timestamps if at_us is not None), default=None)
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     if facts.views.best is None or facts.state is None or facts.lrm_statuses is None:
-        unheard = tuple(no_answer_finding(*one) for one in facts.quorum.silent.items())
+        unreachable = tuple(no_answer_finding(*item) for item in facts.quorum.silent.items())
         return Report(
             Severity.UNKNOWN,
             STATE_UNKNOWN,
-            findings=unheard,
+            findings=unreachable,
             next=(messages.slash_command("status"),),
             data={"maintenance": None},
         )
-    there = [node for node in facts.nodes if node in facts.maintenance_nodes]
-    headline = SOME_NODES.format(nodes=", ".join(there)) if there else NO_NODES
+    nodes = [node for node in facts.nodes if node in facts.maintenance_nodes]
+    headline = SOME_NODES.format(nodes=", ".join(nodes)) if nodes else NO_NODES
     master = facts.master_problem
     return Report(
-        Severity.BAD if master else Severity.WARNING if there else Severity.GOOD,
+        Severity.BAD if master else Severity.WARNING if nodes else Severity.GOOD,
         NO_MASTER.format(summary=headline) if master else headline,
         findings=(
             *([master] if master else []),
-            *facts.offerable(_node_finding(node, facts) for node in there),
-            *(one for node in there for one in no_failback_note(facts.staying_away(node), node)),
+            *facts.offerable(_node_finding(node, facts) for node in nodes),
+            *(item for node in nodes for item in no_failback_note(facts.staying_away(node), node)),
             *_warn_disarmed(facts),
             *checks.manager_notes(facts),
         ),
         tables=(node_table(facts),),
-        data={**report_data(facts), "since_us": {node: facts.since_us(node) for node in there}},
+        data={**report_data(facts), "since_us": {node: facts.since_us(node) for node in nodes}},
     )
 
 

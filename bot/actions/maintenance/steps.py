@@ -1,4 +1,4 @@
-"""maintenance enter and leave: HA is told, on another node, and then waited for."""
+"""Steps shared by `maintenance enter` and `leave`: send the request to HA, then wait for the result."""
 
 from __future__ import annotations
 
@@ -19,7 +19,12 @@ COMMAND_TIMEOUT_S = 60
 
 @dataclass(frozen=True)
 class Direction:
-    """*verb*: HA's own word. *way*: the script's."""
+    """Entering or leaving maintenance.
+
+    Attributes:
+        verb: The argument for `ha-manager crm-command node-maintenance`.
+        way: The argument for the wait script.
+    """
 
     verb: str
     way: str
@@ -29,7 +34,11 @@ ENTER, LEAVE = Direction("enable", scripts.IN), Direction("disable", scripts.OUT
 
 
 def require_executor(args: Args, facts: Facts) -> NodeName:
-    """Raise `ValueError` where nobody can be told; `check` refuses then."""
+    """Return the node that runs the command.
+
+    Raises:
+        ValueError: No node is eligible. `check` refuses in that case.
+    """
     found = facts.executor(args.node)
     if found is None:
         raise ValueError("nobody can be told")
@@ -52,16 +61,16 @@ def wait_step(args: Args, facts: Facts, way: Direction, sids: tuple[str, ...]) -
     node = require_executor(args, facts)
     argv = scripts.wait(args.node, way.way, wait_s=wait_s, sids=sids)
     title = WAIT.format(minutes=wait_s // 60)
-    lines = guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, _version(facts)))
+    lines = guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, facts.version))
     return Step(node, title, argv, lines, timeout_s=wait_s + scripts.TIMEOUT_MARGIN_S, marker=scripts.DONE_MARKER)
 
 
 def _request_guard(args: Args, facts: Facts, way: Direction) -> str:
-    """On the node that tells it, right before: the same cluster, ring and services, and HA has not been told meanwhile."""
+    """Require the approved cluster, membership, services and maintenance state."""
     node = require_executor(args, facts)
     return guards.build_guard(
         guards.require_hostname(node),
-        *guards.require_conf(facts.views.name, _version(facts)),
+        *guards.require_conf(facts.views.name, facts.version),
         *guards.require_ring(facts.view(node)),
         "ha=$(ha-manager status)",
         guards.require_output("stale HA masters", _count_command("^master .*old timestamp"), 0),
@@ -86,7 +95,7 @@ def _count_command(pattern: str) -> str:
 
 
 def _services_command(node: NodeName) -> str:
-    """As `placed` has them: of each service, ha-manager prints where it is."""
+    """Return a command that lists the node's services, matching `Facts.services_on`."""
     only = f"s/^service \\([a-z]*:[0-9]*\\) ({node}, .*/\\1/p"
     return f"""printf '%s\\n' "$ha" | sed -n {quote(only)} | LC_ALL=C sort | xargs echo"""
 
@@ -96,7 +105,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     view = facts.view(node)
     return {
         "cluster": facts.views.name,
-        "config_version": _version(facts),
+        "config_version": facts.version,
         "node": args.node,
         "ring": [*sorted(view.member_ids)],
         "votes": view.total,
@@ -106,12 +115,8 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     }
 
 
-def _version(facts: Facts) -> int:
-    return facts.views.file.version if facts.views.file else 0
-
-
 def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """The same: the node goes on voting; a finding says what would be left when it goes off."""
+    """Return unchanged votes. A finding shows the margin if the node is later powered off."""
     best = facts.views.best
     now = as_votes(best) if best else None
     return now, now

@@ -1,4 +1,4 @@
-"""certs acme: what it reads, everything that forbids it, the commands it runs, and that no token shows anywhere."""
+"""`certs acme`: facts, refusals, commands and protection of credentials."""
 
 from __future__ import annotations
 
@@ -11,8 +11,8 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from bot.actions import load_actions
-from bot.actions.certs import checks as of_any
-from bot.actions.certs.acme import account, checks, domain
+from bot.actions.certs import checks as cert_checks
+from bot.actions.certs.acme import account, domain
 from bot.actions.certs.acme import args as acme_args
 from bot.actions.certs.acme.facts import Facts
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
@@ -20,7 +20,7 @@ from bot.cluster.certs.facts import CUSTOM, NODE
 from bot.cluster.host.identity import Identity
 from bot.commands.parser import parse
 from bot.core.action import CommandResult, Finding, ParseError, PerNode, Step
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from tests.support.healthy_cluster import (
     ADD_PLUGIN,
@@ -32,6 +32,7 @@ from tests.support.healthy_cluster import (
     gather_facts,
     with_acme,
 )
+from tests.support.refusals import refusal_codes
 
 A, C = NodeName("pve01"), NodeName("pve03")
 ACTIONS = load_actions()
@@ -68,32 +69,31 @@ def having_custom(line: str) -> Facts:
 
 SEVEN = " ".join(f"n{number}.example.com" for number in range(7))
 CASES = {
-    "ACCOUNT_THERE": refused("certs acme account register default ops@example.com"),
-    "PLUGIN_THERE": refused("certs acme plugin add cloudflare --api cf"),
-    "NO_ACCOUNT": refused(ORDER, without="priv/acme/default"),
-    "NO_PLUGIN": refused(DOMAIN, without="priv/acme/plugins.cfg"),
-    "NO_DOMAINS": refused(ORDER, without="nodes/pve03/config"),
-    "TOO_MANY": refused(f"certs acme domain {SEVEN} --node pve01 --plugin cloudflare"),
-    "TWICE": refused("certs acme domain a.example.com A.example.com --node pve01 --plugin cloudflare"),
-    "NOTHING_CHANGES": refused("certs acme domain pve03.example.com --node pve03 --plugin cloudflare"),
-    "CERTIFICATE_THERE": refused(ORDER, having_custom(ORDER)),
+    "acme.account-exists": refused("certs acme account register default ops@example.com"),
+    "acme.plugin-exists": refused("certs acme plugin add cloudflare --api cf"),
+    "acme.unknown-account": refused(ORDER, without="priv/acme/default"),
+    "acme.unknown-plugin": refused(DOMAIN, without="priv/acme/plugins.cfg"),
+    "acme.no-domains": refused(ORDER, without="nodes/pve03/config"),
+    "acme.too-many-domains": refused(f"certs acme domain {SEVEN} --node pve01 --plugin cloudflare"),
+    "acme.duplicate-domain": refused("certs acme domain a.example.com A.example.com --node pve01 --plugin cloudflare"),
+    "acme.no-change": refused("certs acme domain pve03.example.com --node pve03 --plugin cloudflare"),
+    "acme.certificate-exists": refused(ORDER, having_custom(ORDER)),
 }
-CONSTANTS = {name: value for name, value in vars(checks).items() if isinstance(value, Text)}
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_alone_forbids_it(name: str) -> None:
-    assert CASES[name] == [CONSTANTS[name].code]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_alone_forbids_it(code: str) -> None:
+    assert CASES[code] == [code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == CONSTANTS.keys()
+    assert CASES.keys() == refusal_codes("certs") - refusal_codes("certs", "update", "renew", "renew-ca")
 
 
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
 def test_where_no_node_answers_that_is_what_forbids_it(line: str) -> None:
     seen = gather_facts(line, HealthyNodes(silent=frozenset(THREE.nodes)))
-    assert of_any.SILENT.code in refused(line, seen)
+    assert cert_checks.UNREACHABLE.code in refused(line, seen)
 
 
 @pytest.mark.parametrize("line", [REGISTER, ADD_PLUGIN])
@@ -101,7 +101,7 @@ def test_a_host_of_its_own_is_not_asked_to_do_what_is_the_clusters(line: str) ->
     seen = with_acme(line)
     alone = Identity(host="alone", conf=None)
     seen = replace(seen, identity=PerNode({**seen.identity.by_node, NodeName("alone"): alone}, {}))
-    assert (seen.one, refused(line, seen)) == (A, [])
+    assert (seen.executor, refused(line, seen)) == (A, [])
 
 
 # What runs

@@ -1,4 +1,4 @@
-"""certs acme: what approvers, and those who asked, are told."""
+"""`certs acme`: notes for approvers and reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""certs backup: what is shown to be kept, and that nothing of it is a key."""
+"""`certs backup` shows certificates and never private keys."""
 
 from __future__ import annotations
 

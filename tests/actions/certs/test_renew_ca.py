@@ -1,4 +1,4 @@
-"""certs renew-ca: the plan over all nodes, what it is held to, what is told before and after."""
+"""`certs renew-ca`: plan, guards, notes and reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster certs: what is told of certificates of every age."""
+"""`certs status` with certificates of different ages."""
 
 import json
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""certs update and renew: everything that forbids them, what they run, and what is said of how they ended."""
+"""`certs update` and `renew`: refusals, plans and reports."""
 
 from __future__ import annotations
 
@@ -16,10 +16,11 @@ from bot.cluster.pve.node_dirs import NodeFiles
 from bot.cluster.pve.writable import Writable
 from bot.commands.suggestions import extract_command
 from bot.core.action import NoArgs, PerNode, Severity
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power, Service
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.refusals import refusal_codes
 
 A, C, B = map(NodeName, THREE.nodes)  # pve02 has a certificate from elsewhere
 ALL, ONE, RENEW = update.Args(), update.Args(node=B), renew.Args(node=B)
@@ -49,7 +50,7 @@ def without_answer(field: str) -> Facts:
 
 
 def certificates(node: NodeName = B, **days: int) -> PerNode[Certificates]:
-    """Of *node*, with another end for the CA (`ca`), or without its own (`own`), or with a custom one (`custom`)."""
+    """Return facts where the node has another CA expiry (`ca`), no certificate (`own`) or a custom one (`custom`)."""
     found = NOW.certificates.by_node[node]
     files = dict(found.by_file)
     if "ca" in days:
@@ -97,32 +98,31 @@ def refused(args: update.Args | renew.Args, seen: Facts) -> list[str]:
     return [one.code for one in found if one.blocks]
 
 
-CONSTANTS = {name: value for name, value in vars(checks).items() if isinstance(value, Text)}
 CASES = {
-    "SILENT": refused(ALL, off(C)),
-    "NOT_KNOWN": refused(RENEW, without_answer("files")),
-    "OTHER_HOST": refused(RENEW, identity(host="pve07")),
-    "NO_CLUSTER": refused(RENEW, identity(conf=None)),
-    "OTHER_CLUSTER": refused(ALL, other_cluster()),
-    "NOT_CONFIGURED": refused(ALL, listing_only_two()),
-    "NO_COROSYNC": refused(RENEW, facts(quorum=on(B, replace(NOW.quorum.by_node[B], view=None), NOW.quorum))),
-    "NO_QUORUM": refused(RENEW, off(A, C)),
-    "READ_ONLY": refused(RENEW, facts(writable=on(B, Writable(writable=False), NOW.writable))),
-    "NO_CA": refused(RENEW, facts(authority=on(B, AuthorityFiles((CERTIFICATE,)), NOW.authority))),
-    "CA_BROKEN": refused(RENEW, broken()),
-    "NOT_ALL_THERE": [one.code for one in renew_ca.check(NoArgs(), without_corosync()) if one.blocks],
-    "CA_ENDING": refused(RENEW, facts(certificates=certificates(ca=13))),
-    "CA_EXPIRED": refused(RENEW, facts(certificates=certificates(ca=-1))),
+    "cert.node-unreachable": refused(ALL, off(C)),
+    "cert.read-failed": refused(RENEW, without_answer("files")),
+    "cert.hostname-mismatch": refused(RENEW, identity(host="pve07")),
+    "cert.no-cluster": refused(RENEW, identity(conf=None)),
+    "cert.cluster-mismatch": refused(ALL, other_cluster()),
+    "cert.node-not-configured": refused(ALL, listing_only_two()),
+    "cert.corosync-stopped": refused(RENEW, facts(quorum=on(B, replace(NOW.quorum.by_node[B], view=None), NOW.quorum))),
+    "cert.no-quorum": refused(RENEW, off(A, C)),
+    "cert.pmxcfs-read-only": refused(RENEW, facts(writable=on(B, Writable(writable=False), NOW.writable))),
+    "cert.ca-incomplete": refused(RENEW, facts(authority=on(B, AuthorityFiles((CERTIFICATE,)), NOW.authority))),
+    "cert.signing-ca-invalid": refused(RENEW, broken()),
+    "cert.node-offline": [one.code for one in renew_ca.check(NoArgs(), without_corosync()) if one.blocks],
+    "cert.signing-ca-expiring": refused(RENEW, facts(certificates=certificates(ca=13))),
+    "cert.signing-ca-expired": refused(RENEW, facts(certificates=certificates(ca=-1))),
 }
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert CONSTANTS[name].code in CASES[name]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+    assert code in CASES[code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == CONSTANTS.keys()
+    assert CASES.keys() == refusal_codes("certs", "update", "renew", "renew-ca")
 
 
 def test_an_authority_that_ends_forbids_an_update_only_where_a_certificate_would_be_made() -> None:

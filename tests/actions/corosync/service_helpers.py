@@ -1,4 +1,4 @@
-"""Three simulated members whose corosync is restarted, stopped or started: as they are, and as they may be."""
+"""Facts for `corosync start`, `stop` and `restart` on a simulated three-node cluster."""
 
 from __future__ import annotations
 
@@ -7,19 +7,22 @@ from typing import Any
 
 from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
 from bot.cluster.ha.status import Ha, Lrm, Lrms
-from bot.core.action import PerNode
-from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.model.votes import force
-from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts, without_corosync
+from tests.support.healthy_cluster import (
+    THREE,
+    HealthyNodes,
+    gather_facts,
+    without_corosync,
+)
 
 PVE01, PVE02, PVE03 = map(NodeName, THREE.nodes)
 RESTART, STOP, START = "corosync restart", "corosync stop --node pve03", "corosync start --node pve03"
 ALL, ONE, THIRD = RestartArgs(), RestartArgs(node=PVE02), Args(node=PVE03)
 ARMED = Ha({"vm:100": ("pve03", "started")})
 WATCHDOG_HELD = Lrms({"pve03": Lrm("active", "active", at_s=1_000)}, asked_at_s=1_005)
-"""Of HA's services on it the last one has just gone, or is stopped."""
+"""An LRM that still holds its watchdog after its last service was removed or stopped."""
 
 
 def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
@@ -28,16 +31,6 @@ def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
 
 
 HEALTHY, STOPPED = facts(), facts(without_corosync("pve03"))
-
-
-def with_answer(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
-    return PerNode({**others.by_node, node: answer}, {})
-
-
-def without_answer(node: NodeName, asked: PerNode[Any]) -> PerNode[Any]:
-    return PerNode(
-        {name: answer for name, answer in asked.by_node.items() if name != node}, {node: verbatim("no route")}
-    )
 
 
 def powered_off(*nodes: str) -> Facts:
@@ -54,7 +47,7 @@ def with_expected_votes(votes: int) -> Facts:
 
 
 def isolated(node: str) -> Facts:
-    """It and the others do not see each other."""
+    """Return facts in which all links of the node are down."""
     live = HealthyNodes()
     for link in range(THREE.links):
         live.cluster.link(node, link, up=False)

@@ -1,4 +1,4 @@
-"""/pve-cluster corosync on what real nodes answered."""
+"""The read-only `corosync` subcommands, on recordings of real nodes."""
 
 import json
 from collections.abc import Mapping

@@ -1,4 +1,4 @@
-"""corosync reload: everything that forbids it, what people are told, and what is said of how it ended."""
+"""`corosync reload`: refusals, notes and reports."""
 
 from __future__ import annotations
 
@@ -7,7 +7,6 @@ import subprocess
 import time
 from dataclasses import replace
 from pathlib import Path
-from types import ModuleType
 from typing import Any
 
 import pytest
@@ -23,11 +22,12 @@ from bot.cluster.corosync.conf_test import ConfTest
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.commands.parser import parse
 from bot.core.action import Finding, NoArgs, PerNode, Severity
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power
 from bot.demo.cluster.model.votes import force
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.refusals import refusal_codes
 
 LINE = "corosync reload"
 PVE01, PVE02, PVE03 = map(NodeName, THREE.nodes)
@@ -48,10 +48,6 @@ def silent(node: NodeName, asked: PerNode[Any]) -> PerNode[Any]:
 
 def refused(seen: Facts) -> list[str]:
     return [finding.code for finding in check(NoArgs(), seen) if finding.blocks]
-
-
-def constants(module: ModuleType) -> dict[str, Text]:
-    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
 
 
 def off(*nodes: str) -> Facts:
@@ -77,34 +73,38 @@ def running(version: int, **settings: str) -> PerNode[LoadedTotem]:
 
 NOW = facts()
 CASES: dict[str, list[str]] = {
-    "NO_CLUSTER": refused(facts(shared=PerNode({}, {}))),
-    "SILENT": refused(facts(quorum=silent(PVE03, NOW.quorum))),
-    "NOT_CONFIGURED": refused(facts(HealthyNodes(names=(PVE01, PVE02)))),
-    "NOT_ALL_THERE": refused(off("pve03")),
-    "NO_QUORUM": refused(off("pve02", "pve03")),
-    "COPIES_DIFFER": refused(facts(local=on(PVE03, LocalConf(NOW.text + "# mine\n"), NOW.local))),
-    "CHANGING": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
-    "MIXED_COROSYNC": refused(facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))),
-    "FLAWED": refused(saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  token: 20\n"))),
-    "BROKEN": refused(facts(tried=on(PVE02, ConfTest("no authkey"), NOW.tried))),
-    "NOT_KNOWN": refused(facts(tried=silent(PVE02, NOW.tried))),
-    "OLDER": refused(facts(loaded=running(4))),
-    "APART": refused(facts(loaded=running(3, cluster_name="other"))),
+    "conf.edit-no-cluster": refused(facts(shared=PerNode({}, {}))),
+    "conf.edit-node-unreachable": refused(facts(quorum=silent(PVE03, NOW.quorum))),
+    "conf.edit-node-not-configured": refused(facts(HealthyNodes(names=(PVE01, PVE02)))),
+    "conf.edit-node-offline": refused(off("pve03")),
+    "conf.edit-no-quorum": refused(off("pve02", "pve03")),
+    "conf.edit-copies-differ": refused(facts(local=on(PVE03, LocalConf(NOW.text + "# mine\n"), NOW.local))),
+    "conf.edit-locked": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
+    "conf.edit-corosync-version-mismatch": refused(
+        facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))
+    ),
+    "corosync.reload-conf-invalid": refused(
+        saying(NOW.text.replace("link_mode: passive\n", "link_mode: passive\n  token: 20\n"))
+    ),
+    "corosync.reload-conf-rejected": refused(facts(tried=on(PVE02, ConfTest("no authkey"), NOW.tried))),
+    "corosync.reload-conf-untested": refused(facts(tried=silent(PVE02, NOW.tried))),
+    "corosync.reload-conf-outdated": refused(facts(loaded=running(4))),
+    "corosync.service-incompatible-setting": refused(facts(loaded=running(3, cluster_name="other"))),
 }
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert constants(reload)[name].code in CASES[name]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+    assert code in CASES[code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == constants(reload).keys()
+    assert CASES.keys() == refusal_codes("corosync", "reload")
 
 
 def test_a_file_that_cannot_be_read_is_refused_and_never_a_bug() -> None:
     for text in ("totem {\n", NOW.text.replace("nodeid: 2", "nodeid: two")):
-        assert refused(saying(text)) == [reload.FLAWED.code]
+        assert refused(saying(text)) == [reload.LINT_ERROR.code]
 
 
 def test_a_flaw_with_which_the_cluster_runs_is_told_and_forbids_nothing() -> None:
@@ -117,7 +117,7 @@ def test_a_flaw_that_is_in_force_nowhere_yet_is_refused(line: str) -> None:
     """With such a token the next node that fails has the watchdog reset all others that HA has armed."""
     flawed = saying(NOW.text.replace("link_mode: passive\n", f"link_mode: passive\n  {line}\n"))
     nowhere = PerNode({node: replace(one, version=2) for node, one in NOW.loaded.by_node.items()}, {})
-    assert {*refused(replace(flawed, loaded=nowhere))} == {reload.FLAWED.code}
+    assert {*refused(replace(flawed, loaded=nowhere))} == {reload.LINT_ERROR.code}
     assert refused(replace(flawed, loaded=running(2))) == [], "it only brings one node up to the others"
 
 

@@ -1,16 +1,15 @@
-"""corosync restart, stop and start: everything that forbids them."""
+"""`corosync restart`, `stop` and `start`: refusals."""
 
 from __future__ import annotations
 
 from collections.abc import Callable
 from dataclasses import replace
-from types import ModuleType
 
 import pytest
 
+from bot.actions.corosync.service import checks, stop
 from bot.actions.corosync.service import restart as service_restart
 from bot.actions.corosync.service import start as service_start
-from bot.actions.corosync.service import stop
 from bot.actions.corosync.service.facts import Args, Facts, RestartArgs
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.conf.files import LocalConf, SharedConf
@@ -23,7 +22,6 @@ from bot.cluster.host.identity import Identity
 from bot.cluster.host.udp_sockets import UdpSockets
 from bot.cluster.pve.writable import Writable
 from bot.core.action import Finding, PerNode, Severity
-from bot.core.i18n import Text
 from bot.core.names import NodeName
 from tests.actions.corosync.service_helpers import (
     ALL,
@@ -38,16 +36,10 @@ from tests.actions.corosync.service_helpers import (
     facts,
     isolated,
     powered_off,
-    with_answer,
     with_expected_votes,
     with_unconfigured_node,
-    without_answer,
 )
-from tests.support.healthy_cluster import without_corosync
-
-
-def constants(module: ModuleType) -> dict[str, Text]:
-    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
+from tests.support.healthy_cluster import with_answer, without_answer, without_corosync
 
 
 def blocking(found: list[Finding]) -> set[str]:
@@ -66,14 +58,14 @@ def flawed(seen: Facts, node: NodeName, line: str = "token: 20") -> Facts:
 
 
 def loaded(seen: Facts, node: NodeName, version: int | None = None, **settings: str) -> Facts:
-    """*node* runs with another version of the file, or with other settings."""
+    """Return facts in which the node has loaded another version or other settings."""
     own = seen.loaded.by_node[node]
     other = LoadedTotem(own.version if version is None else version, {**own.settings, **settings})
     return replace(seen, loaded=with_answer(node, other, seen.loaded))
 
 
 def listening(seen: Facts, node: NodeName, link: int, port: int) -> Facts:
-    """corosync of *node* has its socket of *link* at another port."""
+    """Return facts in which corosync on the node listens on another port for the link."""
     conf = seen.conf.by_node[PVE01]
     ends = {(address, 5405 + number) for number, address in conf.nodes[node].addresses.items()}
     moved = {(address, port) if usual == 5405 + link else (address, usual) for address, usual in ends}
@@ -85,69 +77,71 @@ BROKEN, MASKED = ConfTest("no authkey"), CorosyncUnit("masked", "active", "a")
 OTHER = Identity("pve07", HEALTHY.identity.by_node[PVE03].conf)
 NO_HOST = facts(identity=without_answer(PVE03, HEALTHY.identity))
 RESTARTS: dict[str, Facts] = {
-    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
-    "SILENT": NO_HOST,
-    "NOT_CONFIGURED": with_unconfigured_node(),
-    "OTHER_HOST": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
-    "NOT_RUNNING": STOPPED,
-    "NOT_ALL_THERE": isolated("pve03"),
-    "NO_QUORUM": powered_off("pve02", "pve03"),
-    "TOO_FEW": with_expected_votes(5),
-    "COPIES_DIFFER": facts(local=with_answer(PVE02, LocalConf("totem {\n}\n"), HEALTHY.local)),
-    "BROKEN": facts(tried=with_answer(PVE02, BROKEN, HEALTHY.tried)),
-    "FLAWED": flawed(HEALTHY, PVE01),
-    "MASKED": facts(unit=with_answer(PVE02, MASKED, HEALTHY.unit)),
-    "READ_ONLY": facts(writable=with_answer(PVE02, Writable(writable=False), HEALTHY.writable)),
-    "CHANGING": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
-    "OTHER_LOADED": loaded(HEALTHY, PVE02, version=2),
-    "APART": loaded(HEALTHY, PVE02, cluster_name="other"),
-    "OTHER_SOCKET": listening(HEALTHY, PVE02, 1, 5600),
-    "NOT_KNOWN": facts(unit=without_answer(PVE02, HEALTHY.unit)),
+    "corosync.restart-no-membership": facts(without_corosync("pve01", "pve02", "pve03")),
+    "corosync.service-node-unreachable": NO_HOST,
+    "corosync.service-node-not-configured": with_unconfigured_node(),
+    "corosync.service-hostname-mismatch": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
+    "corosync.restart-not-running": STOPPED,
+    "corosync.restart-node-offline": isolated("pve03"),
+    "corosync.restart-no-quorum": powered_off("pve02", "pve03"),
+    "corosync.restart-loses-quorum": with_expected_votes(5),
+    "corosync.service-conf-mismatch": facts(local=with_answer(PVE02, LocalConf("totem {\n}\n"), HEALTHY.local)),
+    "corosync.service-conf-rejected": facts(tried=with_answer(PVE02, BROKEN, HEALTHY.tried)),
+    "corosync.service-conf-invalid": flawed(HEALTHY, PVE01),
+    "corosync.service-masked": facts(unit=with_answer(PVE02, MASKED, HEALTHY.unit)),
+    "corosync.restart-pmxcfs-read-only": facts(writable=with_answer(PVE02, Writable(writable=False), HEALTHY.writable)),
+    "corosync.service-conf-locked": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
+    "conf.edit-loaded-version-mismatch": loaded(HEALTHY, PVE02, version=2),
+    "corosync.service-incompatible-setting": loaded(HEALTHY, PVE02, cluster_name="other"),
+    "corosync.service-socket-mismatch": listening(HEALTHY, PVE02, 1, 5600),
+    "corosync.service-read-failed": facts(unit=without_answer(PVE02, HEALTHY.unit)),
 }
 STOPS: dict[str, Facts] = {
-    "SILENT": NO_HOST,
-    "NOT_CONFIGURED": with_unconfigured_node(),
-    "OTHER_HOST": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
-    "ALREADY_STOPPED": STOPPED,
-    "LOSES_QUORUM": powered_off("pve02"),
-    "SERVICES": facts(ha=with_answer(PVE01, ARMED, HEALTHY.ha)),
-    "CHANGING": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
-    "WATCHDOG": facts(lrm=with_answer(PVE01, WATCHDOG_HELD, HEALTHY.lrm)),
-    "NOT_KNOWN": facts(ha=without_answer(PVE03, HEALTHY.ha)),
+    "corosync.service-node-unreachable": NO_HOST,
+    "corosync.service-node-not-configured": with_unconfigured_node(),
+    "corosync.service-hostname-mismatch": facts(identity=with_answer(PVE03, OTHER, HEALTHY.identity)),
+    "corosync.stop-already-stopped": STOPPED,
+    "corosync.stop-loses-quorum": powered_off("pve02"),
+    "corosync.stop-ha-services": facts(ha=with_answer(PVE01, ARMED, HEALTHY.ha)),
+    "corosync.service-conf-locked": facts(change=with_answer(PVE02, LOCKED, HEALTHY.change)),
+    "corosync.stop-watchdog-active": facts(lrm=with_answer(PVE01, WATCHDOG_HELD, HEALTHY.lrm)),
+    "corosync.service-read-failed": facts(ha=without_answer(PVE03, HEALTHY.ha)),
 }
 STARTS: dict[str, Facts] = {
-    "SILENT": replace(STOPPED, identity=without_answer(PVE03, STOPPED.identity)),
-    "NOT_CONFIGURED": with_unconfigured_node(),
-    "OTHER_HOST": replace(STOPPED, identity=with_answer(PVE03, OTHER, STOPPED.identity)),
-    "RUNS": HEALTHY,
-    "MASKED": replace(STOPPED, unit=with_answer(PVE03, CorosyncUnit("masked", "inactive"), STOPPED.unit)),
-    "BROKEN": replace(STOPPED, tried=with_answer(PVE03, BROKEN, STOPPED.tried)),
-    "FLAWED": flawed(STOPPED, PVE03),
-    "NO_CONF": replace(STOPPED, identity=with_answer(PVE03, Identity("pve03"), STOPPED.identity)),
-    "OTHER_FILE": replace(
+    "corosync.service-node-unreachable": replace(STOPPED, identity=without_answer(PVE03, STOPPED.identity)),
+    "corosync.service-node-not-configured": with_unconfigured_node(),
+    "corosync.service-hostname-mismatch": replace(STOPPED, identity=with_answer(PVE03, OTHER, STOPPED.identity)),
+    "corosync.start-already-running": HEALTHY,
+    "corosync.service-masked": replace(
+        STOPPED, unit=with_answer(PVE03, CorosyncUnit("masked", "inactive"), STOPPED.unit)
+    ),
+    "corosync.service-conf-rejected": replace(STOPPED, tried=with_answer(PVE03, BROKEN, STOPPED.tried)),
+    "corosync.service-conf-invalid": flawed(STOPPED, PVE03),
+    "corosync.start-conf-missing": replace(STOPPED, identity=with_answer(PVE03, Identity("pve03"), STOPPED.identity)),
+    "corosync.start-conf-mismatch": replace(
         STOPPED, local=with_answer(PVE03, LocalConf(f"# mine\n{STOPPED.local.by_node[PVE01].text}"), STOPPED.local)
     ),
-    "CHANGING": replace(STOPPED, change=with_answer(PVE02, LOCKED, STOPPED.change)),
-    "OTHER_LOADED": loaded(STOPPED, PVE02, version=2),
-    "APART": loaded(STOPPED, PVE02, transport="udpu"),
-    "OTHER_SOCKET": listening(STOPPED, PVE02, 0, 5600),
-    "NOT_KNOWN": replace(STOPPED, tried=without_answer(PVE03, STOPPED.tried)),
+    "corosync.service-conf-locked": replace(STOPPED, change=with_answer(PVE02, LOCKED, STOPPED.change)),
+    "conf.edit-loaded-version-mismatch": loaded(STOPPED, PVE02, version=2),
+    "corosync.service-incompatible-setting": loaded(STOPPED, PVE02, transport="udpu"),
+    "corosync.service-socket-mismatch": listening(STOPPED, PVE02, 0, 5600),
+    "corosync.service-read-failed": replace(STOPPED, tried=without_answer(PVE03, STOPPED.tried)),
 }
 
 
-@pytest.mark.parametrize("name", RESTARTS)
-def test_a_restart_is_refused(name: str) -> None:
-    assert constants(service_restart)[name].code in blocking(service_restart.check(ALL, RESTARTS[name]))
+@pytest.mark.parametrize("code", RESTARTS)
+def test_a_restart_is_refused(code: str) -> None:
+    assert code in blocking(service_restart.check(ALL, RESTARTS[code]))
 
 
-@pytest.mark.parametrize("name", STOPS)
-def test_a_stop_is_refused(name: str) -> None:
-    assert blocking(stop.check(THIRD, STOPS[name])) == {constants(stop)[name].code}
+@pytest.mark.parametrize("code", STOPS)
+def test_a_stop_is_refused(code: str) -> None:
+    assert blocking(stop.check(THIRD, STOPS[code])) == {code}
 
 
-@pytest.mark.parametrize("name", STARTS)
-def test_a_start_is_refused(name: str) -> None:
-    assert constants(service_start)[name].code in blocking(service_start.check(THIRD, STARTS[name]))
+@pytest.mark.parametrize("code", STARTS)
+def test_a_start_is_refused(code: str) -> None:
+    assert code in blocking(service_start.check(THIRD, STARTS[code]))
 
 
 @pytest.mark.parametrize(
@@ -158,7 +152,7 @@ def test_a_start_is_refused(name: str) -> None:
     ],
 )
 def test_a_node_that_the_cluster_does_not_have_is_all_that_is_said(check: Callable[[NodeName], list[Finding]]) -> None:
-    assert blocking(check(NodeName("pve09"))) == {stop.NO_SUCH_NODE.code}
+    assert blocking(check(NodeName("pve09"))) == {checks.NO_SUCH_NODE.code}
 
 
 def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> None:
@@ -168,7 +162,7 @@ def test_a_flaw_with_which_the_others_run_keeps_no_node_from_coming_back() -> No
         service_restart.check(ALL, flawed(HEALTHY, PVE01, line)),
     )
     for found in (start, restart):
-        assert service_start.FLAWED.code not in blocking(found)
+        assert checks.LINT_ERROR.code not in blocking(found)
         assert CONSENSUS.code in [one.code for one in found if one.level is Severity.WARNING]
 
 
@@ -209,27 +203,27 @@ def test_services_that_no_watchdog_guards_forbid_no_stop() -> None:
 @pytest.mark.parametrize("asked", ["loaded", "sockets"])
 def test_what_a_node_runs_with_is_not_guessed(asked: str) -> None:
     seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
-    assert blocking(service_restart.check(ALL, seen)) == {service_restart.NOT_KNOWN.code}
+    assert blocking(service_restart.check(ALL, seen)) == {checks.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["shared", "local", "conf", "change"])
 def test_a_node_that_does_not_say_which_file_it_has_or_who_is_at_it_is_not_restarted(asked: str) -> None:
     seen = replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
-    assert blocking(service_restart.check(RestartArgs(node=PVE02), seen)) == {service_restart.NOT_KNOWN.code}
+    assert blocking(service_restart.check(RestartArgs(node=PVE02), seen)) == {checks.NOT_KNOWN.code}
     assert not blocking(service_restart.check(RestartArgs(node=PVE01), seen)), "it is another's answer"
 
 
 def test_where_nobody_says_who_is_at_the_file_corosync_is_neither_stopped_nor_started() -> None:
-    assert blocking(stop.check(THIRD, facts(change=without_answer(PVE03, HEALTHY.change)))) == {stop.NOT_KNOWN.code}
+    assert blocking(stop.check(THIRD, facts(change=without_answer(PVE03, HEALTHY.change)))) == {checks.NOT_KNOWN.code}
     stopped = replace(STOPPED, change=without_answer(PVE03, STOPPED.change))
-    assert blocking(service_start.check(THIRD, stopped)) == {service_start.NOT_KNOWN.code}
+    assert blocking(service_start.check(THIRD, stopped)) == {checks.NOT_KNOWN.code}
 
 
 @pytest.mark.parametrize("asked", ["quorum", "local"])
 def test_a_start_wants_to_know_with_which_file_the_others_run(asked: str) -> None:
     """One that answers and does not say: a node with an older file can hang /etc/pve on all."""
     stopped = replace(STOPPED, **{asked: without_answer(PVE02, getattr(STOPPED, asked))})
-    assert blocking(service_start.check(THIRD, stopped)) == {service_start.NOT_KNOWN.code}
+    assert blocking(service_start.check(THIRD, stopped)) == {checks.NOT_KNOWN.code}
 
 
 def test_of_a_node_that_is_stopped_nothing_is_said_that_it_ran_with() -> None:

@@ -1,4 +1,4 @@
-"""corosync stop and restart: a QDevice counts for those that it serves."""
+"""`corosync stop` and `restart` count the QDevice vote only for nodes that receive it."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def test_a_qdevice_that_serves_only_the_one_that_leaves_gives_the_others_no_vote
     other: tuple[tuple[NodeName, str], ...],
 ) -> None:
     seen = served((PVE01, GOOD), *other)
-    assert restart.TOO_FEW.code in blocking(restart.check(RestartArgs(node=PVE01), seen))
+    assert restart.LOSES_QUORUM.code in blocking(restart.check(RestartArgs(node=PVE01), seen))
     assert stop.LOSES_QUORUM.code in blocking(stop.check(Args(node=PVE01), seen))
     _, after = stop.predict_votes(Args(node=PVE01), seen)
     assert after is not None
@@ -50,7 +50,7 @@ def test_a_qdevice_that_serves_only_the_one_that_leaves_gives_the_others_no_vote
 
 def test_a_qdevice_that_serves_the_others_keeps_their_quorum() -> None:
     for seen in (served((PVE01, GOOD), (PVE02, GOOD)), served((PVE01, DEAF), (PVE02, GOOD))):
-        assert restart.TOO_FEW.code not in blocking(restart.check(RestartArgs(node=PVE01), seen))
+        assert restart.LOSES_QUORUM.code not in blocking(restart.check(RestartArgs(node=PVE01), seen))
         assert stop.LOSES_QUORUM.code not in blocking(stop.check(Args(node=PVE01), seen))
 
 

@@ -1,4 +1,4 @@
-"""corosync restart, stop and start: the plan with its guards, and what is said of how they ended."""
+"""`corosync restart`, `stop` and `start`: plans, guards and reports."""
 
 from __future__ import annotations
 
@@ -31,10 +31,8 @@ from tests.actions.corosync.service_helpers import (
     facts,
     isolated,
     powered_off,
-    with_answer,
-    without_answer,
 )
-from tests.support.healthy_cluster import HealthyNodes, gather_facts, without_corosync
+from tests.support.healthy_cluster import HealthyNodes, gather_facts, with_answer, without_answer, without_corosync
 
 # The plan
 
@@ -83,7 +81,7 @@ def test_the_first_of_a_cluster_that_is_stopped_is_not_waited_for_to_have_quorum
 
 
 def ran(line: str, nodes: HealthyNodes) -> Facts:
-    """As it is when all steps of *line* have run on the simulated nodes."""
+    """Return the facts after running all steps of the command on the simulated nodes."""
     seen: Facts = gather_facts(line, nodes)
     plan = {
         RESTART: lambda: restart.plan(ALL, seen),

@@ -1,6 +1,6 @@
-"""corosync restart and start: their scripts in a real shell, where what stands for corosync, systemd and HA is here.
+"""The restart and start scripts in a real shell, with stubs for corosync, systemd and HA.
 
-Real ones: tests/lab/test_corosync_service.py.
+tests/lab/test_corosync_service.py runs them on lab nodes.
 """
 
 from __future__ import annotations

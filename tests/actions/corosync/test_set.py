@@ -1,10 +1,9 @@
-"""corosync set: everything that forbids it, what people are told, and what is said of how it ended."""
+"""`corosync set`: refusals, notes and reports."""
 
 from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
-from types import ModuleType
 from typing import Any
 
 import pytest
@@ -18,6 +17,7 @@ from bot.cluster.changes import conf_refusals
 from bot.cluster.changes.conf_lock import ConfChange
 from bot.cluster.changes.conf_outcome import OTHER_FILE, ROLLED_BACK, UNCHANGED, UNVERIFIED
 from bot.cluster.changes.conf_update import ConfUpdateFacts
+from bot.cluster.conf import edit
 from bot.cluster.conf.edit import KeyValue, edit_text
 from bot.cluster.conf.files import SharedConf
 from bot.cluster.conf.model import digest
@@ -32,6 +32,7 @@ from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.refusals import refusal_codes
 
 LINE = "corosync set totem.token=5000"
 PVE02, PVE03 = NodeName("pve02"), NodeName("pve03")
@@ -53,10 +54,6 @@ def refused(seen: ConfUpdateFacts, *words: str) -> list[str]:
 
 def blocking(found: list[Finding]) -> list[str]:
     return [finding.code for finding in found if finding.blocks]
-
-
-def constants(module: ModuleType) -> dict[str, Text]:
-    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
 
 
 def gone() -> ConfUpdateFacts:
@@ -86,39 +83,40 @@ EDITED = PackedConf.pack(NOW.text.replace("link_mode: passive\n", "link_mode: pa
 UNCLOSED = PackedConf.pack(NOW.text.rstrip().removesuffix("}"))
 SINCE, OTHER_DIGEST = Digest(digest(NOW.text)), Digest("0" * 40)
 CASES: dict[str, list[str]] = {
-    "NO_CLUSTER": refused(facts(shared=PerNode({}, {}))),
-    "SILENT": refused(
+    "conf.edit-no-cluster": refused(facts(shared=PerNode({}, {}))),
+    "conf.edit-node-unreachable": refused(
         facts(quorum=PerNode({n: q for n, q in NOW.quorum.by_node.items() if n != PVE03}, {PVE03: verbatim("no")}))
     ),
-    "NOT_CONFIGURED": refused(unlisted()),
-    "NOT_ALL_THERE": refused(gone()),
-    "NO_QUORUM": refused(without_quorum()),
-    "COPIES_DIFFER": refused(facts(shared=on(PVE03, OTHERS, NOW.shared))),
-    "OTHER_LOADED": refused(facts(loaded=on(PVE02, LoadedTotem(2), NOW.loaded))),
-    "CHANGING": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
-    "MIXED_COROSYNC": refused(facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))),
-    "FLAWED": refused(NOW, "totem.token=20"),
-    "REJECTED": refused(facts(candidate=on(PVE02, Candidate("it is broken"), NOW.candidate))),
-    "NOT_TRIED": refused(facts(candidate=PerNode({}, {PVE02: verbatim("no route")}))),
-    "NOTHING_CHANGES": refused(NOW, "totem.link_mode=passive"),
-    "NO_SECTION": refused(NOW, "nowhere.token=5"),
-    "NO_VERSION": refused(facts(shared=PerNode({PVE02: SharedConf("totem {\n  token: 1\n}\n")}, {}))),
-    "FOR_GOOD": refused(NOW, "totem.transport=udpu"),
-    "NOT_HERE": refused(NOW, "quorum.provider=x"),
-    "NEEDS_RESTART": refused(NOW, "totem.netmtu=1400"),
-    "STALE": blocking(check(conf_change.ReplaceArgs(EDITED, since=OTHER_DIGEST), NOW)),
-    "HAS_KEY": refused(NOW, "totem.key=deadbeef"),
+    "conf.edit-node-not-configured": refused(unlisted()),
+    "conf.edit-node-offline": refused(gone()),
+    "conf.edit-no-quorum": refused(without_quorum()),
+    "conf.edit-copies-differ": refused(facts(shared=on(PVE03, OTHERS, NOW.shared))),
+    "conf.edit-loaded-version-mismatch": refused(facts(loaded=on(PVE02, LoadedTotem(2), NOW.loaded))),
+    "conf.edit-locked": refused(facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))),
+    "conf.edit-corosync-version-mismatch": refused(
+        facts(corosync=on(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), NOW.corosync))
+    ),
+    "conf.edit-invalid": refused(NOW, "totem.token=20"),
+    "conf.edit-rejected": refused(facts(candidate=on(PVE02, Candidate("it is broken"), NOW.candidate))),
+    "conf.edit-untested": refused(facts(candidate=PerNode({}, {PVE02: verbatim("no route")}))),
+    "conf.edit-no-change": refused(NOW, "totem.link_mode=passive"),
+    "conf.edit-section-missing": refused(NOW, "nowhere.token=5"),
+    "conf.edit-version-missing": refused(facts(shared=PerNode({PVE02: SharedConf("totem {\n  token: 1\n}\n")}, {}))),
+    "conf.immutable-key": refused(NOW, "totem.transport=udpu"),
+    "conf.managed-key": refused(NOW, "quorum.provider=x"),
+    "conf.restart-required": refused(NOW, "totem.netmtu=1400"),
+    "conf.edit-stale": blocking(check(conf_change.ReplaceArgs(EDITED, since=OTHER_DIGEST), NOW)),
+    "conf.edit-contains-secret": refused(NOW, "totem.key=deadbeef"),
 }
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert constants(conf_change)[name].code in CASES[name]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+    assert code in CASES[code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == constants(conf_change).keys()
-    assert constants(conf_refusals).keys() <= CASES.keys()
+    assert CASES.keys() == refusal_codes("corosync", "set", "replace")
 
 
 @pytest.mark.parametrize(
@@ -132,20 +130,20 @@ def test_no_refusal_is_without_a_situation() -> None:
 def test_a_file_that_says_nothing_to_reckon_with_is_refused_and_never_a_bug(old: str, new: str) -> None:
     broken = SharedConf(NOW.text.replace(old, new))
     assert broken.text != NOW.text
-    assert refused(facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [conf_change.INVALID.code]
+    assert refused(facts(shared=PerNode(dict.fromkeys(NOW.shared.by_node, broken), {}))) == [conf_refusals.INVALID.code]
 
 
 @pytest.mark.parametrize(
     ("args", "own"),
     [
-        (SetArgs((KeyValue("nowhere.token=5"),)), [conf_change.NO_SECTION]),
-        (SetArgs((KeyValue("totem.key=deadbeef"),)), [conf_change.HAS_KEY]),
-        (conf_change.ReplaceArgs(UNCLOSED, since=OTHER_DIGEST), [conf_change.STALE, conf_change.INVALID]),
+        (SetArgs((KeyValue("nowhere.token=5"),)), [edit.NO_SECTION]),
+        (SetArgs((KeyValue("totem.key=deadbeef"),)), [conf_refusals.HAS_KEY]),
+        (conf_change.ReplaceArgs(UNCLOSED, since=OTHER_DIGEST), [conf_change.STALE, conf_refusals.INVALID]),
     ],
 )
 def test_a_file_that_cannot_be_hides_nothing_of_the_cluster(args: ConfChangeArgs, own: list[Text]) -> None:
     held = facts(change=on(PVE02, ConfChange(prepared=False, locked=True), NOW.change))
-    assert blocking(check(args, held)) == [text.code for text in (*own, conf_change.LOCKED)]
+    assert blocking(check(args, held)) == [text.code for text in (*own, conf_refusals.LOCKED)]
 
 
 def test_a_file_whose_braces_do_not_match_is_refused_with_its_line() -> None:
@@ -177,7 +175,7 @@ def test_what_holds_only_from_a_start_on_is_written_if_they_say_so(word: str) ->
 )
 def test_what_parts_the_nodes_is_refused_whatever_they_say(word: str) -> None:
     found = check(SetArgs((KeyValue(word),), at_restart=True), NOW)
-    assert conf_change.FOR_GOOD.code in blocking(found)
+    assert conf_change.IMMUTABLE_KEY.code in blocking(found)
 
 
 @pytest.mark.parametrize("key", ["join=60", "max_messages=20", "token_retransmits_before_loss_const=10"])
@@ -190,7 +188,7 @@ def test_what_old_examples_have_is_told_to_be_needless(key: str) -> None:
 
 def test_a_consensus_below_what_the_effective_token_needs_is_refused() -> None:
     """Rows 29 and 30: token 5000 with consensus 6000, as notes have it, on three nodes and their coefficient."""
-    assert conf_change.INVALID.code in refused(NOW, "totem.token=5000", "totem.consensus=6000")
+    assert conf_refusals.INVALID.code in refused(NOW, "totem.token=5000", "totem.consensus=6000")
 
 
 def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:

@@ -1,4 +1,4 @@
-"""corosync set: HA is disarmed around it, or approvers answer for it."""
+"""`corosync set` disarms HA during the change, or requires an attestation from approvers."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ ARMED = {"vm:100": ("pve01", "started")}
 
 
 def with_ha(ha: Ha, *versions: str) -> ConfUpdateFacts:
-    """*versions*: of pve-ha-manager, one a node."""
+    """Return facts with the given pve-ha-manager version on each node."""
     packages = {
         node: HaPackage(version, tuple(map(int, version.split("."))))  # type: ignore[arg-type]  # three numbers
         for node, version in zip(NOW.ha.by_node, versions, strict=True)

@@ -1,4 +1,4 @@
-"""Three simulated members that are ill, or say so: what `diagnose` then tells."""
+"""Helpers that run `diagnose` on a simulated cluster with injected faults."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ STOPPED: Fault = lambda now: now.with_service("pve03", Service.COROSYNC, runs=Fa
 
 @dataclass
 class OverriddenNodes(HealthyNodes):
-    """*said*: other answers, by node and the beginning of the command: exit code, output."""
+    """Simulated nodes with overrides. `said` maps (node, command prefix) to (exit code, output)."""
 
     said: dict[tuple[str, str], tuple[int, str]] = field(default_factory=dict)
 
@@ -52,7 +52,7 @@ def run_diagnosis(
 
 
 def validated_report(line: str, facts: object) -> Report:
-    """In both languages, as JSON, and every button is a command that there is."""
+    """Build the report and assert that it renders in both languages and as JSON, and suggests only valid commands."""
     command = parse(line, load_actions())
     report: Report = command.verb.report(command.args, facts, facts)
     texts = [report.headline, *(f.text for f in report.findings), *(f.fix for f in report.findings if f.fix)]

@@ -1,4 +1,4 @@
-"""Links over bonds: which are told, where, and that nobody is asked who has none. Put together by hand, as `ip` and the kernel write."""
+"""Diagnosis of links over bonds, on synthetic `ip` and sysfs output."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster diagnose corosync on simulated nodes: why corosync or pmxcfs does not run, and what starts it."""
+"""`diagnose corosync`: causes and fixes for a stopped corosync or pmxcfs."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What people meet most and forget: HA disarmed, a node in maintenance, the folder of a node that was removed, an old corosync."""
+"""Diagnosis of disarmed HA, forgotten maintenance, leftovers of removed nodes and old corosync versions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster diagnose join NODE on simulated nodes: what keeps it from joining, and what mends that."""
+"""`diagnose join`: obstacles to a join and their fixes."""
 
 from __future__ import annotations
 

@@ -115,7 +115,7 @@ def test_beyond_the_log_only_downs_counted_by_both_ends_warn(counters, codes):
 
 
 def after_link_test(*extra):
-    """Each node's link 0 was tested in turn, so each pair went down twice. *extra*: more log lines of pve01."""
+    """Each node's link 0 was tested in turn, so each pair went down twice. `extra`: more log lines of pve01."""
     changes = with_stats("0-control", down_count=3)
     for own, change in enumerate(changes.values(), start=1):
         lines = [*extra] if own == 1 else []

@@ -1,4 +1,4 @@
-"""/pve-cluster diagnose on simulated nodes: a quorum that is lost, and links that do not carry."""
+"""Diagnosis of lost quorum and failed links on simulated nodes."""
 
 from __future__ import annotations
 
@@ -130,7 +130,7 @@ SIX = Layout("pve-lab", tuple(f"pve{number:02}" for number in range(1, 7)), has_
 
 
 def of_six(*cut: str, passes: bool = False) -> list[str]:
-    """What is told where these ends of link 0 are out; *passes*: pings do, all the same."""
+    """Diagnose a cluster with link 0 down on these nodes. If `passes` is set, pings still succeed."""
     nodes = OverriddenNodes(SimulatedCluster(ClusterState(SIX)), names=tuple(map(NodeName, SIX.nodes)))
     echo = "64 bytes: time=0.2 ms|3 packets transmitted, 3 received, 0% packet loss"
     for node in cut:

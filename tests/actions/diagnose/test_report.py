@@ -1,4 +1,4 @@
-"""/pve-cluster diagnose on simulated nodes: the worst first, certificates, and what people meet most."""
+"""`diagnose` on simulated nodes: ranking, certificates and common problems."""
 
 from __future__ import annotations
 

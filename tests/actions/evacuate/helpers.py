@@ -1,4 +1,4 @@
-"""Three nodes with quorum, and the guests of the first: what `evacuate pve01` then sees."""
+"""Facts and helpers for `evacuate pve01` on a quorate three-node cluster."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ SHARED = ("nas",)
 
 @dataclass(frozen=True)
 class FakeGuest:
-    """A guest: what the API and its own file say of it. *answer*: of its conditions, beside what follows from the rest."""
+    """A guest's API entry and configuration file. `answer` overrides its migration preconditions."""
 
     id: int
     kind: str = "qemu"
@@ -73,8 +73,15 @@ class FakeGuest:
 
 @dataclass
 class EvacuationNodes:
-    """*memory_gib*: of each node, in all and in use. *files*: by the names of `HA_FILES`, as pve01 has them; *rules*:
-    rules.cfg. *free_gib*: of each storage on each node. *silent*: nodes; *mute*: commands that pve01 does not answer.
+    """Simulated nodes with configurable guests, capacity and HA files.
+
+    Attributes:
+        memory_gib: The (total, used) memory of each node.
+        files: File contents, keyed as in `HA_FILES`.
+        rules: The content of rules.cfg.
+        free_gib: The free space of every storage.
+        silent: The unreachable nodes.
+        mute: Commands that contain this text get no answer.
     """
 
     guests: Sequence[FakeGuest] = ()
@@ -157,7 +164,7 @@ def gather_facts(*guests: FakeGuest, line: str = LINE, **more: Any) -> Facts:
 
 
 def default_facts(**more: Any) -> Facts:
-    """One that runs, one that does not, a container that runs."""
+    """Return facts with a running VM, a stopped VM and a running container."""
     return gather_facts(FakeGuest(100), FakeGuest(101, runs=False), FakeGuest(102, "lxc"), **more)
 
 

@@ -1,4 +1,4 @@
-"""evacuate NODE: what forbids it, guest by guest, and where each goes."""
+"""`evacuate`: refusals and placement of individual guests."""
 
 import json
 from typing import Any
@@ -92,7 +92,7 @@ def test_what_names_nothing_is_said_together_with_what_holds_for_the_whole_clust
 LOCAL = {"volid": "local-lvm:vm-100-disk-0", "size": 10 * GIB}
 HINDERED = [
     (refusals.LOCKED, FakeGuest(100, file="lock: backup\n[before]\nlock: other"), "100 g100 (backup)"),
-    (refusals.CANNOT_TELL, FakeGuest(100, refuses="VM is locked"), "100 g100 (VM is locked)"),
+    (refusals.PRECONDITIONS_UNKNOWN, FakeGuest(100, refuses="VM is locked"), "100 g100 (VM is locked)"),
     (refusals.STATE_UNKNOWN, FakeGuest(100, status="unknown"), "100 g100"),
     (refusals.DEVICES, FakeGuest(100, answer={"local_resources": ["hostpci0"]}), "100 g100 (hostpci0)"),
     (

@@ -44,7 +44,7 @@ def operation(label):
 
 
 class RecordedCluster(ReplayedNodes):
-    """The healthy recording; steps get the recorded *outputs* in order.
+    """The healthy recording; steps get the recorded `outputs` in order.
 
     No evacuated node was recorded, so guests that have migrated are moved within the recorded answers.
     """
@@ -83,7 +83,7 @@ class RecordedCluster(ReplayedNodes):
 
 
 class CrowdedCluster(RecordedCluster):
-    """*node* has 200 more guests and one core, on which each pvesh takes 1.4 s."""
+    """`node` has 200 more guests and one core, on which each pvesh takes 1.4 s."""
 
     def __init__(self, *outputs, node="pve01", hangs_at=None):
         super().__init__(*outputs)

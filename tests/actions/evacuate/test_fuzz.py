@@ -1,4 +1,4 @@
-"""Whatever is typed after `evacuate pve01`: it is refused, or nothing is in the plan that is not from the grammar or a node."""
+"""Arbitrary `evacuate` arguments are either rejected or produce a plan with only validated values."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""evacuate: guests that HA looks after, and the rules it keeps."""
+"""`evacuate` with HA-managed guests and HA rules."""
 
 import pytest
 
@@ -64,7 +64,7 @@ def test_the_highest_priority_of_a_rule_comes_first() -> None:
 
 def test_where_ha_would_bring_it_back_it_is_refused() -> None:
     facts = gather_facts(FakeGuest(100), files=HA, rules=rule("pve01:2,pve02:1"))
-    assert finding(facts, refusals.HA_BRINGS_BACK).fix is not None
+    assert finding(facts, refusals.HA_FAILS_BACK).fix is not None
     stays = {**HA, "services": "vm: 100\n\tstate started\n\tfailback 0\n"}
     assert blocking(gather_facts(FakeGuest(100), files=stays, rules=rule("pve01:2,pve02:1"))) == []
 

@@ -1,4 +1,4 @@
-"""evacuate NODE: the steps, what they rest on, and what is told when they are done or break off."""
+"""`evacuate`: steps, preconditions, and success and failure reports."""
 
 import subprocess
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""How HA is made to move a guest: the script in a real shell, where an `ha-manager` of the test says what HA does."""
+"""The HA migration script in a real shell, with a stub `ha-manager`."""
 
 from __future__ import annotations
 

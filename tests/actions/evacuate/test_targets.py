@@ -1,4 +1,4 @@
-"""evacuate: where the guests go, and whether they fit there."""
+"""`evacuate`: target selection and capacity."""
 
 from typing import Any
 

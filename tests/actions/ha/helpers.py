@@ -1,4 +1,4 @@
-"""Three simulated members with HA on them; what HA, its files and the API say is given here."""
+"""Facts for `ha` on a simulated three-node cluster, with fixed HA and API state."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ from bot.cluster.pve.guest_config import GuestFile
 from bot.cluster.pve.resources import LXC, QEMU, Resource, Resources, StorageUsage
 from bot.core.action import PerNode
 from bot.core.names import NodeName
-from bot.demo.cluster.model.state import Power
-from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import THREE, HealthyNodes, everywhere, gather_facts
 
 PVE01, PVE02, PVE03 = map(NodeName, THREE.nodes)
 AT_S = 1_800_000_000
@@ -38,10 +37,6 @@ UNUSED: dict[str, Any] = {"ha": Ha(), "services": HaResources(), "lrm": Lrms()}
 RULES = HaRules((HaRule("node-affinity", "near", {PVE01: ""}, ("vm:100",)),))
 
 
-def everywhere(answer: Any) -> PerNode[Any]:
-    return PerNode(dict.fromkeys(map(NodeName, THREE.nodes), answer), {})
-
-
 def lrms(*in_maintenance: str, at_s: int = AT_S) -> Lrms:
     usual = {"pve01": Lrm("active", "active", at_s)}
     idle, moved = Lrm("active", "wait_for_agent_lock", at_s), Lrm("maintenance", "maintenance", at_s)
@@ -49,7 +44,7 @@ def lrms(*in_maintenance: str, at_s: int = AT_S) -> Lrms:
 
 
 def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
-    """*other*: what is not as usual; of an answer all nodes give the same."""
+    """Return the default facts with overrides. A plain value applies to every node."""
     known: dict[str, Any] = {"ha": HA, "ha_package": NEW, "lrm": lrms(), "services": CONFIGURED, "rules": HaRules()}
     known |= {"resources": RESOURCES, "file": FILE} | other
     found: Facts = gather_facts("ha status", nodes)
@@ -57,24 +52,17 @@ def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
 
 
 def service_in_state(state: str, told: str = "started", sid: str = "vm:100") -> dict[str, Any]:
-    """HA has it in *state*, and was told *told*."""
+    """Return overrides for a service that is in `state` while `told` is requested."""
     return {"ha": replace(HA, services={sid: ("pve01", state)}), "services": HaResources({sid: HaResource(told)})}
 
 
 def disarmed(state: str = "disarmed") -> dict[str, Any]:
-    """Each node's part of HA has let go of its watchdog."""
+    """Return overrides in which every LRM has released its watchdog."""
     idle = dict.fromkeys(THREE.nodes, Lrm("disarm", "wait_for_agent_lock", AT_S))
     return {"ha": replace(HA, disarm=state), "lrm": Lrms(idle, AT_S)}
 
 
 def in_maintenance(state: str = "started") -> dict[str, Any]:
-    """pve01 is in maintenance, and its service, in *state*, cannot go elsewhere."""
+    """Return overrides in which pve01 is in maintenance but still has its service."""
     nodes = {**HA.nodes, "pve01": "maintenance"}
     return {"ha": replace(HA, nodes=nodes, services={"vm:100": ("pve01", state)}), "lrm": lrms("pve01")}
-
-
-def powered_off(*nodes: str) -> HealthyNodes:
-    live = HealthyNodes()
-    for node in nodes:
-        live.cluster.power(node, Power.OFF)
-    return live

@@ -1,4 +1,4 @@
-"""ha: which words name a service, a state and a number."""
+"""Parsing of HA service IDs, states and attempt counts."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ import pytest
 from hypothesis import assume, given
 from hypothesis import strategies as st
 
-from bot.actions.ha import checks
+from bot.actions.ha import remove
 from bot.actions.ha.args import NOT_A_SID, REJECTED_STATES, AttemptCount, DisarmMode, RequestedState, ServiceId
 from bot.actions.ha.facts import RemoveArgs
 from bot.cluster.pve.guest_config import GuestFile
@@ -49,4 +49,4 @@ def test_other_words_are_refused(kind: type, word: str) -> None:
 def test_a_number_alone_is_what_ha_has_where_no_guest_has_it(told: GuestFile) -> None:
     gone = facts(**service_in_state("started", sid="ct:777"))
     assert gone.full_sid(ServiceId("777")) == "ct:777"
-    assert not any(one.blocks for one in checks.check_remove(RemoveArgs(ServiceId("777")), gone))
+    assert not any(one.blocks for one in remove.check(RemoveArgs(ServiceId("777")), gone))

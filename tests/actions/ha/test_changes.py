@@ -1,4 +1,4 @@
-"""ha add, remove, set, disarm and arm: everything that forbids them, what approvers must know, and what is run."""
+"""`ha add`, `remove`, `set`, `disarm` and `arm`: refusals, warnings and plans."""
 
 from __future__ import annotations
 
@@ -28,14 +28,13 @@ from tests.actions.ha.helpers import (
     RULES,
     UNUSED,
     disarmed,
-    everywhere,
     facts,
     in_maintenance,
     lrms,
-    powered_off,
     service_in_state,
 )
-from tests.support.healthy_cluster import without_corosync
+from tests.support.healthy_cluster import everywhere, powered_off, without_corosync
+from tests.support.refusals import refusal_codes
 
 NOBODY: PerNode[object] = PerNode({}, {PVE01: verbatim("no route")})
 NO_TELLER: dict[str, Any] = {"writable": everywhere(Writable(writable=False))}
@@ -47,7 +46,7 @@ STOP, START = (
 
 
 def add(args: AddArgs = ADD, **other: Any) -> list[Finding]:
-    return checks.check_add(args, facts(**other))
+    return ha_add.check(args, facts(**other))
 
 
 def adding_(word: str) -> list[Finding]:
@@ -55,57 +54,59 @@ def adding_(word: str) -> list[Finding]:
 
 
 CASES: dict[str, list[list[Finding]]] = {
-    "NO_VIEW": [
-        checks.check_add(ADD, facts(without_corosync("pve01", "pve02", "pve03"))),
-        checks.check_arm(NoArgs(), facts(without_corosync("pve01", "pve02", "pve03"))),
+    "ha.no-corosync": [
+        ha_add.check(ADD, facts(without_corosync("pve01", "pve02", "pve03"))),
+        arm.check(NoArgs(), facts(without_corosync("pve01", "pve02", "pve03"))),
     ],
-    "NO_QUORUM": [
-        checks.check_remove(REMOVE, facts(powered_off("pve01", "pve02"))),
-        checks.check_set(STOP, facts(powered_off("pve01", "pve02"))),
+    "ha.quorum-required": [
+        remove.check(REMOVE, facts(powered_off("pve01", "pve02"))),
+        set_state.check(STOP, facts(powered_off("pve01", "pve02"))),
     ],
-    "NO_TELLER": [checks.check_disarm(DisarmArgs(), facts(**NO_TELLER))],
-    "NOT_KNOWN": [
+    "ha.no-writable-node": [disarm.check(DisarmArgs(), facts(**NO_TELLER))],
+    "ha.facts-missing": [
         add(file=NOBODY),
-        checks.check_remove(REMOVE, facts(rules=NOBODY)),
-        checks.check_set(STOP, facts(ha=NOBODY)),
-        checks.check_disarm(DisarmArgs(), facts(ha_package=NOBODY)),
-        checks.check_arm(NoArgs(), facts(services=NOBODY)),
+        remove.check(REMOVE, facts(rules=NOBODY)),
+        set_state.check(STOP, facts(ha=NOBODY)),
+        disarm.check(DisarmArgs(), facts(ha_package=NOBODY)),
+        arm.check(NoArgs(), facts(services=NOBODY)),
     ],
-    "NO_SUCH_GUEST": [adding_("109")],
-    "WRONG_KIND": [adding_("vm:101"), adding_("ct:102")],
-    "TEMPLATE": [add(file=GuestFile(exists=True, is_template=True))],
-    "ALREADY": [adding_("100"), adding_("vm:100")],
-    "NOT_MANAGED": [
-        checks.check_remove(RemoveArgs(ServiceId("101")), facts()),
-        checks.check_set(SetArgs(ServiceId("ct:101"), state=RequestedState("stopped")), facts()),
+    "ha.unknown-guest": [adding_("109")],
+    "ha.wrong-guest-type": [adding_("vm:101"), adding_("ct:102")],
+    "ha.guest-is-template": [add(file=GuestFile(exists=True, is_template=True))],
+    "ha.already-managed": [adding_("100"), adding_("vm:100")],
+    "ha.not-managed": [
+        remove.check(RemoveArgs(ServiceId("101")), facts()),
+        set_state.check(SetArgs(ServiceId("ct:101"), state=RequestedState("stopped")), facts()),
     ],
-    "SAME": [checks.check_set(START, facts()), checks.check_set(STOP, facts(**service_in_state("stopped", "stopped")))],
-    "IN_ERROR": [
-        checks.check_set(STOP, facts(**service_in_state("error"))),
-        checks.check_set(START, facts(**service_in_state("error", "stopped"))),
+    "ha.state-unchanged": [
+        set_state.check(START, facts()),
+        set_state.check(STOP, facts(**service_in_state("stopped", "stopped"))),
     ],
-    "TOO_OLD": [
-        checks.check_disarm(DisarmArgs(), facts(ha_package=OLD)),
-        checks.check_arm(NoArgs(), facts(ha_package=OLD, **disarmed())),
+    "ha.error-not-cleared": [
+        set_state.check(STOP, facts(**service_in_state("error"))),
+        set_state.check(START, facts(**service_in_state("error", "stopped"))),
     ],
-    "NOT_USED": [checks.check_disarm(DisarmArgs(), facts(**UNUSED))],
-    "DISARMED_ALREADY": [
-        checks.check_disarm(DisarmArgs(), facts(**disarmed())),
-        checks.check_disarm(DisarmArgs(), facts(**disarmed("disarming"))),
+    "ha.disarm-unsupported": [
+        disarm.check(DisarmArgs(), facts(ha_package=OLD)),
+        arm.check(NoArgs(), facts(ha_package=OLD, **disarmed())),
     ],
-    "NOT_DISARMED": [checks.check_arm(NoArgs(), facts())],
+    "ha.nothing-to-disarm": [disarm.check(DisarmArgs(), facts(**UNUSED))],
+    "ha.already-disarmed": [
+        disarm.check(DisarmArgs(), facts(**disarmed())),
+        disarm.check(DisarmArgs(), facts(**disarmed("disarming"))),
+    ],
+    "ha.not-disarmed": [arm.check(NoArgs(), facts())],
 }
-REFUSALS = {name: value for name, value in vars(checks).items() if isinstance(value, Text)}
 
 
 def test_each_refusal_has_a_case() -> None:
-    assert {*CASES} == {*REFUSALS}
+    assert CASES.keys() == refusal_codes("ha")
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_what_forbids_it_and_nothing_else(name: str) -> None:
-    for found in CASES[name]:
-        assert {one.code for one in found if one.blocks} == {REFUSALS[name].code}
+@pytest.mark.parametrize("code", CASES)
+def test_what_forbids_it_and_nothing_else(code: str) -> None:
+    for found in CASES[code]:
+        assert {one.code for one in found if one.blocks} == {code}
 
 
 def notes(found: list[Finding]) -> set[str]:
@@ -147,9 +148,9 @@ def test_what_ha_does_at_once(args: AddArgs, expected: set[str]) -> None:
 @pytest.mark.parametrize(
     ("file", "text"),
     [
-        (GuestFile(exists=True, storages=("ceph", "local-lvm")), checks.LOCAL_DISKS),
-        (GuestFile(exists=True, devices=("hostpci0",)), checks.DEVICES),
-        (GuestFile(exists=True, lock="backup"), checks.LOCKED),
+        (GuestFile(exists=True, storages=("ceph", "local-lvm")), ha_add.LOCAL_DISKS),
+        (GuestFile(exists=True, devices=("hostpci0",)), ha_add.DEVICES),
+        (GuestFile(exists=True, lock="backup"), ha_add.LOCKED),
     ],
 )
 def test_what_binds_a_guest_to_its_node_is_said(file: GuestFile, text: Text) -> None:
@@ -162,16 +163,16 @@ def test_a_disarmed_ha_can_be_told_and_the_card_says_that_it_does_nothing_yet() 
 
 
 def test_remove_says_what_is_no_longer_recovered_and_which_rules_forget_it() -> None:
-    codes = [one.code for one in checks.check_remove(REMOVE, facts(rules=RULES))]
+    codes = [one.code for one in remove.check(REMOVE, facts(rules=RULES))]
     assert codes == ["ha.guest-unprotected", "ha.removed-from-rules", "ha.deletes-rules", "ha.releases-watchdog"]
-    assert "near" in remove.undo(REMOVE, facts(rules=RULES)).render("en")
+    assert "near" in remove.describe_undo(REMOVE, facts(rules=RULES)).render("en")
 
 
 @pytest.mark.parametrize(
     ("package", "code"), [(HaPackage("5.0.5", (5, 0, 5)), "ha.stays-in-rules"), (NOBODY, "ha.rule-cleanup-unknown")]
 )
 def test_remove_edits_rules_only_from_5_0_7(package: Any, code: str) -> None:
-    found = checks.check_remove(REMOVE, facts(rules=RULES, ha_package=package))
+    found = remove.check(REMOVE, facts(rules=RULES, ha_package=package))
     assert [one.code for one in found if one.level is Severity.WARNING] == [code]
 
 
@@ -182,15 +183,15 @@ def test_add_needs_a_live_master() -> None:
 
 def test_disarm_waits_for_recovery() -> None:
     assert "ha.disarm-deferred" in [
-        one.code for one in checks.check_disarm(DisarmArgs(), facts(**service_in_state("recovery")))
+        one.code for one in disarm.check(DisarmArgs(), facts(**service_in_state("recovery")))
     ]
 
 
 def test_set_says_that_a_guest_is_shut_down() -> None:
-    assert [one.code for one in checks.check_set(STOP, facts())] == ["ha.stops-guest", "ha.forced-stop"]
+    assert [one.code for one in set_state.check(STOP, facts())] == ["ha.stops-guest", "ha.forced-stop"]
     ignore = SetArgs(ServiceId("100"), state=RequestedState("ignored"))
-    assert notes(checks.check_set(ignore, facts())) == {checks.UNPROTECTED.code, checks.RELEASES_WATCHDOG.code}
-    assert notes(checks.check_set(START, facts(**service_in_state("stopped", "stopped"), lrm=Lrms()))) == {
+    assert notes(set_state.check(ignore, facts())) == {checks.UNPROTECTED.code, checks.RELEASES_WATCHDOG.code}
+    assert notes(set_state.check(START, facts(**service_in_state("stopped", "stopped"), lrm=Lrms()))) == {
         checks.STARTS.code,
         checks.ARMS_FIRST_WATCHDOG.code,
     }
@@ -199,26 +200,26 @@ def test_set_says_that_a_guest_is_shut_down() -> None:
 def test_a_watchdog_is_let_go_only_when_no_service_is_left_on_its_node_not_even_a_stopped_one() -> None:
     """By what HA's part on a node does (LRM.pm)."""
     beside = replace(HA, services={**HA.services, "ct:101": ("pve01", "stopped")})
-    assert checks.RELEASES_WATCHDOG.code in notes(checks.check_remove(REMOVE, facts()))
-    assert checks.RELEASES_WATCHDOG.code not in notes(checks.check_remove(REMOVE, facts(ha=beside)))
+    assert checks.RELEASES_WATCHDOG.code in notes(remove.check(REMOVE, facts()))
+    assert checks.RELEASES_WATCHDOG.code not in notes(remove.check(REMOVE, facts(ha=beside)))
 
 
 def test_a_service_in_error_cannot_be_ignored() -> None:
-    found = checks.check_set(
+    found = set_state.check(
         SetArgs(ServiceId("100"), state=RequestedState("ignored")), facts(**service_in_state("error"))
     )
     assert [one.code for one in found if one.blocks] == ["ha.error-not-cleared"]
 
 
 def test_disarm_names_what_is_not_recovered_meanwhile() -> None:
-    [found] = [one for one in checks.check_disarm(DisarmArgs(), facts()) if one.code == checks.NOTHING_RECOVERED.code]
+    [found] = [one for one in disarm.check(DisarmArgs(), facts()) if one.code == disarm.NOTHING_RECOVERED.code]
     assert found.text.values["services"] == "vm:100"
 
 
 def test_ignore_does_not_disarm_a_node_in_maintenance_that_still_has_services() -> None:
     known = facts(**in_maintenance())
-    assert checks.WATCHDOG_STAYS_ARMED.code in notes(checks.check_disarm(DisarmArgs(mode=DisarmMode("ignore")), known))
-    assert checks.WATCHDOG_STAYS_ARMED.code not in notes(checks.check_disarm(DisarmArgs(), known))
+    assert disarm.WATCHDOG_STAYS_ARMED.code in notes(disarm.check(DisarmArgs(mode=DisarmMode("ignore")), known))
+    assert disarm.WATCHDOG_STAYS_ARMED.code not in notes(disarm.check(DisarmArgs(), known))
 
 
 def argv(*steps: Any) -> list[tuple[str, ...]]:
@@ -257,24 +258,30 @@ def test_it_is_said_on_the_first_node_of_the_ring_that_takes_writes() -> None:
 
 
 def test_the_way_back() -> None:
-    assert ha_add.undo(ADD, facts()).render("en") == "Take it back with /pve-cluster ha remove ct:101"
-    assert remove.undo(REMOVE, facts()).render("en") == "Take it back with /pve-cluster ha add vm:100 --state started"
+    assert ha_add.describe_undo(ADD, facts()).render("en") == "Take it back with /pve-cluster ha remove ct:101"
+    assert (
+        remove.describe_undo(REMOVE, facts()).render("en")
+        == "Take it back with /pve-cluster ha add vm:100 --state started"
+    )
     known = HaResources.parse(
         CommandResult(
             PVE01, 0, "vm: 100\n\tstate stopped\n\tmax_restart 3\n\nvm: 101\n\tcomment the%20db\n\tgroup near\n"
         )
     )
     kept = facts(services=known)
-    assert remove.undo(REMOVE, kept).render("en") == (
+    assert remove.describe_undo(REMOVE, kept).render("en") == (
         "Take it back with /pve-cluster ha add vm:100 --state stopped --max_restart 3"
     )
-    assert remove.undo(RemoveArgs(ServiceId("vm:101")), kept).render("en") == (
+    assert remove.describe_undo(RemoveArgs(ServiceId("vm:101")), kept).render("en") == (
         "On any node: ha-manager add vm:101 --state started --comment 'the db' --group near"
     )
     off_ = facts(**service_in_state("stopped", "disabled"))
-    assert remove.undo(REMOVE, off_).render("en") == "On any node: ha-manager add vm:100 --state disabled"
-    assert set_state.undo(STOP, facts()).render("en") == "Take it back with /pve-cluster ha set vm:100 --state started"
-    assert set_state.undo(START, facts(**service_in_state("stopped", "disabled"))).render("en") == (
+    assert remove.describe_undo(REMOVE, off_).render("en") == "On any node: ha-manager add vm:100 --state disabled"
+    assert (
+        set_state.describe_undo(STOP, facts()).render("en")
+        == "Take it back with /pve-cluster ha set vm:100 --state started"
+    )
+    assert set_state.describe_undo(START, facts(**service_in_state("stopped", "disabled"))).render("en") == (
         "On any node: ha-manager set vm:100 --state disabled"
     )
 
@@ -315,5 +322,5 @@ def test_what_an_approval_rests_on_changes_with_each_of_them() -> None:
 
 
 def test_words_of_the_cards_are_there() -> None:
-    assert ha_add.words(ADD, facts()).render("fr") == "Faire garder ct:101 started par la HA du cluster pve-lab"
+    assert ha_add.summarize(ADD, facts()).render("fr") == "Faire garder ct:101 started par la HA du cluster pve-lab"
     assert messages.STATUS.render("en") == "/pve-cluster ha status"

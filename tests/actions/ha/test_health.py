@@ -22,7 +22,7 @@ GROUPED = "vm: 100\n\tgroup pin\n"
 
 
 class Variant(ReplayedNodes):
-    """A recording with edits. *manager* is merged into manager_status, and *service* into its entry for vm:100."""
+    """A recording with edits. `manager` is merged into manager_status, and `service` into its entry for vm:100."""
 
     def __init__(self, state, **edits):
         super().__init__(state, "ha")

@@ -1,10 +1,10 @@
-"""ha add, disarm and arm: of several things that forbid it none waits for the next round."""
+"""`ha add`, `disarm` and `arm` report all blockers together."""
 
 from __future__ import annotations
 
 import pytest
 
-from bot.actions.ha import checks
+from bot.actions.ha import add, arm, checks, disarm
 from bot.actions.ha.args import ServiceId
 from bot.actions.ha.facts import AddArgs, DisarmArgs
 from bot.cluster.pve.guest_config import GuestFile
@@ -18,10 +18,10 @@ TEMPLATE = GuestFile(exists=True, is_template=True)
 @pytest.mark.parametrize(
     ("found", "texts"),
     [
-        (checks.check_add(AddArgs(ServiceId("ct:102")), facts(file=TEMPLATE)), (checks.WRONG_KIND, checks.TEMPLATE)),
-        (checks.check_add(AddArgs(ServiceId("ct:100")), facts()), (checks.WRONG_KIND, checks.ALREADY)),
-        (checks.check_disarm(DisarmArgs(), facts(ha_package=OLD, **UNUSED)), (checks.TOO_OLD, checks.NOT_USED)),
-        (checks.check_arm(NoArgs(), facts(ha_package=OLD)), (checks.TOO_OLD, checks.NOT_DISARMED)),
+        (add.check(AddArgs(ServiceId("ct:102")), facts(file=TEMPLATE)), (checks.WRONG_KIND, checks.TEMPLATE)),
+        (add.check(AddArgs(ServiceId("ct:100")), facts()), (checks.WRONG_KIND, checks.ALREADY_MANAGED)),
+        (disarm.check(DisarmArgs(), facts(ha_package=OLD, **UNUSED)), (checks.TOO_OLD, checks.NOT_USED)),
+        (arm.check(NoArgs(), facts(ha_package=OLD)), (checks.TOO_OLD, checks.NOT_DISARMED)),
     ],
 )
 def test_all_that_forbids_it_is_said_at_once(found: list[Finding], texts: tuple[Text, ...]) -> None:

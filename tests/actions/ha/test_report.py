@@ -1,4 +1,4 @@
-"""What is told after HA's verbs, and by `ha status`: from what is seen, never from what was said."""
+"""The `ha` reports describe the observed state, not just the requested one."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from bot.actions.ha import disarm, messages, reporting, status
+from bot.actions.ha import add, arm, disarm, messages, remove, reporting, set_state, status
 from bot.actions.ha.args import RequestedState, ServiceId
 from bot.actions.ha.facts import AddArgs, DisarmArgs, Facts, RemoveArgs, SetArgs
 from bot.cluster.ha import checks
@@ -15,19 +15,9 @@ from bot.cluster.ha.config import HaResource, HaResources
 from bot.cluster.ha.status import Ha
 from bot.core.action import NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, verbatim
-from tests.actions.ha.helpers import (
-    CONFIGURED,
-    HA,
-    UNUSED,
-    disarmed,
-    everywhere,
-    facts,
-    in_maintenance,
-    lrms,
-    powered_off,
-    service_in_state,
-)
+from tests.actions.ha.helpers import CONFIGURED, HA, UNUSED, disarmed, facts, in_maintenance, lrms, service_in_state
 from tests.actions.ha.test_changes import NOBODY
+from tests.support.healthy_cluster import everywhere, powered_off
 
 SID = ServiceId("vm:100")
 
@@ -67,8 +57,8 @@ def ends(report: Report) -> tuple[Severity, str]:
 def test_whether_ha_has_done_it(state: str, other: dict[str, Any], level: Severity, text: Text) -> None:
     after = facts(**other)
     for report in (
-        reporting.report_add(AddArgs(SID, state=RequestedState(state)), facts(), after),
-        reporting.report_set(SetArgs(SID, state=RequestedState(state)), facts(), after),
+        add.report(AddArgs(SID, state=RequestedState(state)), facts(), after),
+        set_state.report(SetArgs(SID, state=RequestedState(state)), facts(), after),
     ):
         assert ends(report) == (level, text.en)
 
@@ -76,27 +66,27 @@ def test_whether_ha_has_done_it(state: str, other: dict[str, Any], level: Severi
 @pytest.mark.parametrize(
     ("other", "level", "text"),
     [
-        (UNUSED, Severity.GOOD, reporting.REMOVED),
-        ({"services": HaResources()}, Severity.WARNING, reporting.REMOVAL_PENDING),
-        ({}, Severity.BAD, reporting.STILL_MANAGED),
+        (UNUSED, Severity.GOOD, remove.REMOVED),
+        ({"services": HaResources()}, Severity.WARNING, remove.REMOVAL_PENDING),
+        ({}, Severity.BAD, remove.STILL_MANAGED),
         ({"services": NOBODY}, Severity.UNKNOWN, messages.STATE_UNKNOWN),
     ],
 )
 def test_whether_it_let_go(other: dict[str, Any], level: Severity, text: Text) -> None:
-    assert ends(reporting.report_remove(RemoveArgs(SID), facts(), facts(**other))) == (level, text.en)
+    assert ends(remove.report(RemoveArgs(SID), facts(), facts(**other))) == (level, text.en)
 
 
 @pytest.mark.parametrize(
     ("other", "disarms", "arms"),
     [
-        (disarmed(), (Severity.GOOD, reporting.IS_DISARMED), (Severity.WARNING, reporting.STILL_DISARMED)),
-        (still_armed(), (Severity.WARNING, reporting.PARTLY_DISARMED), (Severity.WARNING, reporting.STILL_DISARMED)),
+        (disarmed(), (Severity.GOOD, disarm.IS_DISARMED), (Severity.WARNING, arm.STILL_DISARMED)),
+        (still_armed(), (Severity.WARNING, disarm.PARTLY_DISARMED), (Severity.WARNING, arm.STILL_DISARMED)),
         (
             disarmed("disarming"),
-            (Severity.WARNING, reporting.DISARM_PENDING),
-            (Severity.WARNING, reporting.STILL_DISARMED),
+            (Severity.WARNING, disarm.DISARM_PENDING),
+            (Severity.WARNING, arm.STILL_DISARMED),
         ),
-        ({}, (Severity.WARNING, reporting.STILL_ARMED), (Severity.GOOD, reporting.IS_ARMED)),
+        ({}, (Severity.WARNING, disarm.STILL_ARMED), (Severity.GOOD, arm.IS_ARMED)),
         ({"ha": NOBODY}, (Severity.UNKNOWN, messages.STATE_UNKNOWN), (Severity.UNKNOWN, messages.STATE_UNKNOWN)),
     ],
 )
@@ -104,14 +94,14 @@ def test_whether_it_is_armed(
     other: dict[str, Any], disarms: tuple[Severity, Text], arms: tuple[Severity, Text]
 ) -> None:
     after = facts(**other)
-    assert ends(reporting.report_disarm(DisarmArgs(), facts(), after)) == (disarms[0], disarms[1].en)
-    assert ends(reporting.report_arm(NoArgs(), facts(), after)) == (arms[0], arms[1].en)
+    assert ends(disarm.report(DisarmArgs(), facts(), after)) == (disarms[0], disarms[1].en)
+    assert ends(arm.report(NoArgs(), facts(), after)) == (arms[0], arms[1].en)
 
 
 def test_what_is_left_is_never_good_and_says_that_ha_goes_on() -> None:
-    report = reporting.as_failure_report(reporting.report_add(AddArgs(SID), facts(), facts()))
+    report = reporting.as_failure_report(add.report(AddArgs(SID), facts(), facts()))
     assert (report.level, report.findings[0].code) == (Severity.WARNING, reporting.MAY_STILL_APPLY.code)
-    assert reporting.as_failure_report(reporting.report_remove(RemoveArgs(SID), facts(), facts())).level is Severity.BAD
+    assert reporting.as_failure_report(remove.report(RemoveArgs(SID), facts(), facts())).level is Severity.BAD
 
 
 def test_people_are_reminded_until_it_is_armed_again() -> None:

@@ -1,4 +1,4 @@
-"""Three simulated members, a link of one of which is to be cut for a test: what `links test` then sees."""
+"""Facts for `links test` on a simulated three-node cluster."""
 
 from __future__ import annotations
 
@@ -7,8 +7,6 @@ from typing import Any
 
 from bot.actions.links.failover import Args, Facts
 from bot.cluster.links.args import LinkNumber
-from bot.core.action import PerNode
-from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import Power
 from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
@@ -21,14 +19,6 @@ ARGS = Args(LinkNumber("1"), node=PVE02)
 def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
     found: Facts = gather_facts(LINE, nodes)
     return replace(found, **other)
-
-
-def with_answer(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
-    return PerNode({**others.by_node, node: answer}, {})
-
-
-def without_answer(node: NodeName, others: PerNode[Any]) -> PerNode[Any]:
-    return PerNode({name: one for name, one in others.by_node.items() if name != node}, {node: verbatim("no route")})
 
 
 def with_links_down(*ends: tuple[str, int]) -> Facts:

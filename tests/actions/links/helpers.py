@@ -1,4 +1,4 @@
-"""Three simulated members whose links are changed: what is found of a line, on links that are well or not."""
+"""Helpers that check link changes on a simulated three-node cluster."""
 
 from __future__ import annotations
 
@@ -13,7 +13,6 @@ from bot.cluster.conf.model import CorosyncConf
 from bot.cluster.conf.parser import parse as parsed
 from bot.commands.parser import Command, parse
 from bot.core.action import Finding, PerNode
-from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from bot.demo.cluster.simulated import SimulatedCluster
 from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
@@ -43,16 +42,8 @@ def findings_text(line: str, seen: Facts | None = None) -> str:
     return "\n".join(finding.text.render("en") for finding in findings(line, seen or gather_facts(line)))
 
 
-def with_answer(node: NodeName, answer: object, others: PerNode[Any]) -> PerNode[Any]:
-    return PerNode({**others.by_node, node: answer}, {})
-
-
-def without_answer(node: NodeName, others: PerNode[Any]) -> PerNode[Any]:
-    return PerNode({name: one for name, one in others.by_node.items() if name != node}, {node: verbatim("no")})
-
-
 def with_edited_conf(edit: Callable[[str], str], line: str) -> Facts:
-    """All nodes have a file that is edited so, and what is further was asked of that."""
+    """Return facts in which every node has the edited corosync.conf."""
     seen: AddFacts = gather_facts(line)
     text = edit(seen.text)
     shared = PerNode(dict.fromkeys(seen.shared.by_node, SharedConf(text)), {})

@@ -1,4 +1,4 @@
-"""links add, remove and priority: what is typed is refused, or is what it should be."""
+"""`links add`, `remove` and `priority`: argument parsing."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""links add, remove and priority: everything that forbids them."""
+"""`links add`, `remove` and `priority`: refusals."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from ipaddress import ip_interface
 
 import pytest
 
-from bot.actions.links import add, common, priority, remove
+from bot.actions.links import add, priority, remove
 from bot.actions.links.facts import Facts
 from bot.cluster.changes import conf_refusals
 from bot.cluster.changes.conf_lock import ConfChange
@@ -35,11 +35,10 @@ from tests.actions.links.helpers import (
     findings,
     findings_text,
     nodes_after,
-    with_answer,
     with_edited_conf,
-    without_answer,
 )
-from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts, with_answer, without_answer
+from tests.support.refusals import refusal_codes
 
 
 def one_link() -> Facts:
@@ -72,65 +71,61 @@ HALF = replace(
     ),
 )
 CASES: dict[str, list[str]] = {
-    "NO_CLUSTER": blocking(PRIORITY, shared=PerNode({}, {})),
-    "SILENT": blocking(PRIORITY, quorum=without_answer(PVE03, PRIORITY_FACTS.quorum)),
-    "NOT_CONFIGURED": blocking(PRIORITY, gather_facts(PRIORITY, HealthyNodes(names=(PVE01, PVE02)))),
-    "NOT_ALL_THERE": blocking(PRIORITY, off("pve03")),
-    "NO_QUORUM": blocking(PRIORITY, off("pve02", "pve03")),
-    "COPIES_DIFFER": blocking(
+    "conf.edit-no-cluster": blocking(PRIORITY, shared=PerNode({}, {})),
+    "conf.edit-node-unreachable": blocking(PRIORITY, quorum=without_answer(PVE03, PRIORITY_FACTS.quorum)),
+    "conf.edit-node-not-configured": blocking(PRIORITY, gather_facts(PRIORITY, HealthyNodes(names=(PVE01, PVE02)))),
+    "conf.edit-node-offline": blocking(PRIORITY, off("pve03")),
+    "conf.edit-no-quorum": blocking(PRIORITY, off("pve02", "pve03")),
+    "conf.edit-copies-differ": blocking(
         PRIORITY, shared=with_answer(PVE03, SharedConf(PRIORITY_FACTS.text + "# mine\n"), PRIORITY_FACTS.shared)
     ),
-    "OTHER_LOADED": blocking(PRIORITY, loaded=with_answer(PVE02, LoadedTotem(2), PRIORITY_FACTS.loaded)),
-    "CHANGING": blocking(
+    "conf.edit-loaded-version-mismatch": blocking(
+        PRIORITY, loaded=with_answer(PVE02, LoadedTotem(2), PRIORITY_FACTS.loaded)
+    ),
+    "conf.edit-locked": blocking(
         PRIORITY, change=with_answer(PVE02, ConfChange(prepared=False, locked=True), PRIORITY_FACTS.change)
     ),
-    "MIXED_COROSYNC": blocking(
+    "conf.edit-corosync-version-mismatch": blocking(
         PRIORITY, corosync=with_answer(PVE02, CorosyncPackage("3.1.7", (3, 1, 7, 0)), PRIORITY_FACTS.corosync)
     ),
-    "REJECTED": blocking(ADD, candidate=with_answer(PVE02, Candidate("it is broken"), ADD_FACTS.candidate)),
-    "NOT_TRIED": blocking(REMOVE, candidate=PerNode({}, {PVE02: verbatim("no route")})),
-    "NOTHING_CHANGES": blocking("links priority 0=1"),
-    "NO_VERSION": blocking(
+    "conf.edit-rejected": blocking(ADD, candidate=with_answer(PVE02, Candidate("it is broken"), ADD_FACTS.candidate)),
+    "conf.edit-untested": blocking(REMOVE, candidate=PerNode({}, {PVE02: verbatim("no route")})),
+    "conf.edit-no-change": blocking("links priority 0=1"),
+    "conf.edit-version-missing": blocking(
         PRIORITY, with_edited_conf(lambda text: text.replace("  config_version: 3\n", ""), PRIORITY)
     ),
-    "HAS_KEY": blocking(
+    "conf.edit-contains-secret": blocking(
         PRIORITY, with_edited_conf(lambda text: text.replace("totem {\n", "totem {\n  key: deadbeef\n"), PRIORITY)
     ),
-    "FLAWED": blocking("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13"),
-    "TAKEN": blocking(ADD.replace("add 2", "add 1")),
-    "NO_ADDRESS": blocking(ADD.rpartition(" ")[0]),
-    "NO_SUCH_NODE": blocking(f"{ADD} pve09=10.0.0.19"),
-    "GIVEN_TWICE": blocking(f"{ADD} pve03=10.0.0.13"),
-    "LOOPBACK": blocking(ADD.replace("10.0.0.13", "127.0.0.1")),
-    "NOT_LOCAL": blocking(ADD.replace("10.0.0.13", "10.0.0.99")),
-    "ADDRESSES_UNKNOWN": blocking(ADD, addresses=without_answer(PVE03, ADD_FACTS.addresses)),
-    "TWO_NETWORKS": blocking(ADD.replace("10.0.0.13", "10.0.2.13")),
-    "OTHER_FAMILY": blocking(ADD, IPV6),
-    "NOT_KNET": blocking(ADD, UDPU),
-    "NOT_THERE": blocking("links remove 5"),
-    "LAST": blocking("links remove 0", one_link()),
-    "APART": blocking(REMOVE, gather_facts(REMOVE, nodes_after(lambda cluster: cluster.link("pve03", 0, up=False)))),
-    "UNSEEN": blocking(REMOVE, stats=without_answer(PVE03, REMOVE_FACTS.stats)),
-    "NO_SUCH_LINK": blocking("links priority 5=10"),
-    "RANKED_TWICE": blocking("links priority 1=10 1=20"),
-}
-CONSTANTS = {
-    name: value
-    for module in (common, add, priority, remove)
-    for name, value in vars(module).items()
-    if isinstance(value, Text)
+    "conf.edit-invalid": blocking("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13"),
+    "links.link-exists": blocking(ADD.replace("add 2", "add 1")),
+    "links.address-missing": blocking(ADD.rpartition(" ")[0]),
+    "links.add-unknown-node": blocking(f"{ADD} pve09=10.0.0.19"),
+    "links.duplicate-node": blocking(f"{ADD} pve03=10.0.0.13"),
+    "network.loopback-address": blocking(ADD.replace("10.0.0.13", "127.0.0.1")),
+    "network.address-not-local": blocking(ADD.replace("10.0.0.13", "10.0.0.99")),
+    "links.addresses-unknown": blocking(ADD, addresses=without_answer(PVE03, ADD_FACTS.addresses)),
+    "links.several-networks": blocking(ADD.replace("10.0.0.13", "10.0.2.13")),
+    "links.wrong-address-family": blocking(ADD, IPV6),
+    "links.knet-required": blocking(ADD, UDPU),
+    "links.remove-unknown-link": blocking("links remove 5"),
+    "links.last-link": blocking("links remove 0", one_link()),
+    "links.remove-would-partition": blocking(
+        REMOVE, gather_facts(REMOVE, nodes_after(lambda cluster: cluster.link("pve03", 0, up=False)))
+    ),
+    "links.remove-state-unknown": blocking(REMOVE, stats=without_answer(PVE03, REMOVE_FACTS.stats)),
+    "links.priority-unknown-link": blocking("links priority 5=10"),
+    "links.duplicate-priority": blocking("links priority 1=10 1=20"),
 }
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_forbids_it(name: str) -> None:
-    assert CONSTANTS[name].code in CASES[name]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_forbids_it(code: str) -> None:
+    assert code in CASES[code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == CONSTANTS.keys()
-    common = {name for name, value in vars(conf_refusals).items() if isinstance(value, Text)}
-    assert common <= CASES.keys()
+    assert CASES.keys() == refusal_codes("links", "add", "remove", "priority")
 
 
 @pytest.mark.parametrize("line", [ADD, REMOVE, PRIORITY, "links remove 0"])
@@ -185,14 +180,14 @@ def test_what_is_missing_is_all_said_at_once() -> None:
     ("line", "own"),
     [
         (ADD.replace("add 2", "add 1"), add.TAKEN),
-        ("links remove 5", remove.NOT_THERE),
+        ("links remove 5", remove.NO_SUCH_LINK),
         ("links priority 5=10", priority.NO_SUCH_LINK),
     ],
 )
 def test_a_wrong_number_of_a_link_hides_nothing_of_the_cluster(line: str, own: Text) -> None:
     """Who types it right next time would only then read that somebody is at the file, or that a member is gone."""
     held = with_answer(PVE02, ConfChange(prepared=False, locked=True), PRIORITY_FACTS.change)
-    assert blocking(line, change=held) == [own.code, common.LOCKED.code]
-    assert common.NODE_OFFLINE.code in blocking(
+    assert blocking(line, change=held) == [own.code, conf_refusals.LOCKED.code]
+    assert conf_refusals.NODE_OFFLINE.code in blocking(
         line, gather_facts(line, nodes_after(lambda cluster: cluster.power("pve03", Power.OFF)))
     )

@@ -1,4 +1,4 @@
-"""links add, remove and priority: what their approvers are told, beside what forbids them."""
+"""`links add`, `remove` and `priority`: notes and warnings for approvers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""links add, remove and priority: the step with its guard, what undoes it, and what is said of how it ended."""
+"""`links add`, `remove` and `priority`: plans, guards, undo commands and reports."""
 
 from __future__ import annotations
 
@@ -23,10 +23,9 @@ from tests.actions.links.helpers import (
     command,
     findings_text,
     nodes_after,
-    with_answer,
     with_edited_conf,
 )
-from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts, with_answer
 
 
 def plan_of(line: str, seen: Facts) -> Any:

@@ -1,9 +1,8 @@
-"""links test: everything that forbids it, what people are told before, and its one step."""
+"""`links test`: refusals, warnings and plan."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from types import ModuleType
 
 import pytest
 
@@ -31,7 +30,7 @@ from bot.cluster.links.args import LinkNumber
 from bot.cluster.links.failover_test import DELETE, QUORUM_HELD, TABLE, NftTables
 from bot.cluster.quorum.quorumtool import QdeviceVotes, Quorum
 from bot.core.action import CommandResult, PerNode
-from bot.core.i18n import Text, UserError
+from bot.core.i18n import UserError
 from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState, Layout, Service
 from bot.demo.cluster.simulated import SimulatedCluster
@@ -42,24 +41,19 @@ from tests.actions.links.failover_helpers import (
     PVE02,
     PVE03,
     facts,
-    with_answer,
     with_links_down,
     with_peers_off,
-    without_answer,
 )
-from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts, with_answer, without_answer
+from tests.support.refusals import refusal_codes
 
 
 def refused(seen: Facts, args: Args = ARGS) -> list[str]:
     return [finding.code for finding in check(args, seen) if finding.blocks]
 
 
-def constants(module: ModuleType) -> dict[str, Text]:
-    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
-
-
 def written(old: str, new: str, seen: Facts | None = None) -> Facts:
-    """Every node has the file with *old* made *new*."""
+    """Return facts with `old` replaced by `new` in every node's corosync.conf."""
     live = HealthyNodes()
     text = live.cluster.run("pve01", ("cat", "/etc/pve/corosync.conf")).stdout
     assert old in text
@@ -88,34 +82,36 @@ def stopped() -> Facts:
 RUNS_ON_PVE02 = Ha({"vm:100": ("pve02", "started")}, {"pve02": "online"})
 LATE = RunningConfig({"token": 3125, "interface.1.knet_ping_timeout": 3125, "interface.0.knet_ping_timeout": 9000})
 CASES: dict[str, list[str]] = {
-    "NO_CLUSTER": refused(replace(HEALTHY, conf=PerNode({}, {}))),
-    "NO_SUCH_NODE": refused(HEALTHY, replace(ARGS, node=NodeName("pve09"))),
-    "NO_SUCH_LINK": refused(HEALTHY, replace(ARGS, link=LinkNumber("2"))),
-    "NOT_CONFIGURED": refused(facts(HealthyNodes(names=(PVE01, PVE02))), replace(ARGS, node=PVE03)),
-    "ONE_LINK": refused(on_one_link(), replace(ARGS, link=LinkNumber("0"))),
-    "SILENT": refused(facts(tables=without_answer(PVE02, HEALTHY.tables))),
-    "NOT_RUNNING": refused(stopped()),
-    "NO_QUORUM": refused(with_peers_off()),
-    "NO_MARGIN": refused(on_two_nodes()),
-    "LINK_DOWN": refused(with_links_down(("pve03", 1))),
-    "OTHERS_DOWN": refused(with_links_down(("pve01", 0))),
-    "FENCED": refused(facts(ha=with_answer(PVE01, RUNS_ON_PVE02, HEALTHY.ha))),
-    "TOO_SHORT": refused(HEALTHY, replace(ARGS, seconds=Seconds("3"))),
-    "LATE_TIMERS": refused(facts(running=with_answer(PVE03, LATE, HEALTHY.running))),
-    "NO_NFT": refused(facts(tables=with_answer(PVE02, NftTables(None), HEALTHY.tables))),
-    "LEFT_OVER": refused(facts(tables=with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables))),
-    "NO_ADDRESS": refused(written("ring1_addr: 10.0.2.11", "ring1_addr: pve01-b")),
-    "OTHER_TRANSPORT": refused(written("linknumber: 1", "linknumber: 1\n    knet_transport: sctp")),
+    "links.test-no-cluster": refused(replace(HEALTHY, conf=PerNode({}, {}))),
+    "links.test-unknown-node": refused(HEALTHY, replace(ARGS, node=NodeName("pve09"))),
+    "links.test-unknown-link": refused(HEALTHY, replace(ARGS, link=LinkNumber("2"))),
+    "links.test-node-not-configured": refused(facts(HealthyNodes(names=(PVE01, PVE02))), replace(ARGS, node=PVE03)),
+    "links.test-single-link": refused(on_one_link(), replace(ARGS, link=LinkNumber("0"))),
+    "links.test-node-unreachable": refused(facts(tables=without_answer(PVE02, HEALTHY.tables))),
+    "links.test-corosync-stopped": refused(stopped()),
+    "links.test-no-quorum": refused(with_peers_off()),
+    "links.test-no-quorum-margin": refused(on_two_nodes()),
+    "links.test-link-down": refused(with_links_down(("pve03", 1))),
+    "links.test-no-fallback": refused(with_links_down(("pve01", 0))),
+    "links.test-node-ha-armed": refused(facts(ha=with_answer(PVE01, RUNS_ON_PVE02, HEALTHY.ha))),
+    "links.test-too-short": refused(HEALTHY, replace(ARGS, seconds=Seconds("3"))),
+    "links.test-stale-timers": refused(facts(running=with_answer(PVE03, LATE, HEALTHY.running))),
+    "links.test-nft-missing": refused(facts(tables=with_answer(PVE02, NftTables(None), HEALTHY.tables))),
+    "links.test-leftover-table": refused(
+        facts(tables=with_answer(PVE02, NftTables((f"inet {TABLE}",)), HEALTHY.tables))
+    ),
+    "links.test-address-unknown": refused(written("ring1_addr: 10.0.2.11", "ring1_addr: pve01-b")),
+    "links.test-udp-required": refused(written("linknumber: 1", "linknumber: 1\n    knet_transport: sctp")),
 }
 
 
-@pytest.mark.parametrize("name", CASES)
-def test_each_refusal_has_a_situation_in_which_it_and_nothing_else_forbids_it(name: str) -> None:
-    assert CASES[name] == [constants(failover)[name].code]
+@pytest.mark.parametrize("code", CASES)
+def test_each_refusal_has_a_situation_in_which_it_and_nothing_else_forbids_it(code: str) -> None:
+    assert CASES[code] == [code]
 
 
 def test_no_refusal_is_without_a_situation() -> None:
-    assert CASES.keys() == constants(failover).keys()
+    assert CASES.keys() == refusal_codes("links", "test")
 
 
 @pytest.mark.parametrize("typed", ["2", "31", "", "3.5", "-4", "٣", "003"])
@@ -131,7 +127,9 @@ def test_a_watchdog_that_ha_holds_without_services_is_armed_too() -> None:
 
 @pytest.mark.parametrize("asked", ["quorum", "conf", "stats", "tables", "running", "ha", "lrm"])
 def test_a_node_that_does_not_say_all_that_makes_the_cut_safe_is_not_cut(asked: str) -> None:
-    assert failover.SILENT.code in refused(replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))}))
+    assert failover.UNREACHABLE.code in refused(
+        replace(HEALTHY, **{asked: without_answer(PVE02, getattr(HEALTHY, asked))})
+    )
 
 
 def test_the_token_in_force_counts_not_the_one_of_the_file() -> None:

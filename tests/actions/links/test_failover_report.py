@@ -1,4 +1,4 @@
-"""links test: what is said of how it ended, and of what is left of it."""
+"""`links test`: success and failure reports."""
 
 from __future__ import annotations
 
@@ -27,12 +27,10 @@ from tests.actions.links.failover_helpers import (
     PVE02,
     PVE03,
     facts,
-    with_answer,
     with_links_down,
     with_peers_off,
-    without_answer,
 )
-from tests.support.healthy_cluster import HealthyNodes
+from tests.support.healthy_cluster import HealthyNodes, with_answer, without_answer
 
 CUT_US = 1_795_600_000_000_000
 
@@ -50,7 +48,7 @@ WHOLE = LinkRecord(1, ring(), True, CUT_US, 670, 680, 1150, held=True)
 
 
 def turned(*turns: tuple[int, int, str], late_ms: int = 0) -> CorosyncLog:
-    """Milliseconds after the cut, the peer, up or down; by a clock that is *late_ms* ahead."""
+    """Build a log from (ms after the cut, peer, state) events, on a clock that is `late_ms` ahead."""
     turns = tuple((ms + late_ms, peer, state) for ms, peer, state in turns)
     return CorosyncLog(
         tuple(

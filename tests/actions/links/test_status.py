@@ -1,4 +1,4 @@
-"""/pve-cluster links on what real nodes answered."""
+"""`links status` on recordings of real nodes."""
 
 import json
 from collections.abc import Callable

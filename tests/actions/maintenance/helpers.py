@@ -1,4 +1,4 @@
-"""Three simulated members with HA on them: pve03 has two services and a guest of its own; what HA and the API say is given here."""
+"""Facts for `maintenance` on three simulated nodes. pve03 has two HA services and unmanaged guests."""
 
 from __future__ import annotations
 
@@ -13,8 +13,7 @@ from bot.cluster.pve.migration import GuestConditions, MoveConditions
 from bot.cluster.pve.resources import LXC, QEMU, Capacity, Resource, Resources
 from bot.core.action import PerNode
 from bot.core.names import NodeName
-from bot.demo.cluster.model.state import Power
-from tests.support.healthy_cluster import THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import THREE, HealthyNodes, everywhere, gather_facts
 
 GIB = 1024**3
 PVE01, PVE02, PVE03 = map(NodeName, THREE.nodes)
@@ -45,12 +44,8 @@ def lrms(*in_maintenance: str, at_s: int = AT_S) -> Lrms:
     return Lrms({node: Lrm(mode[node], mode[node], at_s) for node in THREE.nodes}, AT_S)
 
 
-def everywhere(answer: Any) -> PerNode[Any]:
-    return PerNode(dict.fromkeys(map(NodeName, THREE.nodes), answer), {})
-
-
 def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
-    """*other*: what is not as usual; of an answer all nodes give the same."""
+    """Return the default facts with overrides. A plain value applies to every node."""
     known: dict[str, Any] = {"ha": HA, "ha_package": NEW, "lrm": lrms(), "services": CONFIGURED, "rules": HaRules()}
     known |= {"resources": RESOURCES, "conditions": MoveConditions(CONDITIONS)} | other
     found: Facts = gather_facts(ENTER, nodes)
@@ -58,15 +53,8 @@ def facts(nodes: HealthyNodes | None = None, **other: Any) -> Facts:
 
 
 def in_maintenance(*away: str, nodes: HealthyNodes | None = None, **other: Any) -> Facts:
-    """pve03 is in it, and HA has moved *away* to pve01."""
+    """Return facts with pve03 in maintenance and the services in `away` moved to pve01."""
     moved = {sid: ("pve01", "started") if sid in away else place for sid, place in HA.services.items()}
     states = ONLINE | {"pve03": "maintenance"}
     ha = replace(HA, services=moved, nodes=states, asked=frozenset({"pve03"}), homes=dict.fromkeys(away, "pve03"))
     return facts(nodes, **{"ha": ha, "lrm": lrms("pve03")} | other)
-
-
-def powered_off(*nodes: str) -> HealthyNodes:
-    live = HealthyNodes()
-    for node in nodes:
-        live.cluster.power(node, Power.OFF)
-    return live

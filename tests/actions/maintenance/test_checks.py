@@ -1,9 +1,8 @@
-"""maintenance enter and leave: everything that forbids them, and what who asks must know."""
+"""`maintenance enter` and `leave`: refusals and warnings."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from types import ModuleType
 from typing import Any
 
 import pytest
@@ -33,22 +32,17 @@ from tests.actions.maintenance.helpers import (
     PVE02,
     PVE03,
     RESOURCES,
-    everywhere,
     facts,
     in_maintenance,
     lrms,
-    powered_off,
 )
-from tests.support.healthy_cluster import HealthyNodes, without_corosync
+from tests.support.healthy_cluster import HealthyNodes, everywhere, powered_off, without_corosync
+from tests.support.refusals import refusal_codes
 
 NOBODY: PerNode[object] = PerNode({}, {PVE01: verbatim("no route")})
 OLD, SLEEPY = HaPackage("3.5.0", (3, 5, 0)), HaPackage("4.0.3", (4, 0, 3))
 NO_TELLER = everywhere(Writable(writable=False))
 NOTHING = HaResources()
-
-
-def constants(module: ModuleType) -> dict[str, Text]:
-    return {name: value for name, value in vars(module).items() if isinstance(value, Text)}
 
 
 def blocking(found: list[Finding]) -> set[str]:
@@ -60,64 +54,65 @@ def said(found: list[Finding], text: Text) -> Finding | None:
 
 
 BOTH: dict[str, dict[str, Any]] = {
-    "NO_TELLER": {"writable": NO_TELLER},
-    "NOT_KNOWN": {"services": NOBODY},
-    "TOO_OLD": {"ha_package": OLD},
-    "ASLEEP": {"ha_package": SLEEPY, "services": NOTHING},
+    "maintenance.no-writable-node": {"writable": NO_TELLER},
+    "maintenance.facts-missing": {"services": NOBODY},
+    "maintenance.unsupported": {"ha_package": OLD},
+    "maintenance.manager-idle": {"ha_package": SLEEPY, "services": NOTHING},
 }
 ENTERS: dict[str, Facts] = {
-    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
-    "NO_QUORUM": facts(powered_off("pve01", "pve02")),
-    "OFFLINE": facts(powered_off("pve03")),
-    "DISARMED": facts(ha=replace(HA, disarm="disarming")),
-    "FENCED": facts(ha=replace(HA, nodes=ONLINE | {"pve03": "fence"})),
-    "ALREADY": in_maintenance("vm:300"),
-    "NOBODY_ELSE": facts(ha=replace(HA, nodes=ONLINE | {"pve01": "unknown"}), lrm=lrms("pve02")),
+    "maintenance.no-corosync": facts(without_corosync("pve01", "pve02", "pve03")),
+    "maintenance.quorum-required": facts(powered_off("pve01", "pve02")),
+    "maintenance.node-offline": facts(powered_off("pve03")),
+    "maintenance.armed-ha-required": facts(ha=replace(HA, disarm="disarming")),
+    "maintenance.node-unavailable": facts(ha=replace(HA, nodes=ONLINE | {"pve03": "fence"})),
+    "maintenance.already-enabled": in_maintenance("vm:300"),
+    "maintenance.no-target": facts(ha=replace(HA, nodes=ONLINE | {"pve01": "unknown"}), lrm=lrms("pve02")),
     **{name: facts(**other) for name, other in BOTH.items()},
 }
 LEAVES: dict[str, Facts] = {
-    "NO_VIEW": facts(without_corosync("pve01", "pve02", "pve03")),
-    "NO_QUORUM": in_maintenance(nodes=powered_off("pve01", "pve02")),
-    "NOT_IN": facts(),
+    "maintenance.no-corosync": facts(without_corosync("pve01", "pve02", "pve03")),
+    "maintenance.quorum-required": in_maintenance(nodes=powered_off("pve01", "pve02")),
+    "maintenance.not-enabled": facts(),
     **{name: in_maintenance(**other) for name, other in BOTH.items()},
 }
-ALSO = {"NO_QUORUM": {"NOBODY_ELSE"}}
+ALSO = {"maintenance.quorum-required": {"maintenance.no-target"}}
 
 
-@pytest.mark.parametrize("name", ENTERS)
-def test_what_forbids_to_enter(name: str) -> None:
-    texts = constants(enter)
-    found = blocking(enter.check(ARGS, ENTERS[name]))
-    assert found == {texts[one].code for one in {name, *ALSO.get(name, ())}}
+@pytest.mark.parametrize("code", ENTERS)
+def test_what_forbids_to_enter(code: str) -> None:
+    found = blocking(enter.check(ARGS, ENTERS[code]))
+    assert found == {code, *ALSO.get(code, ())}
 
 
-@pytest.mark.parametrize("name", LEAVES)
-def test_what_forbids_to_leave(name: str) -> None:
-    assert blocking(leave.check(ARGS, LEAVES[name])) == {constants(leave)[name].code}
+@pytest.mark.parametrize("code", LEAVES)
+def test_what_forbids_to_leave(code: str) -> None:
+    assert blocking(leave.check(ARGS, LEAVES[code])) == {code}
 
 
 @pytest.mark.parametrize(
-    ("module", "check", "seen"),
-    [(enter, enter.check, ENTERS), (leave, leave.check, LEAVES)],
+    ("subcommand", "check", "seen"),
+    [("enter", enter.check, ENTERS), ("leave", leave.check, LEAVES)],
 )
-def test_no_refusal_is_without_a_case(module: ModuleType, check: object, seen: dict[str, Facts]) -> None:
+def test_no_refusal_is_without_a_case(subcommand: str, check: object, seen: dict[str, Facts]) -> None:
     stranger = Args(NodeName("pve09"))
     assert callable(check)
-    assert blocking(check(stranger, facts())) == {constants(module)["NO_SUCH_NODE"].code}
-    assert {*constants(module)} == {*seen, "NO_SUCH_NODE"}
+    assert blocking(check(stranger, facts())) == {"maintenance.unknown-node"}
+    assert refusal_codes("maintenance", subcommand) == {*seen, "maintenance.unknown-node"}
 
 
 def test_all_that_forbids_it_is_said_at_once() -> None:
     seen = in_maintenance(ha_package=OLD, services=NOBODY, writable=NO_TELLER)
-    texts = constants(enter)
     assert blocking(enter.check(ARGS, seen)) == {
-        texts[name].code for name in ("NO_TELLER", "NOT_KNOWN", "TOO_OLD", "ALREADY")
+        "maintenance.no-writable-node",
+        "maintenance.facts-missing",
+        "maintenance.unsupported",
+        "maintenance.already-enabled",
     }
 
 
 @pytest.mark.parametrize("seen", [facts(ha=replace(HA, asked=frozenset({"pve03"}))), facts(lrm=lrms("pve03"))])
 def test_a_node_that_is_on_its_way_in_or_out_is_not_told_again(seen: Facts) -> None:
-    assert blocking(enter.check(ARGS, seen)) == {enter.ALREADY.code}
+    assert blocking(enter.check(ARGS, seen)) == {enter.ALREADY_IN_MAINTENANCE.code}
 
 
 def test_a_node_that_is_no_member_to_ha_yet_may_enter() -> None:

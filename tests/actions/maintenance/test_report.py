@@ -1,4 +1,4 @@
-"""maintenance: its plan, what it rests on, what is told afterwards, what is left, the read, and the reminder."""
+"""`maintenance`: plans, preconditions, reports, status and reminders."""
 
 from __future__ import annotations
 
@@ -10,25 +10,15 @@ from typing import Any
 
 import pytest
 
-from bot.actions.maintenance import enter, impact, leave, reporting, scripts, status
+from bot.actions.maintenance import enter, impact, leave, scripts, status, steps
 from bot.actions.maintenance.facts import Args, Facts
 from bot.cluster.ha.config import HaRule, HaRules
 from bot.cluster.ha.log import HaLog, NodeStateChange
 from bot.core.action import Finding, NoArgs, PerNode, Report, Severity
 from bot.core.i18n import Text, UserError, verbatim
 from bot.core.names import Number
-from tests.actions.maintenance.helpers import (
-    ARGS,
-    HA,
-    PVE01,
-    PVE03,
-    everywhere,
-    facts,
-    in_maintenance,
-    lrms,
-    powered_off,
-)
-from tests.support.healthy_cluster import without_corosync
+from tests.actions.maintenance.helpers import ARGS, HA, PVE01, PVE03, facts, in_maintenance, lrms
+from tests.support.healthy_cluster import everywhere, powered_off, without_corosync
 
 STATUS = """quorum OK
 fencing armed (CRM watchdog active)
@@ -77,14 +67,14 @@ def test_leaving_waits_for_what_goes_back_and_for_nothing_while_the_node_is_off_
 
 
 def test_it_rests_on_what_the_services_and_the_others_are() -> None:
-    now = enter.preconditions(ARGS, facts())
+    now = steps.preconditions(ARGS, facts())
     assert (now["node"], now["services"]) == ("pve03", ["ct:302", "vm:300"])
     for other in (
         facts(ha=replace(HA, services={**HA.services, "vm:301": ("pve03", "started")})),
         facts(lrm=lrms("pve02")),
         facts(powered_off("pve02")),
     ):
-        assert enter.preconditions(ARGS, other) != now
+        assert steps.preconditions(ARGS, other) != now
 
 
 def judged(guard: str, status: str, folder: Path) -> subprocess.CompletedProcess[str]:
@@ -115,7 +105,7 @@ def test_right_before_ha_must_be_as_it_was(tmp_path: Path, old: str, new: str, w
 
 
 def test_the_quorum_does_not_change() -> None:
-    before, after = enter.predict_votes(ARGS, facts())
+    before, after = steps.predict_votes(ARGS, facts())
     assert before == after is not None
 
 
@@ -131,65 +121,64 @@ def finding(report: Report, text: Text) -> Finding:
 
 
 def test_it_is_good_only_when_the_node_is_in_it_and_nothing_is_left_to_move() -> None:
-    done = reporting.report_enter(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
+    done = enter.report(ARGS, facts(), in_maintenance("vm:300", "ct:302"))
     assert headed(done) == (Severity.GOOD, "pve03 is in maintenance, and HA has nothing left there to move")
-    assert finding(done, reporting.MOVED).text.render("en") == "Moved: ct:302 → pve01, vm:300 → pve01"
+    assert finding(done, enter.MOVED).text.render("en") == "Moved: ct:302 → pve01, vm:300 → pve01"
     assert finding(done, impact.UNMANAGED_GUESTS).ask == "evacuate pve03"
     assert done.next[0].render("en") == "/pve-cluster maintenance leave pve03"
-    part = reporting.report_enter(ARGS, facts(), in_maintenance("vm:300"))
+    part = enter.report(ARGS, facts(), in_maintenance("vm:300"))
     assert part.level is Severity.WARNING
-    assert finding(part, reporting.MOVES_PENDING).text.render("en").endswith("ct:302 (started)")
-    assert headed(reporting.report_enter(ARGS, facts(), facts()))[0] is Severity.BAD
+    assert finding(part, enter.MOVES_PENDING).text.render("en").endswith("ct:302 (started)")
+    assert headed(enter.report(ARGS, facts(), facts()))[0] is Severity.BAD
     asked = unasked(asked=frozenset({"pve03"}))
-    assert headed(reporting.report_enter(ARGS, facts(), asked)) == (
+    assert headed(enter.report(ARGS, facts(), asked)) == (
         Severity.WARNING,
         "HA was told, and pve03 is not in maintenance yet",
     )
     blind = facts(ha=PerNode({}, {PVE01: verbatim("no route")}))
-    assert reporting.report_enter(ARGS, facts(), blind).level is Severity.UNKNOWN
+    assert enter.report(ARGS, facts(), blind).level is Severity.UNKNOWN
 
 
 def test_what_is_left_says_whether_ha_was_told_and_what_is_the_way_back() -> None:
-    nothing = reporting.report_enter_failure(ARGS, facts(), facts())
-    assert (nothing.level, finding(nothing, reporting.ENTER_NOT_REQUESTED).ask) == (
+    nothing = enter.failure_report(ARGS, facts(), facts())
+    assert (nothing.level, finding(nothing, enter.ENTER_NOT_REQUESTED).ask) == (
         Severity.BAD,
         "maintenance enter pve03",
     )
-    begun = reporting.report_enter_failure(ARGS, facts(), in_maintenance("vm:300"))
-    assert (begun.level, finding(begun, reporting.HA_CONTINUES).ask) == (Severity.WARNING, "maintenance leave pve03")
-    assert reporting.report_enter_failure(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
+    begun = enter.failure_report(ARGS, facts(), in_maintenance("vm:300"))
+    assert (begun.level, finding(begun, enter.HA_CONTINUES).ask) == (Severity.WARNING, "maintenance leave pve03")
+    assert enter.failure_report(ARGS, facts(), in_maintenance("vm:300", "ct:302")).level is Severity.WARNING
 
 
 def test_leaving_is_good_only_when_all_is_back() -> None:
     before = in_maintenance("vm:300", "ct:302")
-    assert headed(reporting.report_leave(ARGS, before, facts())) == (
+    assert headed(leave.report(ARGS, before, facts())) == (
         Severity.GOOD,
         "pve03 is out of maintenance, and what HA had moved away is back",
     )
     away = unasked(services={**HA.services, "vm:300": ("pve02", "started")})
-    part = reporting.report_leave(ARGS, before, away)
+    part = leave.report(ARGS, before, away)
     assert part.level is Severity.WARNING
-    assert finding(part, reporting.NOT_RETURNED).text.render("en") == "Not back on pve03: vm:300 (pve02, started)"
-    assert finding(part, reporting.RETURNED).text.render("en") == "Back: ct:302"
-    assert reporting.report_leave(ARGS, before, before).level is Severity.BAD
+    assert finding(part, leave.NOT_RETURNED).text.render("en") == "Not back on pve03: vm:300 (pve02, started)"
+    assert finding(part, leave.RETURNED).text.render("en") == "Back: ct:302"
+    assert leave.report(ARGS, before, before).level is Severity.BAD
     on_its_way = unasked("pve03")
-    assert reporting.report_leave(ARGS, before, on_its_way).headline.en == reporting.LEAVE_PENDING.en
+    assert leave.report(ARGS, before, on_its_way).headline.en == leave.LEAVE_PENDING.en
     is_off = facts(powered_off("pve03"), lrm=lrms("pve03"))
-    assert reporting.report_leave(ARGS, before, is_off).headline.en == reporting.LEAVES_AT_BOOT.en
+    assert leave.report(ARGS, before, is_off).headline.en == leave.LEAVES_AT_BOOT.en
 
 
 def test_what_a_leave_left_offers_it_again_only_where_it_is_still_to_be_told() -> None:
     before = in_maintenance("vm:300")
     assert (
-        finding(reporting.report_leave_failure(ARGS, before, before), reporting.LEAVE_NOT_REQUESTED).ask
-        == "maintenance leave pve03"
+        finding(leave.failure_report(ARGS, before, before), leave.LEAVE_NOT_REQUESTED).ask == "maintenance leave pve03"
     )
-    assert reporting.report_leave_failure(ARGS, before, facts()).level is Severity.WARNING
+    assert leave.failure_report(ARGS, before, facts()).level is Severity.WARNING
 
 
 def test_what_ha_no_longer_has_is_not_missed() -> None:
     gone = {sid: place for sid, place in HA.services.items() if sid != "vm:300"}
-    assert reporting.report_leave(ARGS, in_maintenance("vm:300"), unasked(services=gone)).level is Severity.GOOD
+    assert leave.report(ARGS, in_maintenance("vm:300"), unasked(services=gone)).level is Severity.GOOD
 
 
 # The read

@@ -1,6 +1,6 @@
-"""The step that waits for HA, in a real shell, where what stands for ha-manager says one thing after the other.
+"""The maintenance wait script in a real shell, with a stub `ha-manager`.
 
-The real one: tests/lab/test_maintenance.py.
+tests/lab/test_maintenance.py runs it on lab nodes.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ class Told:
 
 @dataclass(frozen=True)
 class Host:
-    """*said*: what `ha-manager status` prints, one after the other; None: it fails. The last of them again and again."""
+    """Run the script against successive `ha-manager status` outputs. None fails; the last output repeats."""
 
     root: Path
 

@@ -1,1 +1,1 @@
-"""certs acme …: certificates of a public authority for the nodes' web servers, by Proxmox VE's own ACME client."""
+"""The `certs acme` subcommands: publicly trusted certificates through Proxmox VE's ACME client."""

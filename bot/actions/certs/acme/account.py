@@ -1,4 +1,4 @@
-"""certs acme account register NAME MAIL: an account with an ACME authority, for the whole cluster."""
+"""`certs acme account register NAME MAIL`: register a cluster-wide ACME account."""
 
 from __future__ import annotations
 
@@ -9,16 +9,15 @@ from shlex import join
 from bot.actions.certs import steps
 from bot.actions.certs.acme import checks, messages
 from bot.actions.certs.acme.args import AcmeId, DirectoryUrl, EmailAddress
-from bot.actions.certs.acme.facts import Facts, acme_preconditions
-from bot.actions.certs.facts import current_votes
+from bot.actions.certs.acme.facts import Facts
 from bot.cluster.changes import guards
-from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text, verbatim
 
 LETS_ENCRYPT = DirectoryUrl("https://acme-v02.api.letsencrypt.org/directory")
 LETS_ENCRYPT_STAGING = DirectoryUrl("https://acme-staging-v02.api.letsencrypt.org/directory")
 TIMEOUT_S = 120
-# pvenode asks on its standard input whether the authority's terms are agreed to; a unit has none to type on.
+# pvenode prompts for acceptance of the terms of service, and a systemd unit has no terminal.
 _SCRIPT = """printf 'y\\n' | pvenode acme account register "$1" "$2" --directory "$3\""""
 
 
@@ -40,7 +39,10 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _eab_note(args: Args, facts: Facts) -> tuple[Finding, ...]:
-    """Pvenode prompts for a key ID and a key when the CA requires them (pve-manager, acme_register in CLI/pvenode.pm)."""
+    """Note that external account binding (EAB) is unsupported, unless the CA is Let's Encrypt.
+
+    pvenode prompts for a key ID and a key when the CA requires them (pve-manager, acme_register in CLI/pvenode.pm).
+    """
     if args.directory in {LETS_ENCRYPT, LETS_ENCRYPT_STAGING}:
         return ()
     command = join(("pvenode", "acme", "account", "register", args.name, args.mail, "--directory", args.directory))
@@ -49,7 +51,7 @@ def _eab_note(args: Args, facts: Facts) -> tuple[Finding, ...]:
 
 def _check_name_free(args: Args, facts: Facts) -> Iterator[Finding]:
     if args.name in facts.account_names:
-        yield blocker(checks.ACCOUNT_THERE.format(name=args.name), messages.SEE_LIST)
+        yield blocker(checks.ACCOUNT_EXISTS.format(name=args.name), messages.SEE_LIST)
 
 
 def summarize(args: Args, _facts: Facts) -> Text:
@@ -69,15 +71,6 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
             marker=messages.DONE_MARKER,
         ),
     )
-
-
-def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
-    return acme_preconditions(facts.executor, facts)
-
-
-def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = current_votes(facts, facts.executor)
-    return now, now
 
 
 def describe_undo(args: Args, facts: Facts) -> Text:

@@ -1,4 +1,4 @@
-"""The words that people type about ACME, each checked as Proxmox VE checks it before it is one of a command's."""
+"""Argument types for `certs acme`, validated as Proxmox VE validates them. Invalid input raises `UserError`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ _DIRECTORY = re.compile(r"https://[A-Za-z0-9][A-Za-z0-9.-]{0,252}(:[0-9]{1,5})?(
 
 
 class Domain(str):
-    """A domain name with a dot, in lower case as it is ordered. Raise `Refused` if *word* is none."""
+    """A domain name with at least one dot, normalized to lower case."""
 
     SHOWN = "DOMAIN"
 
@@ -28,7 +28,7 @@ class Domain(str):
 
 
 class AcmeId(str):
-    """The name of an account or a plugin (`pve-configid`). Raise `Refused` if *word* is none."""
+    """The name of an account or a plugin (`pve-configid`)."""
 
     def __new__(cls, word: str) -> Self:
         if not _ID.fullmatch(word):
@@ -37,7 +37,7 @@ class AcmeId(str):
 
 
 class DnsProvider(str):
-    """A DNS provider as acme.sh calls it, as in cf. Raise `Refused` if *word* cannot be one."""
+    """The acme.sh name of a DNS provider, such as `cf`."""
 
     def __new__(cls, word: str) -> Self:
         if not _API.fullmatch(word):
@@ -46,7 +46,7 @@ class DnsProvider(str):
 
 
 class EmailAddress(str):
-    """An e-mail address. Raise `Refused` if *word* is none."""
+    """The contact address of an ACME account."""
 
     def __new__(cls, word: str) -> Self:
         if not _MAIL.fullmatch(word):
@@ -55,7 +55,7 @@ class EmailAddress(str):
 
 
 class DirectoryUrl(str):
-    """The address of an ACME authority. Raise `Refused` if *word* is no https:// one."""
+    """The HTTPS directory URL of an ACME CA."""
 
     def __new__(cls, word: str) -> Self:
         if not _DIRECTORY.fullmatch(word):

@@ -1,4 +1,4 @@
-"""certs acme domain DOMAIN… --node NODE: for which names the certificate of a node is ordered."""
+"""`certs acme domain DOMAIN… --node NODE`: set the domains of a node's ACME certificate."""
 
 from __future__ import annotations
 
@@ -42,9 +42,9 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 def _check_domains(args: Args, facts: Facts) -> Iterator[Finding]:
     if len(args.domain) > SLOTS:
-        yield blocker(checks.TOO_MANY.format(count=len(args.domain)))
-    for domain in sorted({one for one in args.domain if args.domain.count(one) > 1}):
-        yield blocker(checks.TWICE.format(domain=domain))
+        yield blocker(checks.TOO_MANY_DOMAINS.format(count=len(args.domain)))
+    for domain in sorted({name for name in args.domain if args.domain.count(name) > 1}):
+        yield blocker(checks.DUPLICATE_DOMAIN.format(domain=domain))
     if _is_configured(args, facts):
         yield blocker(checks.NOTHING_CHANGES.format(node=args.node), ORDER.format(node=args.node))
 
@@ -105,7 +105,7 @@ def _domain_option(domain: str, args: Args, acme: NodeAcme) -> str:
 
 
 def _kept_alias(domain: str, args: Args, acme: NodeAcme) -> str:
-    """What proves *domain* by DNS is kept; the proof at port 80 knows none (CertHelpers.pm)."""
+    """Return the DNS alias to keep for a domain. The HTTP challenge has no aliases (CertHelpers.pm)."""
     kept = domain in args.domain and args.plugin != STANDALONE
     return acme.alias_of.get(domain, "") if kept else ""
 
@@ -120,10 +120,10 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 
 
 def describe_undo(args: Args, facts: Facts) -> Text:
-    """Each setting as it stood there, word for word, and away with those that were not there."""
+    """Describe the command that restores the previous settings verbatim and deletes the new ones."""
     before = facts.acme.by_node[args.node].written
-    made = ("acme", *(f"acmedomain{number}" for number in range(len(args.domain))))
-    gone = ",".join(key for key in made if key not in before)
+    new_keys = ("acme", *(f"acmedomain{number}" for number in range(len(args.domain))))
+    gone = ",".join(key for key in new_keys if key not in before)
     named = [word for key, value in before.items() for word in (f"--{key}", value)]
     command = ("pvenode", "config", "set", *named, *(("--delete", gone) if gone else ()))
     return UNDO.format(node=args.node, command=join(command))

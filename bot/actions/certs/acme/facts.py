@@ -1,24 +1,25 @@
-"""What everything about ACME looks at: beside the certificates, the accounts, the plugins, and each node's names."""
+"""Facts for ACME changes: certificates, accounts, plugins and each node's domains."""
 
 from __future__ import annotations
 
 from dataclasses import dataclass
 
-from bot.actions.certs.facts import Facts as OfCertificates
+from bot.actions.certs.facts import Facts as CertificateFacts
+from bot.actions.certs.facts import current_votes
 from bot.cluster.certs.acme import AcmeAccounts, AcmePlugins, NodeAcme
-from bot.core.action import Json, PerNode
+from bot.core.action import Json, PerNode, Votes
 from bot.core.names import NodeName
 
 
 @dataclass(frozen=True, kw_only=True)
-class Facts(OfCertificates):
+class Facts(CertificateFacts):
     accounts: PerNode[AcmeAccounts]
     plugins: PerNode[AcmePlugins]
     acme: PerNode[NodeAcme]
 
     @property
     def account_names(self) -> frozenset[str]:
-        """By all that answer: all see the same /etc/pve, or the rest refuses."""
+        """The accounts reported by any node. Other checks refuse nodes that do not share /etc/pve."""
         return frozenset(name for found in self.accounts.by_node.values() for name in found.names)
 
     @property
@@ -27,7 +28,7 @@ class Facts(OfCertificates):
 
     @property
     def executor(self) -> NodeName:
-        """On which something is done that is the whole cluster's: a member that answers. `check` refuses if none does."""
+        """A reachable member to run cluster-wide changes on. `check` refuses if there is none."""
         return min((node for node in self.queried_members if node in self.identity.by_node), default=self.nodes[0])
 
 
@@ -40,3 +41,12 @@ def acme_preconditions(node: NodeName, facts: Facts, **more: Json) -> dict[str, 
         "plugins": [*sorted(facts.api_of)],
         **more,
     }
+
+
+def cluster_preconditions(_args: object, facts: Facts) -> dict[str, Json]:
+    return acme_preconditions(facts.executor, facts)
+
+
+def predict_cluster_votes(_args: object, facts: Facts) -> tuple[Votes | None, Votes | None]:
+    now = current_votes(facts, facts.executor)
+    return now, now

@@ -1,4 +1,4 @@
-"""certs acme list: accounts, plugins, and each node's domains and what came of them; never a token."""
+"""`certs acme list`: show accounts, plugins, domains and issued certificates, but never credentials."""
 
 from __future__ import annotations
 
@@ -46,11 +46,11 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _unreachable_findings(facts: Facts) -> Iterator[Finding]:
-    yield from (no_answer_finding(node, why) for node, why in facts.acme.silent.items())
+    yield from (no_answer_finding(node, reason) for node, reason in facts.acme.silent.items())
 
 
 def _check_references(facts: Facts, accounts: AcmeAccounts, plugins: AcmePlugins) -> Iterator[Finding]:
-    """What the next renewal would fail on."""
+    """Report missing accounts and plugins, which would make the next renewal fail."""
     for node, found in facts.acme.by_node.items():
         if found.plugin_of and found.account not in accounts.names:
             yield Finding(Severity.BAD, NO_ACCOUNT.format(node=node, name=found.account))

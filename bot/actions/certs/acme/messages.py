@@ -1,4 +1,4 @@
-"""What several verbs about ACME say."""
+"""Messages shared by the `certs acme` subcommands."""
 
 from __future__ import annotations
 
@@ -27,4 +27,4 @@ NOT_DONE = Text(
     fr="Rien n'a été changé : la sortie de l'étape dit pourquoi. Redemandez une fois la cause écartée",
 )
 DONE_MARKER = "Task OK"
-"""What pvenode prints last of a task that succeeded (pvenode.pm, upid_exit)."""
+"""The last line that pvenode prints for a successful task (pvenode.pm, upid_exit)."""

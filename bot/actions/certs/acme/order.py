@@ -1,4 +1,4 @@
-"""certs acme order --node NODE [--force]: a certificate of the ACME authority, seen to be shown on port 8006."""
+"""`certs acme order --node NODE [--force]`: order a certificate and verify that port 8006 serves it."""
 
 from __future__ import annotations
 
@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 
 from bot.actions.certs import messages, renew, steps
 from bot.actions.certs.acme import checks
-from bot.actions.certs.acme import messages as said
+from bot.actions.certs.acme import messages as acme_messages
 from bot.actions.certs.acme.domain import format_domains
 from bot.actions.certs.acme.facts import Facts, acme_preconditions
 from bot.actions.certs.facts import current_votes
@@ -19,7 +19,7 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocke
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-TIMEOUT_S = 900  # DNS takes its time, and pvenode asks the authority again and again
+TIMEOUT_S = 900  # DNS propagation is slow, and pvenode keeps polling the CA
 SETTLE_S = 20
 
 
@@ -57,7 +57,7 @@ def _check_settings(node: NodeName, facts: Facts) -> Iterator[Finding]:
 def _check_existing_certificate(args: Args, facts: Facts) -> Iterator[Finding]:
     found = facts.certificate(args.node, CUSTOM)
     if found and not args.force:
-        yield blocker(checks.CERTIFICATE_THERE.format(node=args.node), FORCE.format(node=args.node))
+        yield blocker(checks.CERTIFICATE_EXISTS.format(node=args.node), FORCE.format(node=args.node))
     elif found:
         yield Finding(Severity.WARNING, REPLACED.format(issuer=found.issuer, until=format_date(found.not_after_us)))
 
@@ -79,7 +79,16 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     held = guards.require_output("settings of the node", DIGEST_COMMAND, facts.acme.by_node[args.node].digest)
     guarded = guards.build_guard(*steps.node_guards(args.node, facts), held)
     argv = ("pvenode", "acme", "cert", "order", *(("--force", "1") if args.force else ()))
-    return (Step(args.node, TITLE.format(node=args.node), argv, guarded, timeout_s=TIMEOUT_S, marker=said.DONE_MARKER),)
+    return (
+        Step(
+            args.node,
+            TITLE.format(node=args.node),
+            argv,
+            guarded,
+            timeout_s=TIMEOUT_S,
+            marker=acme_messages.DONE_MARKER,
+        ),
+    )
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -99,7 +108,7 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 def report(args: Args, before: Facts, after: Facts) -> Report:
     node = args.node
     level, text = _outcome(node, before, after)
-    fix = messages.RESTART.format(node=node) if text is NOT_SERVED else said.SEE_LIST
+    fix = messages.RESTART.format(node=node) if text is NOT_SERVED else acme_messages.SEE_LIST
     findings = () if level is Severity.GOOD else (Finding(Severity.NOTE, fix),)
     data: dict[str, Json] = {"fingerprint": after.fingerprint(node, CUSTOM), "served": after.served_fingerprint(node)}
     tables = (renew.certificate_table((node,), before, after),)
@@ -115,14 +124,14 @@ def report(args: Args, before: Facts, after: Facts) -> Report:
 
 def _outcome(node: NodeName, before: Facts, after: Facts) -> tuple[Severity, Text]:
     if node not in after.certificates.by_node or node not in after.served.by_node:
-        return Severity.UNKNOWN, said.NO_ANSWER
+        return Severity.UNKNOWN, acme_messages.NO_ANSWER
     if after.fingerprint(node, CUSTOM) in {"", before.fingerprint(node, CUSTOM)}:
         return Severity.BAD, NOT_ORDERED
     return (Severity.GOOD, ORDERED) if after.serves_current_certificate(node) else (Severity.BAD, NOT_SERVED)
 
 
 def failure_report(args: Args, before: Facts, after: Facts, _number: int) -> Report:
-    """What the authority has signed it has signed; only the file says whether it came."""
+    """Report from the certificate file: the CA may have issued it even though the step failed."""
     return report(args, before, after)
 
 

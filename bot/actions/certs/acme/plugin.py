@@ -1,4 +1,4 @@
-"""certs acme plugin add ID --api PROVIDER: what proves by DNS that a domain is ours, with secrets that the bot never shows."""
+"""`certs acme plugin add ID --api PROVIDER`: add a DNS challenge plugin without revealing its credentials."""
 
 from __future__ import annotations
 
@@ -7,10 +7,9 @@ from dataclasses import dataclass, field
 from bot.actions.certs import steps
 from bot.actions.certs.acme import checks, messages
 from bot.actions.certs.acme.args import AcmeId, DnsProvider
-from bot.actions.certs.acme.facts import Facts, acme_preconditions
-from bot.actions.certs.facts import current_votes
+from bot.actions.certs.acme.facts import Facts
 from bot.cluster.changes import guards
-from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
+from bot.core.action import Finding, Json, Report, Severity, Step, blocker
 from bot.core.i18n import Text, verbatim
 
 
@@ -21,12 +20,12 @@ class Args:
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
-    there = (
-        [blocker(checks.PLUGIN_THERE.format(name=args.name), messages.SEE_LIST)] if args.name in facts.api_of else []
+    duplicate = (
+        [blocker(checks.PLUGIN_EXISTS.format(name=args.name), messages.SEE_LIST)] if args.name in facts.api_of else []
     )
     return [
         *checks.check_node(facts.executor, facts),
-        *there,
+        *duplicate,
         Finding(Severity.NOTE, SECRET_SOURCE.format(name=args.name)),
     ]
 
@@ -36,19 +35,10 @@ def summarize(args: Args, _facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    """The data is a file for pvenode: its standard input, where the secret comes from, so that no argument holds it."""
+    """Build the step. pvenode reads the credentials from standard input, so they appear in no argument."""
     argv = ("pvenode", "acme", "plugin", "add", "dns", args.name, "--api", args.api, "--data", "/dev/stdin")
     guarded = guards.build_guard(*steps.node_guards(facts.executor, facts))
     return (Step(facts.executor, TITLE.format(name=args.name), argv, guarded, secret=f"acme.{args.name}"),)
-
-
-def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
-    return acme_preconditions(facts.executor, facts)
-
-
-def predict_votes(_args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    now = current_votes(facts, facts.executor)
-    return now, now
 
 
 def describe_undo(args: Args, facts: Facts) -> Text:

@@ -1,8 +1,9 @@
-"""The verbs of `certs acme`."""
+"""Declarations of the `certs acme` subcommands."""
 
 from __future__ import annotations
 
 from bot.actions.certs.acme import account, domain, listing, order, plugin
+from bot.actions.certs.acme import facts as acme_facts
 from bot.actions.certs.acme.facts import Facts
 from bot.actions.certs.facts import followup_facts
 from bot.core.action import Change, NoArgs, Subcommand
@@ -32,9 +33,9 @@ ACCOUNT = Subcommand(
         words=account.summarize,
         check=account.check,
         plan=account.plan,
-        rests_on=account.preconditions,
+        rests_on=acme_facts.cluster_preconditions,
         undo=account.describe_undo,
-        votes=account.predict_votes,
+        votes=acme_facts.predict_cluster_votes,
         left=account.failure_report,
     ),
 )
@@ -52,9 +53,9 @@ PLUGIN = Subcommand(
         words=plugin.summarize,
         check=plugin.check,
         plan=plugin.plan,
-        rests_on=plugin.preconditions,
+        rests_on=acme_facts.cluster_preconditions,
         undo=plugin.describe_undo,
-        votes=plugin.predict_votes,
+        votes=acme_facts.predict_cluster_votes,
         left=plugin.failure_report,
     ),
 )

@@ -1,4 +1,4 @@
-"""corosync itself on the nodes: restart it, one node after the other, start it, stop it."""
+"""The `corosync start`, `stop` and `restart` subcommands, with the checks, guards and scripts they share."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What restart, start and stop look at: corosync's unit on each node, the ring, its file, and what HA guards."""
+"""Arguments and facts for service control: the systemd unit, membership, corosync.conf and HA."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class RestartArgs:
-    """*node*: None for all, one after the other."""
+    """Arguments of `corosync restart`. Without `node`, all nodes restart one at a time."""
 
     node: NodeName | None = field(default=None, kw_only=True)
 
@@ -42,6 +42,13 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
+    """The service state of each node.
+
+    Attributes:
+        tried: The result of corosync's own test of the local file.
+        change: Signs of a corosync.conf change in progress.
+    """
+
     identity: PerNode[Identity]
     unit: PerNode[CorosyncUnit]
     quorum: PerNode[Quorum]
@@ -62,7 +69,7 @@ class Facts:
 
     @property
     def nodes(self) -> tuple[NodeName, ...]:
-        """Those that were asked."""
+        """All queried nodes, reachable or not."""
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
     @property
@@ -79,38 +86,38 @@ class Facts:
 
     @property
     def ids(self) -> Mapping[NodeName, int]:
-        """The nodes of the cluster by their numbers, the lowest first."""
+        """The node ID of each member, in ascending order."""
         return dict(sorted(self.views.ids.items(), key=lambda one: one[1]))
 
     def view(self, node: NodeName) -> QuorumView | None:
-        """As the node itself sees it; None also where its corosync does not run."""
+        """Return the node's own quorum view, or None if it is unreachable or corosync is stopped."""
         own = self.quorum.by_node.get(node)
         return own.view if own else None
 
     def in_ring(self, node: NodeName) -> bool:
-        """Whether it is in the ring that counts, as that sees it."""
+        """Return whether the main partition lists the node as a member."""
         best = self.views.best
         return best is not None and self.ids.get(node) in best.member_ids
 
     def view_without(self, node: NodeName) -> QuorumView | None:
-        """As `seen_without`."""
+        """Return the quorum view that the other nodes would have without this one."""
         return weakest_peer_view(self.views, node)
 
     def remaining_votes(self, node: NodeName) -> int:
-        """The votes that are left to the others without it."""
+        """Return the votes that the other nodes keep without this one."""
         return votes_left(self.views, node)
 
     @property
     def votes_by_node(self) -> dict[str, Json]:
-        """The votes as each node of the ring counts them, and what its QDevice is to it."""
+        """The total votes and the QDevice flags of each node in the main partition."""
         return {node: [view.total, self.views.qdevice_flags(node)] for node, view in self.views.ring.items()}
 
     def is_writable(self, node: NodeName) -> bool:
-        """Whether /etc/pve takes writes there: its file system has found corosync, and quorum."""
+        """Return whether /etc/pve is writable, which proves that pmxcfs is connected and quorate."""
         own = self.writable.by_node.get(node)
         return own is not None and own.writable
 
     def runs(self, node: NodeName) -> bool | None:
-        """Whether corosync runs there; None: the node does not say."""
+        """Return whether corosync is running on the node, or None if unknown."""
         own = self.unit.by_node.get(node)
         return own.is_running if own else None

@@ -1,4 +1,4 @@
-"""What must still hold on a node right before its corosync is restarted, started or stopped."""
+"""Shell guards that run on a node just before corosync is started, stopped or restarted."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.core.names import NodeName
 
 
 def before_restart(node: NodeName, facts: Facts, view: QuorumView) -> str:
-    """All are in the ring with the approved votes, of which the margin was made; /etc/pve is whole; it could come back."""
+    """Require the approved membership and votes, a writable /etc/pve and a file that corosync can start with."""
     return guards.build_guard(
         *_identity_guards(node, facts),
         *guards.require_ring(view),
@@ -41,13 +41,13 @@ def before_start(node: NodeName, facts: Facts) -> str:
 
 
 def _loaded_version_guard(facts: Facts) -> tuple[str, ...]:
-    """What the others run with is what is read at the start."""
+    """Require the loaded version to match the file that corosync will read at startup."""
     file = facts.views.file
     return (guards.require_loaded_version(file.version),) if file else ()
 
 
 def _identity_guards(node: NodeName, facts: Facts) -> tuple[str, ...]:
-    """It is that host, and its file is the approved one's version."""
+    """Require the approved host and local config_version."""
     own = facts.identity.by_node[node]
     return (guards.require_hostname(node), *guards.require_conf(own.cluster, own.conf.version if own.conf else 0, CONF))
 
@@ -56,9 +56,9 @@ _WRITABLE = f'[ -n "$({join(Writable.ARGV)})" ] || {{ echo "/etc/pve is read-onl
 _WOULD_START = (
     f'{join(ConfTest.ARGV)} >/dev/null 2>&1 || {{ echo "corosync would not start with its file" >&2; exit 1; }}'
 )
-# Each service is an object of its own in the file; those at rest no watchdog guards. Only where HA never ran is there none,
-# and that is known only where pmxcfs, whose file .members is, runs. The watchdog is held for a while without any service; by
-# what has written nothing for a minute it is not.
+# manager_status has one JSON object per service; inactive services need no watchdog. A missing file means that HA
+# never ran, provided that pmxcfs is mounted, which reading .members proves. An LRM keeps its watchdog for a while
+# after its last service is gone, but one whose status is over a minute old no longer holds it.
 _NO_HA = f"""\
 cat /etc/pve/.members >/dev/null
 services=""

@@ -1,4 +1,4 @@
-"""What is said in more than one of restart, start and stop: the cures outside the bot, what a node was asked, tables."""
+"""Messages shared by `corosync start`, `stop` and `restart`: fixes, fact names and column titles."""
 
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName

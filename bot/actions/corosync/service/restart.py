@@ -1,12 +1,6 @@
-"""MERGED
+"""`corosync restart [--node NODE]`: restart corosync one node at a time.
 
-What forbids `corosync restart`.
-
-corosync restart [--node NODE]: one step a node, which begins only when all others are there and ends when it is back.
-
-What forbids `corosync restart`, all of it at once, and what its approvers must know.
-
-What is told after `corosync restart`: each node's corosync is a new one and back in every ring; or where the roll stopped.
+Each step starts only when all nodes are online, and ends when its node has rejoined.
 """
 
 from __future__ import annotations
@@ -14,21 +8,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from bot.actions.corosync.service import checks, messages, scripts, start
-from bot.actions.corosync.service.checks import (
-    APART,
-    BROKEN,
-    CHANGING,
-    COPIES_DIFFER,
-    FLAWED,
-    LOADED_VERSION_MISMATCH,
-    MASKED,
-    NO_SUCH_NODE,
-    NOT_CONFIGURED,
-    NOT_KNOWN,
-    OTHER_HOST,
-    OTHER_SOCKET,
-    SILENT,
-)
 from bot.actions.corosync.service.facts import Facts, RestartArgs
 from bot.actions.corosync.service.guards import before_restart
 from bot.actions.corosync.service.table import node_table, report_data
@@ -39,55 +18,7 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocke
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-__all__ = [
-    "APART",
-    "BROKEN",
-    "CHANGING",
-    "COPIES_DIFFER",
-    "FLAWED",
-    "LOADED_VERSION_MISMATCH",
-    "MASKED",
-    "NOT_ALL_THERE",
-    "NOT_CONFIGURED",
-    "NOT_KNOWN",
-    "NOT_RUNNING",
-    "NO_QUORUM",
-    "NO_SUCH_NODE",
-    "NO_VIEW",
-    "OTHER_HOST",
-    "OTHER_SOCKET",
-    "READ_ONLY",
-    "SILENT",
-    "TOO_FEW",
-]
-NO_VIEW = Text(
-    code="corosync.restart-no-membership",
-    en="On no node that answers does corosync run: there is no ring to look at",
-    fr="Corosync ne tourne sur aucun nœud qui répond : il n'y a pas d'anneau à regarder",
-)
-NOT_RUNNING = Text(
-    code="corosync.restart-not-running", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
-)
-NOT_ALL_THERE = Text(
-    code="corosync.restart-node-offline",
-    en="{nodes} is not in the ring: until it is back, no other node may leave it",
-    fr="{nodes} n'est pas dans l'anneau : avant son retour, aucun autre nœud ne doit le quitter",
-)
-NO_QUORUM = Text(
-    code="corosync.restart-no-quorum",
-    en="There is no quorum: {present} of {needed} votes needed {present:is|are} present",
-    fr="Il n'y a pas de quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
-)
-TOO_FEW = Text(
-    code="corosync.restart-loses-quorum",
-    en="While corosync restarts on {node} the others have {left} {left:vote|votes}, and {needed} are needed: all would lose the quorum",
-    fr="Pendant le redémarrage de corosync sur {node}, les autres ont {left} voix, et il en faut {needed} : tous perdraient le quorum",
-)
-READ_ONLY = Text(
-    code="corosync.restart-pmxcfs-read-only",
-    en="/etc/pve is read-only on {node}, although corosync is quorate",
-    fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
-)
+SETTLE_S = 60  # rearming HA and reconnecting pmxcfs each take a little over 10 s
 
 
 def targets(args: RestartArgs, facts: Facts) -> tuple[NodeName, ...]:
@@ -129,7 +60,7 @@ def preconditions(args: RestartArgs, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(_args: RestartArgs, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """The same when all are back; the finding says what is left meanwhile."""
+    """Return unchanged votes. A finding shows the margin during the restart."""
     best = facts.views.best
     now = as_votes(best) if best else None
     return now, now
@@ -141,21 +72,6 @@ def describe_undo(_args: RestartArgs, _facts: Facts) -> Text:
 
 def attestation(_args: RestartArgs, facts: Facts) -> Text | None:
     return facts.watchdogs.attestation
-
-
-SUMMARY_ALL = Text(
-    en="Restart corosync on every node of {cluster}, one after the other: {nodes}",
-    fr="Redémarrer corosync sur chaque nœud de {cluster}, l'un après l'autre : {nodes}",
-)
-SUMMARY_ONE = Text(en="Restart corosync on {nodes}, of {cluster}", fr="Redémarrer corosync sur {nodes}, de {cluster}")
-RESTART = Text(
-    en="Restart corosync on {node}, and wait until all see it again and its /etc/pve takes writes",
-    fr="Redémarrer corosync sur {node}, et attendre que tous le revoient et que son /etc/pve accepte les écritures",
-)
-UNDO = Text(
-    en="There is nothing to undo: it runs as before, with the file that lies on the node",
-    fr="Il n'y a rien à annuler : il tourne comme avant, avec le fichier qui est sur le nœud",
-)
 
 
 def check(args: RestartArgs, facts: Facts) -> list[Finding]:
@@ -177,11 +93,11 @@ def check(args: RestartArgs, facts: Facts) -> list[Finding]:
 
 
 def _check_membership(best: QuorumView, facts: Facts) -> Iterator[Finding]:
-    """All nodes are in it, so that none is missed while another is away."""
+    """Require quorum and full membership, so that only one node is missing at a time."""
     stopped = [node for node in facts.ids if facts.runs(node) is False]
     yield from (blocker(NOT_RUNNING.format(node=node), start.suggest_start(node, facts)) for node in stopped)
-    if away := [node for node in facts.ids if not facts.in_ring(node) and node not in stopped]:
-        yield blocker(NOT_ALL_THERE.format(nodes=", ".join(away)), FIND_CAUSE)
+    if missing := [node for node in facts.ids if not facts.in_ring(node) and node not in stopped]:
+        yield blocker(NODES_OFFLINE.format(nodes=", ".join(missing)), FIND_CAUSE)
     if not best.quorate:
         yield blocker(NO_QUORUM.format(present=best.total, needed=best.needed), messages.STATUS)
 
@@ -197,7 +113,7 @@ def _check_node(node: NodeName, best: QuorumView, facts: Facts) -> Iterator[Find
     yield from checks.require_conf_facts(node, facts.shared, facts.local, facts.conf, facts.change)
     left = facts.remaining_votes(node)
     if best.quorate and facts.in_ring(node) and left < best.needed:
-        yield blocker(TOO_FEW.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
+        yield blocker(LOSES_QUORUM.format(node=node, left=left, needed=best.needed), MANUAL_FIX.format(node=node))
     view = facts.view(node)
     if view is not None and view.quorate and node in facts.writable.by_node and not facts.is_writable(node):
         yield blocker(READ_ONLY.format(node=node), RESTART_PMXCFS.format(node=node))
@@ -212,44 +128,6 @@ def _notes(nodes: tuple[NodeName, ...], best: QuorumView, facts: Facts) -> Itera
     yield Finding(Severity.NOTE, GUESTS_KEEP_RUNNING)
 
 
-FIND_CAUSE = Text(
-    en="See why: /pve-cluster status, /pve-cluster links status. A node that runs corosync alone is stopped and started "
-    "again: /pve-cluster corosync stop --node NODE",
-    fr="Voir pourquoi : /pve-cluster status, /pve-cluster links status. Un nœud dont le corosync est seul s'arrête et se "
-    "redémarre : /pve-cluster corosync stop --node NODE",
-)
-MANUAL_FIX = Text(
-    en="With a QDevice the quorum would hold: /pve-cluster help qdevice. Without one, while nothing else changes /etc/pve and HA "
-    "has no services, on {node}: systemctl restart corosync",
-    fr="Avec un QDevice le quorum tiendrait : /pve-cluster help qdevice. Sans lui, quand rien d'autre ne change /etc/pve et que "
-    "la HA n'a pas de services, sur {node} : systemctl restart corosync",
-)
-RESTART_PMXCFS = Text(
-    en="That is normal for about 10 s after a start; if it stays, on {node}: systemctl restart pve-cluster",
-    fr="C'est normal environ 10 s après un démarrage ; si cela dure, sur {node} : systemctl restart pve-cluster",
-)
-MARGIN = Text(
-    code="corosync.restart-quorum-margin",
-    en="{present} {present:vote is|votes are} present, {needed} needed; while a node restarts, {least} {least:is|are} left at least",
-    fr="{present} voix {present:est présente|sont présentes} et il en faut {needed} ; pendant qu'un nœud redémarre, il en reste au moins {least}",
-)
-ONE_BY_ONE = Text(
-    code="corosync.restart-order",
-    en="In this order: {nodes}. Each begins only when the one before is back, all are in the ring, and its /etc/pve takes writes; "
-    "the first that does not come back ends it",
-    fr="Dans cet ordre : {nodes}. Chacun ne commence que si le précédent est revenu, tous sont dans l'anneau, et son /etc/pve "
-    "accepte les écritures ; le premier qui ne revient pas y met fin",
-)
-GUESTS_KEEP_RUNNING = Text(
-    code="corosync.restart-guest-impact",
-    en="Guests go on; on a node whose corosync restarts /etc/pve is read-only for some seconds",
-    fr="Les machines continuent ; sur un nœud dont corosync redémarre /etc/pve est en lecture seule quelques secondes",
-)
-
-
-SETTLE_S = 60  # HA arms again in ten seconds and some, pmxcfs finds corosync again in as many
-
-
 def report(args: RestartArgs, before: Facts, after: Facts) -> Report:
     nodes = targets(args, before)
     level, text = _outcome(nodes, before, after)
@@ -262,18 +140,18 @@ def _outcome(nodes: tuple[NodeName, ...], before: Facts, after: Facts) -> tuple[
         return Severity.UNKNOWN, messages.STATE_UNKNOWN
     if not best.quorate:
         return Severity.BAD, messages.LOST_QUORUM.format(present=best.total, needed=best.needed)
-    if away := [node for node in after.ids if not _has_rejoined(node, after)]:
-        return Severity.BAD, NOT_REJOINED.format(nodes=", ".join(away))
-    if before is after:  # whoever began it died, and what was seen then with it
+    if missing := [node for node in after.ids if not _has_rejoined(node, after)]:
+        return Severity.BAD, NOT_REJOINED.format(nodes=", ".join(missing))
+    if before is after:  # the bot restarted during the run, so the earlier facts are lost
         return Severity.WARNING, ALL_ONLINE.format(nodes=", ".join(nodes), count=len(best.members))
-    if same_ := [node for node in nodes if not _was_restarted(node, before, after)]:
-        return Severity.BAD, NOT_RESTARTED.format(nodes=", ".join(same_))
+    if unchanged := [node for node in nodes if not _was_restarted(node, before, after)]:
+        return Severity.BAD, NOT_RESTARTED.format(nodes=", ".join(unchanged))
     level = Severity.WARNING if any(_warn_ha_disarmed(before, after)) else Severity.GOOD
     return level, DONE.format(nodes=", ".join(nodes), count=len(best.members))
 
 
 def _has_rejoined(node: NodeName, facts: Facts) -> bool:
-    """By its own word where it answers: it sees all that are listed, and its /etc/pve takes writes; else by the others'."""
+    """Return whether the node sees all members and can write /etc/pve. If it is unreachable, trust its peers."""
     view = facts.view(node)
     if node in facts.quorum.silent or node not in facts.quorum.by_node:
         return facts.in_ring(node)
@@ -281,29 +159,29 @@ def _has_rejoined(node: NodeName, facts: Facts) -> bool:
 
 
 def _was_restarted(node: NodeName, before: Facts, after: Facts) -> bool:
-    """Another start than the one before."""
+    """Return whether the systemd invocation ID changed, assuming so if it is unknown."""
     was, now = before.unit.by_node.get(node), after.unit.by_node.get(node)
     return was is None or now is None or now.invocation != was.invocation
 
 
 def failure_report(args: RestartArgs, before: Facts, after: Facts, number: int) -> Report:
-    """Those before *number* are done; it is not begun a second time, and none after it was touched."""
+    """Report which nodes restarted before step `number` failed, and which were not touched."""
     nodes = targets(args, before)
     if after.views.best is None or number >= len(nodes):
         return _build_report(Severity.UNKNOWN, messages.STATE_UNKNOWN, after, (), (messages.STATUS,))
     done, node, rest = nodes[:number], nodes[number], nodes[number + 1 :]
-    text, level, cures = _failed_node_outcome(node, before, after)
+    text, level, remedies = _failed_node_outcome(node, before, after)
     findings = (
         *([Finding(Severity.GOOD, RESTARTED.format(nodes=", ".join(done)))] if done else ()),
         *([Finding(Severity.NOTE, UNTOUCHED.format(nodes=", ".join(rest)), CONTINUE_LATER)] if rest else ()),
         *_warn_ha_disarmed(before, after),
     )
-    again = tuple(messages.restart_command(one) for one in rest)
-    return _build_report(level, text.format(node=node), after, findings, (*cures, *again, messages.STATUS))
+    again = tuple(messages.restart_command(pending) for pending in rest)
+    return _build_report(level, text.format(node=node), after, findings, (*remedies, *again, messages.STATUS))
 
 
 def _failed_node_outcome(node: NodeName, before: Facts, after: Facts) -> tuple[Text, Severity, tuple[Text, ...]]:
-    """Which of the half-finished states *node* is in, and what is safe next there."""
+    """Classify the state of the node whose step failed and suggest safe next commands."""
     log = messages.log_command(node)
     runs = after.runs(node)
     if runs is None:
@@ -347,6 +225,83 @@ def _quorum_finding(facts: Facts) -> Iterator[Finding]:
             Severity.GOOD if best.quorate else Severity.BAD, text.format(present=best.total, needed=best.needed)
         )
 
+
+NO_VIEW = Text(
+    code="corosync.restart-no-membership",
+    en="On no node that answers does corosync run: there is no ring to look at",
+    fr="Corosync ne tourne sur aucun nœud qui répond : il n'y a pas d'anneau à regarder",
+)
+NOT_RUNNING = Text(
+    code="corosync.restart-not-running", en="corosync does not run on {node}", fr="corosync ne tourne pas sur {node}"
+)
+NODES_OFFLINE = Text(
+    code="corosync.restart-node-offline",
+    en="{nodes} is not in the ring: until it is back, no other node may leave it",
+    fr="{nodes} n'est pas dans l'anneau : avant son retour, aucun autre nœud ne doit le quitter",
+)
+NO_QUORUM = Text(
+    code="corosync.restart-no-quorum",
+    en="There is no quorum: {present} of {needed} votes needed {present:is|are} present",
+    fr="Il n'y a pas de quorum : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+)
+LOSES_QUORUM = Text(
+    code="corosync.restart-loses-quorum",
+    en="While corosync restarts on {node} the others have {left} {left:vote|votes}, and {needed} are needed: all would lose the quorum",
+    fr="Pendant le redémarrage de corosync sur {node}, les autres ont {left} voix, et il en faut {needed} : tous perdraient le quorum",
+)
+READ_ONLY = Text(
+    code="corosync.restart-pmxcfs-read-only",
+    en="/etc/pve is read-only on {node}, although corosync is quorate",
+    fr="/etc/pve est en lecture seule sur {node}, alors que corosync a le quorum",
+)
+
+SUMMARY_ALL = Text(
+    en="Restart corosync on every node of {cluster}, one after the other: {nodes}",
+    fr="Redémarrer corosync sur chaque nœud de {cluster}, l'un après l'autre : {nodes}",
+)
+SUMMARY_ONE = Text(en="Restart corosync on {nodes}, of {cluster}", fr="Redémarrer corosync sur {nodes}, de {cluster}")
+RESTART = Text(
+    en="Restart corosync on {node}, and wait until all see it again and its /etc/pve takes writes",
+    fr="Redémarrer corosync sur {node}, et attendre que tous le revoient et que son /etc/pve accepte les écritures",
+)
+UNDO = Text(
+    en="There is nothing to undo: it runs as before, with the file that lies on the node",
+    fr="Il n'y a rien à annuler : il tourne comme avant, avec le fichier qui est sur le nœud",
+)
+
+FIND_CAUSE = Text(
+    en="See why: /pve-cluster status, /pve-cluster links status. A node that runs corosync alone is stopped and started "
+    "again: /pve-cluster corosync stop --node NODE",
+    fr="Voir pourquoi : /pve-cluster status, /pve-cluster links status. Un nœud dont le corosync est seul s'arrête et se "
+    "redémarre : /pve-cluster corosync stop --node NODE",
+)
+MANUAL_FIX = Text(
+    en="With a QDevice the quorum would hold: /pve-cluster help qdevice. Without one, while nothing else changes /etc/pve and HA "
+    "has no services, on {node}: systemctl restart corosync",
+    fr="Avec un QDevice le quorum tiendrait : /pve-cluster help qdevice. Sans lui, quand rien d'autre ne change /etc/pve et que "
+    "la HA n'a pas de services, sur {node} : systemctl restart corosync",
+)
+RESTART_PMXCFS = Text(
+    en="That is normal for about 10 s after a start; if it stays, on {node}: systemctl restart pve-cluster",
+    fr="C'est normal environ 10 s après un démarrage ; si cela dure, sur {node} : systemctl restart pve-cluster",
+)
+MARGIN = Text(
+    code="corosync.restart-quorum-margin",
+    en="{present} {present:vote is|votes are} present, {needed} needed; while a node restarts, {least} {least:is|are} left at least",
+    fr="{present} voix {present:est présente|sont présentes} et il en faut {needed} ; pendant qu'un nœud redémarre, il en reste au moins {least}",
+)
+ONE_BY_ONE = Text(
+    code="corosync.restart-order",
+    en="In this order: {nodes}. Each begins only when the one before is back, all are in the ring, and its /etc/pve takes writes; "
+    "the first that does not come back ends it",
+    fr="Dans cet ordre : {nodes}. Chacun ne commence que si le précédent est revenu, tous sont dans l'anneau, et son /etc/pve "
+    "accepte les écritures ; le premier qui ne revient pas y met fin",
+)
+GUESTS_KEEP_RUNNING = Text(
+    code="corosync.restart-guest-impact",
+    en="Guests go on; on a node whose corosync restarts /etc/pve is read-only for some seconds",
+    fr="Les machines continuent ; sur un nœud dont corosync redémarre /etc/pve est en lecture seule quelques secondes",
+)
 
 QUORATE = Text(
     code="corosync.restart-quorum-kept",

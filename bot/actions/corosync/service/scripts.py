@@ -1,6 +1,6 @@
-"""What the steps send: a restart that waits on the node until it is back, and a start that waits until it has joined.
+"""Shell scripts that start or restart corosync and wait for the node to join.
 
-They prove it by what is seen, not by `Quorate: Yes` alone: the cluster file system finds corosync again some seconds later.
+`Quorate: Yes` is not enough: pmxcfs reconnects a few seconds later, so they also wait for a writable /etc/pve.
 """
 
 from __future__ import annotations
@@ -11,14 +11,14 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.host.shell_retry import RETRY_FOR
 
 RESTARTED_MARKER, STARTED_MARKER = "is back in the ring", "corosync runs"
-WAIT_S = 60  # a ring forms in seconds, and pmxcfs looks for corosync every ten
-_STOP_S = 100  # a unit that will not end is killed after 90 s: seen of corosync-qdevice
+WAIT_S = 60  # membership forms within seconds, and pmxcfs retries every 10 s
+_STOP_S = 100  # systemd kills a hanging unit after 90 s, as observed with corosync-qdevice
 RESTART_S = MAX_HA_WAIT_S + _STOP_S + WAIT_S + 60
 START_S = _STOP_S + WAIT_S
 
-# Comments would be shown on the card as commands; why each line stands here:
-# ended     whatever ends it, a time limit too, HA is told to arm again
-# found     said at the end by who gave up waiting
+# The script is explained here because its own comments would appear on the approval card:
+# ended     rearms HA on every exit, including a timeout
+# found     the unmet condition, printed if the wait times out
 _RESTART = f"""set -eu
 node=$1 members=$2 votes=$3 ha=$4
 {STATUS_FUNCTIONS}{RETRY_FOR}{DISARM_FUNCTIONS}{WAIT_ARMED_FUNCTIONS}ended() {{
@@ -53,7 +53,7 @@ at="having HA armed again"
 if [ -n "$disarmed" ]; then arm; disarmed=""; armed; fi
 """
 
-# --no-block  it gives up by itself, and corosync's members do not wait for it
+# --no-block  corosync-qdevice times out by itself, and membership does not depend on it
 _START = f"""set -eu
 members=$1 quorate=$2
 {STATUS_FUNCTIONS}{RETRY_FOR}
@@ -80,11 +80,14 @@ say "{STARTED_MARKER}: $(field Nodes) nodes, quorate: $(field Quorate)"
 
 
 def restart(node: str, *, members: int, votes: int, disarms: bool) -> tuple[str, ...]:
-    """Ends well when the node sees as many nodes and votes as before, and its /etc/pve takes writes."""
+    """Return a command that restarts corosync and waits for the given members and votes and a writable /etc/pve."""
     words = (node, str(members), str(votes), FREEZE if disarms else KEEP)
     return ("sh", "-c", _RESTART, "restart-corosync", *words)
 
 
 def start(*, members: int, quorate: bool) -> tuple[str, ...]:
-    """Ends well when the node sees that many nodes at least; where there is to be *quorate*, with a writable /etc/pve."""
+    """Return a command that starts corosync and waits for at least `members` nodes.
+
+    If `quorate` is set, it also waits for quorum and a writable /etc/pve.
+    """
     return ("sh", "-c", _START, "start-corosync", str(members), "Yes" if quorate else "No")

@@ -1,33 +1,11 @@
-"""MERGED
-
-What forbids `corosync start`.
-
-corosync start --node NODE: one step, which ends when the node has joined those that it can join.
-
-What forbids `corosync start`, all of it at once, and what its approvers must know.
-
-What is told after `corosync start`: whether it runs, and which ring it is in.
-"""
+"""`corosync start --node NODE`: start corosync and wait until the node joins the running members."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 
 from bot.actions.corosync.service import checks, messages, scripts
-from bot.actions.corosync.service.checks import (
-    APART,
-    BROKEN,
-    CHANGING,
-    FLAWED,
-    LOADED_VERSION_MISMATCH,
-    MASKED,
-    NO_SUCH_NODE,
-    NOT_CONFIGURED,
-    NOT_KNOWN,
-    OTHER_HOST,
-    OTHER_SOCKET,
-    SILENT,
-)
+from bot.actions.corosync.service.checks import LINT_ERROR
 from bot.actions.corosync.service.facts import Args, Facts
 from bot.actions.corosync.service.guards import before_start
 from bot.actions.corosync.service.table import node_table, report_data
@@ -40,44 +18,7 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocke
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-__all__ = [
-    "APART",
-    "BROKEN",
-    "CHANGING",
-    "FLAWED",
-    "LOADED_VERSION_MISMATCH",
-    "MASKED",
-    "NOT_CONFIGURED",
-    "NOT_KNOWN",
-    "NO_CONF",
-    "NO_SUCH_NODE",
-    "OTHER_CLUSTER",
-    "OTHER_FILE",
-    "OTHER_HOST",
-    "OTHER_SOCKET",
-    "RUNS",
-    "SILENT",
-]
-RUNS = Text(
-    code="corosync.start-already-running", en="corosync runs on {node} already", fr="corosync tourne déjà sur {node}"
-)
-NO_CONF = Text(
-    code="corosync.start-conf-missing",
-    en="{node} has no /etc/corosync/corosync.conf: it is in no cluster, and corosync does not start without one",
-    fr="{node} n'a pas de /etc/corosync/corosync.conf : il n'est dans aucun cluster, et corosync ne démarre pas sans",
-)
-OTHER_CLUSTER = Text(
-    code="corosync.start-cluster-mismatch",
-    en="The file of {node} is of the cluster {own}, that of the others of {rest}",
-    fr="Le fichier de {node} est du cluster {own}, celui des autres de {rest}",
-)
-OTHER_FILE = Text(
-    code="corosync.start-conf-mismatch",
-    en="The file of {node} (version {own}) is not the one with which the others run (version {rest}): started so, it stops by itself at "
-    "best, and hangs /etc/pve on all nodes at worst",
-    fr="Le fichier de {node} (version {own}) n'est pas celui des autres (version {rest}) : démarré ainsi, il s'arrête de lui-même au "
-    "mieux, et bloque /etc/pve sur tous les nœuds au pire",
-)
+SETTLE_S = 30
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -115,7 +56,7 @@ def _member_count(facts: Facts) -> int:
 
 
 def _votes_after_join(args: Args, facts: Facts) -> Votes:
-    """When it has joined: what is expected never falls by that."""
+    """Predict the votes once the node has joined. A join never lowers the expected votes."""
     best, own = facts.views.best, node_votes(facts.views, args.node)
     others = voters(best) if best else ()
     present = sum(others) + own
@@ -134,21 +75,6 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
     return UNDO.format(node=args.node)
 
 
-SUMMARY = Text(en="Start corosync on {node}, of {cluster}", fr="Démarrer corosync sur {node}, de {cluster}")
-START = Text(
-    en="Start corosync on {node}, and wait until it is in the ring with quorum and its /etc/pve takes writes",
-    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau avec quorum et que son /etc/pve accepte les écritures",
-)
-START_WITHOUT_QUORUM = Text(
-    en="Start corosync on {node}, and wait until it is in the ring; that has no quorum yet",
-    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau, qui n'a pas encore le quorum",
-)
-UNDO = Text(
-    en="Stop it again: /pve-cluster corosync stop --node {node}",
-    fr="L'arrêter de nouveau : /pve-cluster corosync stop --node {node}",
-)
-
-
 def check(args: Args, facts: Facts) -> list[Finding]:
     node = args.node
     if bad := [*checks.check_member(node, facts)] or [*checks.check_host(node, facts)]:
@@ -156,13 +82,13 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     if facts.identity.by_node[node].conf is None:
         return [blocker(NO_CONF.format(node=node), JOIN.format(node=node))]
     if facts.runs(node):
-        return [blocker(RUNS.format(node=node), RESTART.format(node=node))]
+        return [blocker(ALREADY_RUNNING.format(node=node), RESTART.format(node=node))]
     return [
         *checks.check_can_start(node, facts),
         *checks.require_fact(node, facts.local, messages.FACT_FILE),
         *_check_conf_matches(args, facts),
-        *(found for one in _possibly_running_peers(args, facts) for found in _require_peer_facts(one, facts)),
-        *checks.check_loaded_conf([one for one in facts.ids if one != node], facts),
+        *(found for peer in _possibly_running_peers(args, facts) for found in _require_peer_facts(peer, facts)),
+        *checks.check_loaded_conf([peer for peer in facts.ids if peer != node], facts),
         *checks.require_conf_facts(node, facts.change),
         *checks.check_no_pending_change(facts),
         *_notes(args, facts),
@@ -176,7 +102,10 @@ def suggest_start(node: NodeName, facts: Facts) -> Text:
 
 
 def _possibly_running_peers(args: Args, facts: Facts) -> Iterator[NodeName]:
-    """Those that answer, and may run. Of one that is silent people are told: it may be off, as all are before the first start."""
+    """Yield the reachable peers where corosync may be running.
+
+    Unreachable peers only cause a warning: they may be powered off, as in a cold start of the cluster.
+    """
     for node in facts.ids:
         if node != args.node and node not in facts.identity.silent and facts.runs(node) is not False:
             yield node
@@ -188,7 +117,7 @@ def _require_peer_facts(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Whether it is the one with which the others run."""
+    """Check that the node's corosync.conf matches that of the running members."""
     node, own = args.node, facts.identity.by_node[args.node]
     running = {other for other in facts.views.by_node if other != node}
     rest = {facts.identity.by_node[other].cluster for other in running if other in facts.identity.by_node} - {""}
@@ -199,11 +128,11 @@ def _check_conf_matches(args: Args, facts: Facts) -> Iterator[Finding]:
         )
     elif other := next((text for text in _local_confs(running, facts) if local is not None and text != local), None):
         yield blocker(OTHER_FILE.format(node=node, own=config_version(local), rest=config_version(other)), COPY_CONF)
-    yield from checks.lint_findings(lint(local, node) if local else (), FLAWED)
+    yield from checks.lint_findings(lint(local, node) if local else (), LINT_ERROR)
 
 
 def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
-    """Of those that run."""
+    """Yield the local corosync.conf of each given node."""
     for node, file in facts.local.by_node.items():
         if node in nodes and file.text is not None:
             yield file.text
@@ -222,6 +151,85 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
 def _vote_values(after: Votes) -> dict[str, int]:
     return {"present": after.present, "needed": after.needed}
 
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    return _build_report(args, *_outcome(args, after), after)
+
+
+def _outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
+    best, runs = after.views.best, after.runs(args.node)
+    if runs is None:
+        return Severity.UNKNOWN, NODE_STATE_UNKNOWN
+    if not runs:
+        return Severity.BAD, NOT_RUNNING
+    if best is None or not after.in_ring(args.node):
+        return Severity.BAD, ISOLATED
+    if not best.quorate:
+        return Severity.WARNING, WITHOUT_QUORUM
+    if not after.is_writable(args.node):
+        return Severity.WARNING, READ_ONLY
+    return (Severity.GOOD, JOINED) if _has_qdevice_vote(args, after) else (Severity.WARNING, WITHOUT_QDEVICE)
+
+
+def _has_qdevice_vote(args: Args, after: Facts) -> bool:
+    """Return whether the node gets the QDevice vote, if one is configured. `corosync stop` also stops that daemon."""
+    file = after.views.file
+    return not (file and file.device) or (after.views.qdevice_flags(args.node) or "").startswith("A,V")
+
+
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    level, text = _outcome(args, after)
+    return _build_report(args, level if level is not Severity.GOOD else Severity.WARNING, text, after)
+
+
+def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Report:
+    best = after.views.best
+    counts = {"count": len(best.members), "present": best.total, "needed": best.needed} if best else {}
+    log = () if level is Severity.GOOD else (messages.log_command(args.node),)
+    again = (messages.start_command(args.node),) if after.runs(args.node) is False else ()
+    return Report(
+        level,
+        text.format(node=args.node, **counts),
+        tables=(node_table(after),),
+        next=(*log, *again, messages.STATUS),
+        data=report_data(after),
+    )
+
+
+ALREADY_RUNNING = Text(
+    code="corosync.start-already-running", en="corosync runs on {node} already", fr="corosync tourne déjà sur {node}"
+)
+NO_CONF = Text(
+    code="corosync.start-conf-missing",
+    en="{node} has no /etc/corosync/corosync.conf: it is in no cluster, and corosync does not start without one",
+    fr="{node} n'a pas de /etc/corosync/corosync.conf : il n'est dans aucun cluster, et corosync ne démarre pas sans",
+)
+OTHER_CLUSTER = Text(
+    code="corosync.start-cluster-mismatch",
+    en="The file of {node} is of the cluster {own}, that of the others of {rest}",
+    fr="Le fichier de {node} est du cluster {own}, celui des autres de {rest}",
+)
+OTHER_FILE = Text(
+    code="corosync.start-conf-mismatch",
+    en="The file of {node} (version {own}) is not the one with which the others run (version {rest}): started so, it stops by itself at "
+    "best, and hangs /etc/pve on all nodes at worst",
+    fr="Le fichier de {node} (version {own}) n'est pas celui des autres (version {rest}) : démarré ainsi, il s'arrête de lui-même au "
+    "mieux, et bloque /etc/pve sur tous les nœuds au pire",
+)
+
+SUMMARY = Text(en="Start corosync on {node}, of {cluster}", fr="Démarrer corosync sur {node}, de {cluster}")
+START = Text(
+    en="Start corosync on {node}, and wait until it is in the ring with quorum and its /etc/pve takes writes",
+    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau avec quorum et que son /etc/pve accepte les écritures",
+)
+START_WITHOUT_QUORUM = Text(
+    en="Start corosync on {node}, and wait until it is in the ring; that has no quorum yet",
+    fr="Démarrer corosync sur {node}, et attendre qu'il soit dans l'anneau, qui n'a pas encore le quorum",
+)
+UNDO = Text(
+    en="Stop it again: /pve-cluster corosync stop --node {node}",
+    fr="L'arrêter de nouveau : /pve-cluster corosync stop --node {node}",
+)
 
 CANNOT_START = Text(
     en="corosync cannot be started there yet. Find the cause: /pve-cluster diagnose",
@@ -256,54 +264,6 @@ STILL_NO_QUORUM = Text(
     en="With it there is still no quorum: {present} of {needed} votes needed",
     fr="Avec lui il n'y a toujours pas de quorum : {present} voix sur {needed} nécessaires",
 )
-
-
-SETTLE_S = 30
-
-
-def report(args: Args, _before: Facts, after: Facts) -> Report:
-    return _build_report(args, *_outcome(args, after), after)
-
-
-def _outcome(args: Args, after: Facts) -> tuple[Severity, Text]:
-    best, runs = after.views.best, after.runs(args.node)
-    if runs is None:
-        return Severity.UNKNOWN, NODE_STATE_UNKNOWN
-    if not runs:
-        return Severity.BAD, NOT_RUNNING
-    if best is None or not after.in_ring(args.node):
-        return Severity.BAD, ISOLATED
-    if not best.quorate:
-        return Severity.WARNING, WITHOUT_QUORUM
-    if not after.is_writable(args.node):
-        return Severity.WARNING, READ_ONLY
-    return (Severity.GOOD, JOINED) if _has_qdevice_vote(args, after) else (Severity.WARNING, WITHOUT_QDEVICE)
-
-
-def _has_qdevice_vote(args: Args, after: Facts) -> bool:
-    """Whether the node counts the QDevice's vote, where the file has one: `corosync stop` stops its daemon too."""
-    file = after.views.file
-    return not (file and file.device) or (after.views.qdevice_flags(args.node) or "").startswith("A,V")
-
-
-def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
-    level, text = _outcome(args, after)
-    return _build_report(args, level if level is not Severity.GOOD else Severity.WARNING, text, after)
-
-
-def _build_report(args: Args, level: Severity, text: Text, after: Facts) -> Report:
-    best = after.views.best
-    counts = {"count": len(best.members), "present": best.total, "needed": best.needed} if best else {}
-    log = () if level is Severity.GOOD else (messages.log_command(args.node),)
-    again = (messages.start_command(args.node),) if after.runs(args.node) is False else ()
-    return Report(
-        level,
-        text.format(node=args.node, **counts),
-        tables=(node_table(after),),
-        next=(*log, *again, messages.STATUS),
-        data=report_data(after),
-    )
-
 
 JOINED = Text(
     en="corosync runs on {node}, in a ring of {count} nodes with quorum, and its /etc/pve takes writes",

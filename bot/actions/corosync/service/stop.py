@@ -1,12 +1,6 @@
-"""MERGED
+"""`corosync stop --node NODE`: stop corosync on one node.
 
-What forbids `corosync stop`.
-
-corosync stop --node NODE: its vote is gone and its /etc/pve is read-only until it is started again; guests go on.
-
-What forbids `corosync stop`, all of it at once, and what its approvers must know.
-
-What is told after `corosync stop`: whether it stopped, and what the others see.
+The node loses its vote and its /etc/pve becomes read-only. Its guests keep running.
 """
 
 from __future__ import annotations
@@ -15,7 +9,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from bot.actions.corosync.service import checks, messages, start
-from bot.actions.corosync.service.checks import CHANGING, NO_SUCH_NODE, NOT_CONFIGURED, NOT_KNOWN, OTHER_HOST, SILENT
 from bot.actions.corosync.service.facts import Args, Facts
 from bot.actions.corosync.service.guards import before_stop
 from bot.actions.corosync.service.table import node_table, report_data
@@ -24,43 +17,9 @@ from bot.cluster.quorum.votes import as_votes, votes_without
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text
 
-__all__ = [
-    "ALREADY_STOPPED",
-    "CHANGING",
-    "LOSES_QUORUM",
-    "NOT_CONFIGURED",
-    "NOT_KNOWN",
-    "NO_SUCH_NODE",
-    "OTHER_HOST",
-    "SERVICES",
-    "SILENT",
-    "WATCHDOG",
-]
-ALREADY_STOPPED = Text(
-    code="corosync.stop-already-stopped",
-    en="corosync does not run on {node} already",
-    fr="corosync ne tourne déjà pas sur {node}",
-)
-LOSES_QUORUM = Text(
-    code="corosync.stop-loses-quorum",
-    en="Without {node} the others lose the quorum: {left} {left:vote|votes} would be left, and {needed} are needed",
-    fr="Sans {node} les autres perdent le quorum : il resterait {left} voix, et il en faut {needed}",
-)
-SERVICES = Text(
-    code="corosync.stop-ha-services",
-    en="HA has services on {node} ({services}): without corosync it is reset by its watchdog after {seconds} s, with all its guests",
-    fr="La HA a des services sur {node} ({services}) : sans corosync son watchdog le réinitialise après {seconds} s, avec toutes ses machines",
-)
-WATCHDOG = Text(
-    code="corosync.stop-watchdog-active",
-    en="HA still holds the watchdog of {node}, though it runs nothing there: without corosync that resets the node after {seconds} s, with "
-    "all its guests",
-    fr="La HA tient encore le watchdog de {node}, bien qu'elle n'y fasse rien tourner : sans corosync il réinitialise le nœud après "
-    "{seconds} s, avec toutes ses machines",
-)
+TIMEOUT_S = 120  # systemd kills a hanging unit after 90 s
 
-
-TIMEOUT_S = 120  # a unit that will not end is killed after 90 s
+SETTLE_S = 30  # a clean shutdown is announced, so the peers notice at once
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -90,12 +49,12 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 
 def ha_services(args: Args, facts: Facts) -> tuple[str, ...]:
-    """HA's there, as any node knows them: also while it is disarmed, for somebody will arm it again."""
+    """Return the active HA services on the node. They count while HA is disarmed, as it may be armed again."""
     return tuple(sorted({sid for ha in facts.ha.by_node.values() for sid in ha.active_on(args.node)}))
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """Of the ring that counts."""
+    """Predict the votes of the main partition."""
     best = facts.views.best
     if best is None:
         return None, None
@@ -104,17 +63,6 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 
 def describe_undo(args: Args, _facts: Facts) -> Text:
     return UNDO.format(node=args.node)
-
-
-SUMMARY = Text(en="Stop corosync on {node}, of {cluster}", fr="Arrêter corosync sur {node}, de {cluster}")
-STOP = Text(
-    en="Stop corosync on {node}: its vote is gone, its /etc/pve is read-only, its guests go on",
-    fr="Arrêter corosync sur {node} : sa voix manque, son /etc/pve est en lecture seule, ses machines continuent",
-)
-UNDO = Text(
-    en="Start it again: /pve-cluster corosync start --node {node}",
-    fr="Le redémarrer : /pve-cluster corosync start --node {node}",
-)
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -171,50 +119,6 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     yield Finding(Severity.NOTE, STAYS_STOPPED.format(node=node))
 
 
-BRING_BACK = Text(
-    en="Bring nodes that are away back first: /pve-cluster status",
-    fr="Ramenez d'abord les nœuds absents : /pve-cluster status",
-)
-MOVE_AWAY = Text(
-    en="Move them first, which HA itself does in maintenance mode:",
-    fr="Déplacez-les d'abord, ce que la HA fait elle-même en mode maintenance :",
-)
-RELEASE_WATCHDOG = Text(
-    en="It lets go ten minutes after its last service has gone, also one that is stopped; in maintenance mode at once:",
-    fr="Elle le lâche dix minutes après le départ de son dernier service, même arrêté ; en mode maintenance, aussitôt :",
-)
-KEEPS_QUORUM = Text(
-    code="corosync.stop-keeps-quorum",
-    en="The others keep the quorum: {left} {left:vote is|votes are} left, {needed} needed",
-    fr="Les autres gardent le quorum : il reste {left} voix, il en faut {needed}",
-)
-ALREADY_NO_QUORUM = Text(
-    code="corosync.stop-no-quorum",
-    en="There is no quorum now either: {present} of {needed} votes needed {present:is|are} present",
-    fr="Il n'y a pas non plus de quorum maintenant : {present} voix {present:présente|présentes} sur {needed} nécessaires",
-)
-GUESTS_KEEP_RUNNING = Text(
-    code="corosync.stop-running-guests",
-    en="{running} {running:guest runs|guests run} on {node}, and {running:goes|go} on; as its /etc/pve is read-only, none can be started, changed or migrated there",
-    fr="{running} {running:machine tourne|machines tournent} sur {node} et {running:continue|continuent} ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
-)
-GUEST_COUNT_UNKNOWN = Text(
-    code="corosync.stop-guest-impact",
-    en="Guests of {node} go on; as its /etc/pve is read-only, none can be started, changed or migrated there",
-    fr="Les machines de {node} continuent ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
-)
-STAYS_STOPPED = Text(
-    code="corosync.stop-duration",
-    en="It stays so until /pve-cluster corosync start --node {node}, or until {node} boots; a change of corosync.conf meanwhile makes "
-    "its file an old one",
-    fr="Cela reste ainsi jusqu'à /pve-cluster corosync start --node {node}, ou jusqu'au démarrage de {node} ; un changement de corosync.conf "
-    "entre-temps rend son fichier périmé",
-)
-
-
-SETTLE_S = 30  # the others miss it at once: it says goodbye
-
-
 def report(args: Args, _before: Facts, after: Facts) -> Report:
     level, text = _outcome(args, after)
     findings = (Finding(Severity.NOTE, READ_ONLY_UNTIL_START.format(node=args.node)),) if level is Severity.GOOD else ()
@@ -254,6 +158,79 @@ def _build_report(args: Args, level: Severity, text: Text, after: Facts, finding
         data=report_data(after),
     )
 
+
+ALREADY_STOPPED = Text(
+    code="corosync.stop-already-stopped",
+    en="corosync does not run on {node} already",
+    fr="corosync ne tourne déjà pas sur {node}",
+)
+LOSES_QUORUM = Text(
+    code="corosync.stop-loses-quorum",
+    en="Without {node} the others lose the quorum: {left} {left:vote|votes} would be left, and {needed} are needed",
+    fr="Sans {node} les autres perdent le quorum : il resterait {left} voix, et il en faut {needed}",
+)
+SERVICES = Text(
+    code="corosync.stop-ha-services",
+    en="HA has services on {node} ({services}): without corosync it is reset by its watchdog after {seconds} s, with all its guests",
+    fr="La HA a des services sur {node} ({services}) : sans corosync son watchdog le réinitialise après {seconds} s, avec toutes ses machines",
+)
+WATCHDOG = Text(
+    code="corosync.stop-watchdog-active",
+    en="HA still holds the watchdog of {node}, though it runs nothing there: without corosync that resets the node after {seconds} s, with "
+    "all its guests",
+    fr="La HA tient encore le watchdog de {node}, bien qu'elle n'y fasse rien tourner : sans corosync il réinitialise le nœud après "
+    "{seconds} s, avec toutes ses machines",
+)
+
+SUMMARY = Text(en="Stop corosync on {node}, of {cluster}", fr="Arrêter corosync sur {node}, de {cluster}")
+STOP = Text(
+    en="Stop corosync on {node}: its vote is gone, its /etc/pve is read-only, its guests go on",
+    fr="Arrêter corosync sur {node} : sa voix manque, son /etc/pve est en lecture seule, ses machines continuent",
+)
+UNDO = Text(
+    en="Start it again: /pve-cluster corosync start --node {node}",
+    fr="Le redémarrer : /pve-cluster corosync start --node {node}",
+)
+
+BRING_BACK = Text(
+    en="Bring nodes that are away back first: /pve-cluster status",
+    fr="Ramenez d'abord les nœuds absents : /pve-cluster status",
+)
+MOVE_AWAY = Text(
+    en="Move them first, which HA itself does in maintenance mode:",
+    fr="Déplacez-les d'abord, ce que la HA fait elle-même en mode maintenance :",
+)
+RELEASE_WATCHDOG = Text(
+    en="It lets go ten minutes after its last service has gone, also one that is stopped; in maintenance mode at once:",
+    fr="Elle le lâche dix minutes après le départ de son dernier service, même arrêté ; en mode maintenance, aussitôt :",
+)
+KEEPS_QUORUM = Text(
+    code="corosync.stop-keeps-quorum",
+    en="The others keep the quorum: {left} {left:vote is|votes are} left, {needed} needed",
+    fr="Les autres gardent le quorum : il reste {left} voix, il en faut {needed}",
+)
+ALREADY_NO_QUORUM = Text(
+    code="corosync.stop-no-quorum",
+    en="There is no quorum now either: {present} of {needed} votes needed {present:is|are} present",
+    fr="Il n'y a pas non plus de quorum maintenant : {present} voix {present:présente|présentes} sur {needed} nécessaires",
+)
+GUESTS_KEEP_RUNNING = Text(
+    code="corosync.stop-running-guests",
+    en="{running} {running:guest runs|guests run} on {node}, and {running:goes|go} on; as its /etc/pve is read-only, none can be started, changed or migrated there",
+    fr="{running} {running:machine tourne|machines tournent} sur {node} et {running:continue|continuent} ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+)
+GUEST_COUNT_UNKNOWN = Text(
+    code="corosync.stop-guest-impact",
+    en="Guests of {node} go on; as its /etc/pve is read-only, none can be started, changed or migrated there",
+    fr="Les machines de {node} continuent ; son /etc/pve étant en lecture seule, aucune ne peut y être démarrée, modifiée ou migrée",
+)
+STAYS_STOPPED = Text(
+    code="corosync.stop-duration",
+    en="It stays so until /pve-cluster corosync start --node {node}, or until {node} boots; a change of corosync.conf meanwhile makes "
+    "its file an old one",
+    fr="Cela reste ainsi jusqu'à /pve-cluster corosync start --node {node}, ou jusqu'au démarrage de {node} ; un changement de corosync.conf "
+    "entre-temps rend son fichier périmé",
+)
 
 STOPPED = Text(
     en="corosync is stopped on {node}; the others keep the quorum: {present} {present:vote is|votes are} present, {needed} needed",

@@ -1,4 +1,4 @@
-"""Each node of the cluster as it is now: corosync's unit, its ring, and whether /etc/pve takes writes."""
+"""The node table and JSON data shared by the start, stop and restart reports."""
 
 from __future__ import annotations
 
