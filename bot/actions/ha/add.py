@@ -108,7 +108,7 @@ def _check_guest(args: AddArgs, facts: Facts) -> Iterator[Finding]:
 def _check_eligible(args: AddArgs, facts: Facts, sid: ServiceId) -> Iterator[Finding]:
     if facts.file.any and facts.file.any.is_template:
         yield blocker(TEMPLATE.format(sid=sid))
-    if config := facts.resource_config(sid):
+    if config := facts.service_config(sid):
         state, status = args.state or DEFAULT_STATE, facts.service_status(sid)
         can_set = state != config.state and not (status and status[1] == ERROR)
         yield blocker(

@@ -83,7 +83,7 @@ def warn_no_master(facts: Facts) -> Iterator[Finding]:
 
 
 def check_managed(args: ResourceArgs, facts: Facts) -> Iterator[Finding]:
-    if facts.resource_config(args.sid) is None:
+    if facts.service_config(args.sid) is None:
         known = ", ".join(sorted(facts.resource_config.by_sid)) if facts.resource_config else ""
         fix: Text | None = MANAGED_SERVICES.format(services=known) if known else None
         yield blocker(NOT_MANAGED.format(sid=facts.full_sid(args.sid)), fix)

@@ -64,7 +64,7 @@ class Facts(HaFacts):
         known = self.resource_config.by_sid if self.resource_config else {}
         return next((candidate for candidate in (f"vm:{sid.id}", f"ct:{sid.id}") if candidate in known), f"vm:{sid.id}")
 
-    def resource_config(self, sid: ServiceId) -> HaResource | None:
+    def service_config(self, sid: ServiceId) -> HaResource | None:
         """Return the service's entry in resources.cfg, or None if it has none."""
         return self.resource_config.by_sid.get(self.full_sid(sid)) if self.resource_config else None
 

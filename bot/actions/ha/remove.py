@@ -32,7 +32,7 @@ def plan(args: RemoveArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def describe_undo(args: RemoveArgs, facts: Facts) -> Text:
-    line = _add_command(facts.full_sid(args.sid), facts.resource_config(args.sid) or HaResource(steps.DEFAULT_STATE))
+    line = _add_command(facts.full_sid(args.sid), facts.service_config(args.sid) or HaResource(steps.DEFAULT_STATE))
     rules = facts.rules_of(args.sid)
     return UNDO.format(line=line, rules=", ".join(rules)) if rules and facts.purges_rules is not False else line
 
@@ -81,7 +81,7 @@ def report(args: RemoveArgs, _before: Facts, after: Facts) -> Report:
 def _removal_outcome(args: RemoveArgs, after: Facts) -> tuple[Severity, Text]:
     if after.resource_config is None or after.state is None:
         return Severity.UNKNOWN, messages.STATE_UNKNOWN
-    if after.resource_config(args.sid) is not None:
+    if after.service_config(args.sid) is not None:
         return Severity.BAD, STILL_MANAGED
     return (Severity.WARNING, REMOVAL_PENDING) if after.service_status(args.sid) else (Severity.GOOD, REMOVED)
 

@@ -80,7 +80,7 @@ def report_data(facts: Facts) -> dict[str, Json]:
 
 
 def state_outcome(after: Facts, args: AddArgs | SetArgs, state: str) -> tuple[Severity, Text]:
-    config = after.resource_config(args.sid)
+    config = after.service_config(args.sid)
     if after.resource_config is None or after.state is None:
         return Severity.UNKNOWN, messages.STATE_UNKNOWN
     if config is None or config.state != state:

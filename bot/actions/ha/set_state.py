@@ -37,7 +37,7 @@ def plan(args: SetArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def describe_undo(args: SetArgs, facts: Facts) -> Text:
-    config = facts.resource_config(args.sid)
+    config = facts.service_config(args.sid)
     before = config.state if config else steps.DEFAULT_STATE
     if before in {"started", "stopped", "ignored"}:
         return steps.undo_command(f"ha set {facts.full_sid(args.sid)} --state {before}")
@@ -62,7 +62,7 @@ def describe_impact(args: SetArgs, facts: Facts) -> Iterator[Finding]:
 def check(args: SetArgs, facts: Facts) -> list[Finding]:
     if bad := check_prerequisites(facts, (facts.resources, checks.GUESTS_LABEL)) or [*check_managed(args, facts)]:
         return bad
-    config, status, sid = facts.resource_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
+    config, status, sid = facts.service_config(args.sid), facts.service_status(args.sid), facts.full_sid(args.sid)
     # Only `disabled` is accepted then (pve-ha-manager 5.2.0, API2/HA/Resources.pm, check_service_state).
     if status and status[1] == ERROR:
         return [blocker(IN_ERROR.format(sid=sid), CLEAR_ERROR.format(sid=sid, node=status[0]))]

@@ -43,7 +43,7 @@ def require_executor(facts: Facts) -> NodeName:
 
 def _resource_guard(args: ResourceArgs, facts: Facts) -> str:
     """Require the approved cluster, membership, guest location and requested state."""
-    node, config, name = require_executor(facts), facts.resource_config(args.sid), facts.full_sid(args.sid)
+    node, config, name = require_executor(facts), facts.service_config(args.sid), facts.full_sid(args.sid)
     return guards.build_guard(
         guards.require_hostname(node),
         *guards.require_conf(facts.views.name, facts.version),
@@ -74,7 +74,7 @@ def _guest_location_guard(args: ResourceArgs, facts: Facts) -> tuple[str, ...]:
 def resource_preconditions(args: ResourceArgs, facts: Facts) -> dict[str, Json]:
     view, config, status, guest = (
         facts.view(require_executor(facts)),
-        facts.resource_config(args.sid),
+        facts.service_config(args.sid),
         facts.service_status(args.sid),
         facts.guest(args.sid),
     )
