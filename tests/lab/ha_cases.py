@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, contextmanager
 
-from bot.actions.ha import reporting
+from bot.actions.ha import arm, disarm, remove, reporting
 from bot.approvals.request import State
 from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import without_corosync
@@ -95,11 +95,11 @@ FAILURES: Mapping[str, Mapping[str, StepFailure]] = {
         ),
     },
     REMOVE: {
-        "ha-manager fails": StepFailure(ha_fails("remove"), tells=(reporting.STILL_MANAGED, reporting.MAY_STILL_APPLY)),
+        "ha-manager fails": StepFailure(ha_fails("remove"), tells=(remove.STILL_MANAGED, reporting.MAY_STILL_APPLY)),
         "somebody else sets it": StepFailure(
             lambda lab: manual_ha_change(lab, "set", "vm:300", "--state", "ignored"),
             State.ABORTED,
-            (reporting.STILL_MANAGED,),
+            (remove.STILL_MANAGED,),
         ),
     },
     SET: {
@@ -111,13 +111,9 @@ FAILURES: Mapping[str, Mapping[str, StepFailure]] = {
         ),
     },
     DISARM: {
-        "ha-manager fails": StepFailure(
-            ha_fails("crm-command"), tells=(reporting.STILL_ARMED, reporting.MAY_STILL_APPLY)
-        )
+        "ha-manager fails": StepFailure(ha_fails("crm-command"), tells=(disarm.STILL_ARMED, reporting.MAY_STILL_APPLY))
     },
     ARM: {
-        "ha-manager fails": StepFailure(
-            ha_fails("crm-command"), tells=(reporting.STILL_DISARMED, reporting.MAY_STILL_APPLY)
-        )
+        "ha-manager fails": StepFailure(ha_fails("crm-command"), tells=(arm.STILL_DISARMED, reporting.MAY_STILL_APPLY))
     },
 }

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 
-from bot.actions.maintenance import reporting
+from bot.actions.maintenance import enter, leave
 from bot.approvals.request import State
 from tests.lab.certs_cases import stub_tool
 from tests.lab.corosync_cases import without_corosync
@@ -171,26 +171,22 @@ def ended_manually(lab: Lab) -> Iterator[None]:
 SHORT = "--minutes 1"
 ENTER_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
     0: {
-        "ha-manager fails": StepFailure(
-            ha_fails("crm-command"), tells=(reporting.NOT_ENTERED, reporting.ENTER_NOT_REQUESTED)
-        ),
+        "ha-manager fails": StepFailure(ha_fails("crm-command"), tells=(enter.NOT_ENTERED, enter.ENTER_NOT_REQUESTED)),
         "HA gets another service there": StepFailure(
-            another_service, State.ABORTED, (reporting.NOT_ENTERED, reporting.ENTER_NOT_REQUESTED)
+            another_service, State.ABORTED, (enter.NOT_ENTERED, enter.ENTER_NOT_REQUESTED)
         ),
         "another node is lost": StepFailure(
             lambda lab: without_corosync(lab, SECOND),
             State.ABORTED,
-            (reporting.NOT_ENTERED, reporting.ENTER_NOT_REQUESTED),
+            (enter.NOT_ENTERED, enter.ENTER_NOT_REQUESTED),
             stays=True,
         ),
     },
-    1: {"HA says nothing more": StepFailure(ha_fails("status"), tells=(reporting.HA_CONTINUES,), stays=True)},
+    1: {"HA says nothing more": StepFailure(ha_fails("status"), tells=(enter.HA_CONTINUES,), stays=True)},
 }
 LEAVE_FAILURES: Mapping[int, Mapping[str, StepFailure]] = {
     0: {
-        "ha-manager fails": StepFailure(
-            ha_fails("crm-command"), tells=(reporting.NOT_LEFT, reporting.LEAVE_NOT_REQUESTED)
-        ),
+        "ha-manager fails": StepFailure(ha_fails("crm-command"), tells=(leave.NOT_LEFT, leave.LEAVE_NOT_REQUESTED)),
         "somebody else ended it": StepFailure(ended_manually, State.ABORTED),
     },
     1: {"HA says nothing more": StepFailure(ha_fails("status"), stays=True)},

@@ -7,7 +7,7 @@ from contextlib import AbstractContextManager, nullcontext
 
 import pytest
 
-from bot.actions.ha import checks, reporting
+from bot.actions.ha import arm, disarm, remove, reporting
 from bot.approvals.request import State
 from bot.config.loader import load
 from bot.core.action import Severity
@@ -73,21 +73,21 @@ def test_a_guest_is_kept_stopped_left_alone_and_let_go(lab: Lab, bot: ChangeDriv
         assert_state(bot.change("ha set vm:301 --state ignored"), State.SUCCEEDED)
         assert bot.reports[-1].headline.en == reporting.STATE_REACHED.en
         request = bot.file("ha remove 301")
-        forgets = checks.LEAVES_RULES.format(sid="vm:301", rules="near").render("en")
+        forgets = remove.LEAVES_RULES.format(sid="vm:301", rules="near").render("en")
         assert forgets in {finding.text.render("en") for finding in request.plan.findings}
         bot.approve(request)
         assert_state(bot.run(request), State.SUCCEEDED)
-        assert (bot.reports[-1].headline.en, "vm:301" in kept(bot)) == (reporting.REMOVED.en, False)
+        assert (bot.reports[-1].headline.en, "vm:301" in kept(bot)) == (remove.REMOVED.en, False)
 
 
 def test_watchdogs_are_let_go_and_taken_up_again(lab: Lab, bot: ChangeDriver) -> None:
     assert_state(bot.change(DISARM), State.SUCCEEDED)
-    assert bot.reports[-1].headline.en == reporting.IS_DISARMED.en
+    assert bot.reports[-1].headline.en == disarm.IS_DISARMED.en
     answer = bot.ask("ha")
     assert answer.report is not None
     assert "ha arm" in {finding.ask for finding in answer.report.findings}
     assert_state(bot.change(ARM), State.SUCCEEDED)
-    assert bot.reports[-1].headline.en == reporting.IS_ARMED.en
+    assert bot.reports[-1].headline.en == arm.IS_ARMED.en
 
 
 def test_what_changed_meanwhile_supersedes_it(lab: Lab, bot: ChangeDriver) -> None:

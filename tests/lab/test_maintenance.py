@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 import pytest
 
-from bot.actions.maintenance import impact, reporting
+from bot.actions.maintenance import enter, impact, leave
 from bot.approvals.request import Request, State
 from bot.approvals.requirements import REQUESTER
 from bot.config.loader import Config, load
@@ -116,7 +116,7 @@ def test_services_leave_the_node_come_back_and_the_rest_stays(lab: Lab, bot: Cha
     assert_state(ended, State.SUCCEEDED)
     assert f"{VM} ({THIRD}, " in describe_run(ended)
     report = bot.reports[-1]
-    assert (report.level, report.headline.en) == (Severity.GOOD, reporting.ENTERED.en)
+    assert (report.level, report.headline.en) == (Severity.GOOD, enter.ENTERED.en)
     assert places(lab, bot)[THIRD] == []
     assert not has_guest(lab, THIRD, VM)
     assert has_guest(lab, THIRD, OWN)
@@ -154,7 +154,7 @@ def test_what_is_ended_while_the_node_is_off_is_out_when_it_is_back(lab: Lab, bo
         with without_corosync(lab, THIRD):
             request = bot.change(LEAVE)
             assert_state(request, State.SUCCEEDED)
-            assert (len(request.steps), bot.reports[-1].headline.en) == (1, reporting.LEAVES_AT_BOOT.en)
+            assert (len(request.steps), bot.reports[-1].headline.en) == (1, leave.LEAVES_AT_BOOT.en)
         lab.wait_for(FIRST, command=f"ha-manager status | grep -q '^service {VM} ({THIRD}, started)'")
 
 
