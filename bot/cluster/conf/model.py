@@ -145,7 +145,7 @@ def default_device_votes(root: Section) -> int:
 
 
 def interface_link(section: Section) -> str:
-    """Return the link that an `interface` section is for. Proxmox VE also reads `ringnumber` (pve-cluster, Corosync.pm)."""
+    """Return the link of an `interface` section. Proxmox VE also reads `ringnumber` (pve-cluster, Corosync.pm)."""
     return section.get("linknumber", section.get("ringnumber", "0"))
 
 

@@ -59,7 +59,7 @@ class NodeHealth:
         return PerNode({node: value for node, value in fact.by_node.items() if node not in unavailable}, fact.silent)
 
     def findings(self, resources: PerNode[HaResources] = NOT_QUERIED) -> Iterator[Finding]:
-        """Check each node. HA daemons count only if there are HA `resources`, since they are often disabled otherwise."""
+        """Check each node. HA daemons are skipped without HA `resources`, when they are often disabled."""
         for node in sorted({*self.members.by_node, *self.members.silent}):
             yield from self._check_storage(node)
             if node in self.unavailable:

@@ -177,7 +177,7 @@ def link_pairs(facts: LinkFacts, conf: CorosyncConf) -> tuple[LinkPair, ...]:
 
 
 def link_ip(facts: LinkFacts, conf: CorosyncConf, node: NodeName, link: int) -> str:
-    """Return a node's IP address on a link, or "" if unknown. For a host name, it is the address that corosync logged."""
+    """Return a node's IP address on a link, or "" if unknown. Host names are resolved from corosync's log."""
     listed = conf.nodes[node].addresses.get(link, "") if node in conf.nodes else ""
     if not listed or is_ip(listed):
         return listed

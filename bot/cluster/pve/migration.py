@@ -150,7 +150,7 @@ class MoveConditions:
 
     @classmethod
     def batches(cls, facts: _HasResources, node: NodeName) -> list[tuple[RemoteCommand, Text]]:
-        """Split the read by guest ID. The ranges cover all IDs, so a guest that the API does not list is still found."""
+        """Split the read into ID ranges. They cover all IDs, so guests that the API omits are found too."""
         ids = [guest.id for guest in (facts.resources.any or Resources()).on(node)]
         bounds = [0, *ids[BATCH_SIZE::BATCH_SIZE], _END_OF_IDS]
         ranges = [("sh", "-c", _RANGE_SCRIPT, "move-conditions", node, *map(str, pair)) for pair in pairwise(bounds)]
@@ -216,7 +216,7 @@ def _with_config(guest: GuestConditions, lines: Sequence[str]) -> GuestCondition
 
 
 def _container_disks(lines: Sequence[str]) -> tuple[Disk, ...]:
-    """Collect volumes, including snapshot and pending ones, which migrate too (pve-container 6.1.10, LXC/Migrate.pm)."""
+    """Collect all volumes. Snapshot and pending ones migrate too (pve-container 6.1.10, LXC/Migrate.pm)."""
     disks: dict[str, Disk] = {}
     is_snapshot = False
     for line in lines:
@@ -264,7 +264,10 @@ def _with_api_response(guest: GuestConditions, answer: Any) -> GuestConditions:
 
 
 def _local_disk(row: Mapping[str, Any]) -> Disk:
-    """Parse a disk. Cloud-init images and saved states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm)."""
+    """Parse an entry of `local_disks`.
+
+    Cloud-init images and saved states migrate despite snapshots (qemu-server 9.2.6, QemuMigrate.pm).
+    """
     is_cloudinit = bool(re.search(r"vm-\d+-cloudinit", str(row["volid"])))
     is_cdrom = bool(int(row.get("cdrom") or 0)) and not is_cloudinit
     snapshots = tuple(sorted(row.get("referenced_in_snapshot") or ()))

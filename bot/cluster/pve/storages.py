@@ -67,6 +67,6 @@ def _parse_storage(entry: ConfigSection) -> Storage:
 
 
 def migration_limit(bwlimit: str) -> int:
-    """Convert a `bwlimit` option (KiB/s by operation) to bytes per second (pve-storage, Storage.pm: get_bandwidth_limit)."""
+    """Convert `bwlimit` (KiB/s by operation) to bytes per second (pve-storage, Storage.pm: get_bandwidth_limit)."""
     limits = dict(re.findall(r"(migration|default)=(\d{1,15}(?:\.\d+)?)", bwlimit))
     return int(float(limits.get("migration") or limits.get("default") or 0) * 1024)
