@@ -1,4 +1,4 @@
-"""/pve-cluster nodes: each node's versions, uptime, guests and clock; what differs stands out."""
+"""`/pve-cluster nodes`: compare the nodes' versions, uptime, guests and clocks."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ from bot.core.action import NOT_QUERIED, Action, Cell, Finding, Json, PerNode, R
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph want less than a second between nodes
+CLOCK_LIMIT_US = 1_000_000  # certificates, HA and Ceph need less than 1 s of skew between nodes
 RECENT_S = 600
 _DAY_S, _HOUR_S, _MINUTE_S = 86_400, 3600, 60
 
@@ -81,7 +81,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
 
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:
-    """Every node that was asked and, unless one was named, every one that the cluster lists."""
+    """Return the queried nodes and, unless one was named, all that the cluster lists."""
     asked = [*facts.booted.by_node, *facts.booted.silent]
     if args.node:
         return asked
@@ -162,7 +162,7 @@ def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
 
 
 def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
-    """As the node itself counts, else as another one does."""
+    """Return the node's own guest count, falling back to another node's count for it."""
     said = facts.guests.by_node.get(node) or facts.guests.any
     return said.on(node) if said else None
 
@@ -179,7 +179,7 @@ def _format_uptime(seconds: int) -> str:
 
 
 def _format_offset(clock: Clock) -> str:
-    """To the millisecond, sign first; computed in whole numbers."""
+    """Format a signed offset to the millisecond, using integer arithmetic."""
     sign = "-" if clock.offset_us < 0 else "+"
     thousandths = (abs(clock.offset_us) + 500) // 1000
     return f"{sign}{thousandths // 1000}.{thousandths % 1000:03} s ± {(clock.error_us + 999) // 1000} ms"

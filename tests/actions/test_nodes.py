@@ -1,4 +1,4 @@
-"""/pve-cluster nodes: what is alike stays quiet, what differs stands out."""
+"""`nodes`: only differences between the nodes are reported as findings."""
 
 import json
 

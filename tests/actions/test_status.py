@@ -1,4 +1,4 @@
-"""/pve-cluster status on what real nodes answered."""
+"""`status` on recorded output."""
 
 import json
 

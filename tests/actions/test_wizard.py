@@ -1,4 +1,4 @@
-"""/pve-cluster wizard: which hosts and networks there are to choose from, and which are best for corosync."""
+"""`wizard`: the hosts and networks offered, and their ranking."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""/pve-cluster build NAME NODE=ADDRESS…: a whole cluster from empty hosts, as one plan."""
+"""`/pve-cluster build NAME NODE=ADDRESS…`: build a cluster from empty hosts in one plan.
+
+The per-host checks and steps come from `bot.cluster.changes`; this package sequences them.
+"""
 
 from __future__ import annotations
 

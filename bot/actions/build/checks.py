@@ -1,11 +1,4 @@
-"""MERGED
-
-What forbids `build NAME` beside all that forbids `create` and `join`.
-
-The quorum of the cluster that `build NAME` makes: what it survives, and what a QDevice would add where the count is even.
-
-What forbids `build NAME`: all of every host at once; and what its approvers must know.
-"""
+"""Checks of `build`: those of `create` and `join` for every host, and the resulting vote count."""
 
 from __future__ import annotations
 
@@ -46,17 +39,19 @@ _SINGLE_NODE = Votes(1, 1, 1, quorate=True, survives=0)
 
 
 def current_votes(building: BuildState) -> Votes:
-    """Where there is no cluster nobody votes."""
+    """Return the current votes, all zero if there is no cluster yet."""
     view = building.views.best
     return as_votes(view) if view else Votes(0, 0, 0, quorate=False, survives=0)
 
 
 def final_votes(building: BuildState) -> Votes:
+    """Return the votes after the last join."""
     joined = votes_after_join(building.joins[-1]) if building.joins else None
     return joined or (current_votes(building) if building.existing else _SINGLE_NODE)
 
 
 def parity_findings(building: BuildState) -> Iterator[Finding]:
+    """Describe the final vote count, with a warning if it is even."""
     votes = final_votes(building)
     values = {"votes": votes.expected, "needed": votes.needed, "survives": votes.survives}
     if votes.expected % 2:
@@ -66,7 +61,7 @@ def parity_findings(building: BuildState) -> Iterator[Finding]:
 
 
 def even_votes_warning(votes: Votes) -> Finding:
-    """A QDevice has one vote where the count of nodes is even."""
+    """Recommend a QDevice, which adds one vote to an even number of nodes."""
     with_device = count_tolerated_failures([1] * (votes.expected + 1), votes_needed(votes.expected + 1))
     values = {"votes": votes.expected, "needed": votes.needed, "survives": votes.survives}
     return Finding(Severity.WARNING, EVEN.format(**values, more=with_device), QDEVICE)
@@ -138,17 +133,17 @@ def _check_existing(building: BuildState) -> Iterator[Finding]:
 
 
 def _check_join(building: BuildState, joining_: JoinState) -> Iterator[Finding]:
-    """Of who joins a host that does not answer, only what it says itself."""
+    """Check one join. If the first host is unreachable, check only the joining node."""
     if building.first.node not in building.facts.identity.by_node:
         yield from check_new_node_answers(joining_) or check_new_node(joining_)
         return
     for found in joining.check(joining_.args, joining_.facts):
-        if found.text.code not in {IMPACT_EVEN.code, IMPACT_ODD.code}:  # of a cluster that is not whole yet
+        if found.text.code not in {IMPACT_EVEN.code, IMPACT_ODD.code}:  # the vote count of an unfinished cluster
             yield found
 
 
 def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
-    """Each sentence once, whichever host it was found on; what forbids before what does not."""
+    """Drop findings with identical text and put blockers first."""
     kept: dict[str, Finding] = {}
     for each in sorted(found, key=lambda finding: not finding.blocks):
         kept.setdefault(each.text.render("en"), each)

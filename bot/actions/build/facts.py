@@ -1,4 +1,4 @@
-"""What `build NAME` looks at: all that `create` does on the first host, and all that `join` does on the others."""
+"""Arguments and facts of `build`: the union of those of `create` and `join`."""
 
 from __future__ import annotations
 
@@ -17,7 +17,7 @@ from bot.core.names import ClusterName, NodeName
 
 @dataclass(frozen=True)
 class Args:
-    """*nodes*: in the order in which they come into the cluster."""
+    """Arguments of `build`. `nodes` lists the hosts in the order in which they enter the cluster."""
 
     name: ClusterName
     nodes: tuple[NodeLinks, ...]
@@ -27,12 +27,14 @@ class Args:
 
 @dataclass(frozen=True, kw_only=True)
 class Facts(joining.Facts):
+    """The facts of `join`, plus those that only `create` needs."""
+
     writable: PerNode[Writable]
     package: PerNode[CorosyncPackage]
     elsewhere: OtherClusters
 
     def without(self, *nodes: NodeName) -> Facts:
-        """As if these were not in the configuration."""
+        """Return a copy that omits the given nodes, as if they were not configured."""
         each = {field.name: getattr(self, field.name) for field in fields(self)}
         rest: dict[str, Any] = {
             name: exclude_nodes(own, *nodes) for name, own in each.items() if isinstance(own, PerNode)
@@ -41,7 +43,7 @@ class Facts(joining.Facts):
 
     @property
     def create_facts(self) -> create_facts.Facts:
-        """As `create` knows them."""
+        """The same facts in the form that `create` expects."""
         return creating.Facts(
             identity=self.identity,
             members=self.members,

@@ -1,9 +1,4 @@
-"""MERGED
-
-The steps of `build NAME`: those of `create`, then for each other host those of `join`, as soon as the cluster stands.
-
-build NAME: what its approval rests on, and what becomes of the quorum.
-"""
+"""The plan of `build`: create the cluster, then wait for it to settle before each join."""
 
 from __future__ import annotations
 
@@ -22,7 +17,7 @@ from bot.cluster.links.node_args import NodeLinks
 from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 
-WAIT_S = 60  # /etc/pve takes writes some 5 s after corosync has quorum (seen)
+WAIT_S = 60  # /etc/pve becomes writable about 5 s after corosync gains quorum (observed)
 WAIT_TIMEOUT_S = WAIT_S + 30
 _WAIT_SCRIPT = f"""set -eu
 votes=$1
@@ -44,7 +39,7 @@ def build_steps(building: BuildState) -> tuple[Step, ...]:
 
 
 def step_nodes(building: BuildState) -> tuple[NodeLinks, ...]:
-    """By the number of a step: who comes into the cluster by it."""
+    """Return, for each step, the host that the step brings into the cluster."""
     return tuple(whom for whom, _ in _steps_with_nodes(building))
 
 
@@ -63,7 +58,7 @@ def _join_steps(joining: JoinState) -> tuple[Step, ...]:
 
 
 def _wait_step(joining: JoinState) -> Step:
-    """What only the steps before have made is not known when people approve: it is looked at here, before anybody joins."""
+    """Return the step that verifies the result of the earlier steps, which is unknown at approval time."""
     member = require_member(joining)
     title = WAIT_TITLE.format(
         cluster=joining.views.name, nodes=", ".join(sorted(joining.views.ids)), node=joining.new_node
@@ -72,12 +67,12 @@ def _wait_step(joining: JoinState) -> Step:
 
 
 def wait_argv(joining: JoinState) -> tuple[str, ...]:
-    """Ends well when the member sees the votes of all that are there, and its /etc/pve takes writes."""
+    """Return a command that waits until the member has all planned votes and /etc/pve is writable."""
     return ("sh", "-c", _WAIT_SCRIPT, "stand", str(joining.view.total if joining.view else 0))
 
 
 def _membership_guards(joining: JoinState) -> tuple[str, ...]:
-    """On the member: the cluster of that name, with those in it that came before, so without the new one."""
+    """Require the planned cluster name and exactly the nodes that joined earlier."""
     return (
         guards.require_hostname(require_member(joining)),
         guards.require_cluster_name(joining.views.name),
@@ -110,7 +105,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    """Who is in it already, and of each host that it is that one, alone or not, with the same addresses."""
+    """Bind the approval to the current members and to each host's identity, cluster and addresses."""
     building = BuildState(args, facts)
     conf = building.views.file
     hosts = {each.node: facts.identity.by_node[each.node] for each in args.nodes}

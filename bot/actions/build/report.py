@@ -1,9 +1,4 @@
-"""MERGED
-
-What is told after `build NAME`: whether the cluster is whole, as `create` and `join` would tell of each of its nodes.
-
-What is left where a step of `build NAME` did not succeed: how far it came, and the command that goes on from there.
-"""
+"""Reports after a successful or failed `build`."""
 
 from __future__ import annotations
 
@@ -78,11 +73,11 @@ NO_CLUSTER = Text(
 UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")
 
 
-_PVECM_ADD_STEP = 2  # of the steps of a join, for what nobody can see any more: who was let in for it may still be
+_PVECM_ADD_STEP = 2  # assumed failed step of a join: at that point the temporary login still exists
 
 
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    """The same command goes on from there: it sees who is in the cluster already."""
+    """Report how far the build got. The same command resumes it, because it skips existing members."""
     now, anew = BuildState(args, after), verbatim(format_command("build", args))
     told = _node_failure_report(now, _failed_node(now, before, number), anew)
     here = ", ".join(each.node for each in now.existing) or "—"
@@ -92,7 +87,10 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
 
 
 def _failed_node(now: BuildState, before: Facts, number: int) -> NodeLinks:
-    """Whom the step was for. Where the look before was lost, *before* is now: then it is the next one that is missing."""
+    """Return the host whose step failed.
+
+    If the facts from before the run were lost, `before` holds the current ones; assume the next pending host.
+    """
     if before is now.facts:
         return next(iter(now.pending), now.args.nodes[-1]) if now.existing else now.first
     return step_nodes(BuildState(now.args, before))[number]

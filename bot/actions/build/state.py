@@ -1,10 +1,6 @@
-"""MERGED
+"""The progress of a build, and the predicted state of the cluster before each join.
 
-A cluster as the steps before must have left it when the next node joins: what the guards on its nodes then prove.
-
-Who is in the cluster already, who makes it, and who joins it in which order, as far as that can be told. Pure.
-
-What `build NAME` asks once it is known who comes in which order: what `create` and `join` ask, in one question each.
+Later joins are planned against a cluster that does not exist yet. Their guards verify the prediction at run time.
 """
 
 from __future__ import annotations
@@ -41,7 +37,7 @@ _EMPTY_VIEW = QuorumView(
 
 
 def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
-    """*facts* once *new* is in the cluster *name*, its first node too; all else is as it was seen."""
+    """Return the facts as they will be once `new` has created or joined the cluster."""
     views = cluster_views(facts, name)
     conf = _add_to_conf(views.file or _empty_conf(name), new)
     view = _add_to_view(views.best or _EMPTY_VIEW, conf, conf.nodes[new.node])
@@ -62,7 +58,7 @@ def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
 
 
 def cluster_views(facts: Facts, name: ClusterName) -> ClusterViews:
-    """Of its members alone; another host may be in another cluster."""
+    """Return the views of this cluster's members only; other hosts may belong to other clusters."""
     inside = {node for node, own in facts.members.by_node.items() if own.cluster == name}
     return ClusterViews(
         select_nodes(facts.quorum, inside), select_nodes(facts.members, inside), select_nodes(facts.conf, inside)
@@ -77,13 +73,13 @@ def _add_to_conf(conf: CorosyncConf, new: NodeLinks) -> CorosyncConf:
     id_ = max((node.id for node in conf.nodes.values()), default=0) + 1
     nodes = {**conf.nodes, new.node: Node(new.node, id_, 1, new.links)}
     priorities = {**dict.fromkeys(new.links, DEFAULT_PRIORITY), **conf.priorities}
-    # Each entry of the list makes the token longer.
+    # Each node entry extends the token timeout.
     root = replace(conf.root, entries=(*conf.root.entries, Section("nodelist", (Section("node"),))))
     return replace(conf, root=root, version=conf.version + 1, nodes=nodes, priorities=priorities)
 
 
 def _add_to_view(view: QuorumView, conf: CorosyncConf, node: Node) -> QuorumView:
-    """There is quorum as before: a join that would end it is refused, and nobody comes after it."""
+    """Add a node's votes. The quorate flag is kept, because a join that would lose quorum is refused."""
     total, expected = view.total + node.votes, conf.votes
     members = (*view.members, Member(node.id, node.votes, node.addresses.get(0, "")))
     return replace(
@@ -92,7 +88,7 @@ def _add_to_view(view: QuorumView, conf: CorosyncConf, node: Node) -> QuorumView
 
 
 def _hostname_address(facts: Facts, node: NodeName) -> str:
-    """The address of its host name, which is what Proxmox VE lists."""
+    """Return the address of the node's hostname, which is the one that Proxmox VE lists."""
     own = facts.own_name.by_node.get(node)
     return (own.address if own else None) or ""
 
@@ -103,17 +99,19 @@ def _override_answers(each: PerNode[T], said: Mapping[NodeName, T]) -> PerNode[T
 
 @dataclass(frozen=True)
 class BuildState:
+    """The hosts of a build, split into existing members, the first node and pending joins."""
+
     args: Args
     facts: Facts
 
     @cached_property
     def views(self) -> ClusterViews:
-        """The cluster of that name as its members see it now."""
+        """The cluster as its members currently see it."""
         return cluster_views(self.facts, self.args.name)
 
     @cached_property
     def existing(self) -> tuple[NodeLinks, ...]:
-        """Those whose /etc/pve goes by the cluster of that name."""
+        """The hosts whose pmxcfs already belongs to the cluster."""
         members = self.facts.members.by_node
         return tuple(
             each for each in self.args.nodes if each.node in members and members[each.node].cluster == self.args.name
@@ -121,24 +119,24 @@ class BuildState:
 
     @property
     def first(self) -> NodeLinks:
-        """Who takes the others in: a member if there is one, else the one on which the cluster is created."""
+        """The node that the others join through: an existing member, or the host that creates the cluster."""
         return (self.existing or self.args.nodes)[0]
 
     @property
     def pending(self) -> tuple[NodeLinks, ...]:
-        """Those that are to join."""
+        """The hosts that still have to join."""
         return tuple(each for each in self.args.nodes if each not in {*self.existing, self.first})
 
     @property
     def create_inputs(self) -> tuple[create_inputs.Args, create_inputs.Facts]:
-        """As of `create` on the first host; the others of this plan are no part of that."""
+        """The arguments and facts for `create` on the first host, omitting the build's other hosts."""
         others = [each.node for each in self.args.nodes if each.node != self.first.node]
         args = creating.Args(self.args.name, node=self.first.node, **_link_options(self.first))
         return args, self.facts.without(*others).create_facts
 
     @cached_property
     def joins(self) -> tuple[JoinState, ...]:
-        """Each on the cluster that those before it must have left."""
+        """One state per pending host, each assuming that the earlier joins succeeded."""
         found, facts = [], self.facts if self.existing else with_member(self.facts, self.args.name, self.first)
         for number, new in enumerate(self.pending, 1):
             later = [each.node for each in self.pending[number:]]
@@ -156,13 +154,14 @@ def _link_options(of: NodeLinks) -> dict[str, Any]:
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
+    """Return the follow-up reads of `create` and of every join, combined into one read per fact and node."""
     building = BuildState(args, facts)
     own = () if building.existing else (planned_links(*building.create_inputs),)
     each = [checks.followup_facts(one.args, one.facts) for one in building.joins]
     return {
         "paths": combined_probe_commands((*own, *(one.planned_links for one in building.joins)), facts.addresses),
         "served": _merge_commands(one.get("served", {}) for one in each),
-        # Only who is a member now has the certificates of the others.
+        # Only existing members have copies of the other nodes' certificates.
         "copies": each[0].get("copies", {}) if building.existing and each else {},
     }
 

@@ -1,4 +1,7 @@
-"""/pve-cluster create NAME: make a cluster of one host, which others then join."""
+"""`/pve-cluster create NAME`: create a one-node cluster.
+
+The checks and the step are in `bot.cluster.changes.create`, shared with `build`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""create NAME: what it does and rests on, and what is seen of the cluster afterwards."""
+"""The plan, preconditions and success report of `create`."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.cluster.quorum.votes import votes_needed
 from bot.core.action import Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, verbatim
 
-SETTLE_S = 30  # /etc/pve stays read-only for about 5 s after corosync has quorum (seen)
+SETTLE_S = 30  # /etc/pve stays read-only for about 5 s after corosync has quorum (observed)
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -24,7 +24,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
-    """That it stands alone, under that name and with these addresses, and that nobody else has a cluster."""
+    """Bind the approval to the host's identity and addresses, and to the cluster of every configured host."""
     others = {other: facts.cluster_of(other) for other in facts.others(args.node)}
     return {
         "cluster": facts.cluster_of(args.node),
@@ -37,7 +37,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(args: Args, _facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """Before, nobody votes."""
+    """Return the votes before (zero) and after."""
     own = int(args.votes or 1)
     return Votes(0, 0, 0, quorate=False, survives=0), Votes(own, own, votes_needed(own), quorate=True, survives=0)
 

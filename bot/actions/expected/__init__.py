@@ -1,4 +1,4 @@
-"""/pve-cluster expected [N]: the vote arithmetic, and another number of expected votes."""
+"""`/pve-cluster expected [N]`: show the vote arithmetic, or lower the expected votes to restore quorum."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What `expected N` looks at, and who of the cluster's nodes is on which side."""
+"""Arguments and facts of `expected N`."""
 
 from __future__ import annotations
 
@@ -21,11 +21,15 @@ from bot.core.names import NodeName, Number
 
 @dataclass(frozen=True)
 class Args:
+    """Arguments of `expected N`. `n` is the new number of expected votes."""
+
     n: Number
 
 
 @dataclass(frozen=True)
 class Facts:
+    """The state of the surviving partition and of the nodes missing from it."""
+
     quorum: PerNode[Quorum]
     members: PerNode[Members]
     conf: PerNode[CorosyncConf]
@@ -42,17 +46,17 @@ class Facts:
 
     @property
     def partition(self) -> dict[NodeName, QuorumView]:
-        """The views of the nodes of this side that answer: of the one that counts. `check` refuses where nobody has one."""
+        """The views of the reachable nodes in the surviving partition. `check` refuses if there are none."""
         return self.views.ring
 
     @property
     def survivor(self) -> NodeName:
-        """Where the number is set: the node of this side with the lowest id that answers."""
+        """The node that runs `pvecm expected`: the partition's reachable node with the lowest ID."""
         return self.views.lowest_node
 
     @property
     def view(self) -> QuorumView:
-        """Of the survivor, whose corosync will judge; on the others of its ring the numbers can differ (seen)."""
+        """The view of the survivor, whose corosync validates the number. Its peers' counts were seen to differ."""
         return self.views.with_configured_qdevice(self.partition[self.survivor])
 
     @property
@@ -79,23 +83,23 @@ class Facts:
 
     @property
     def absent(self) -> tuple[NodeName, ...]:
-        """The nodes of the cluster that are not in the ring of this side."""
+        """The cluster's nodes outside the surviving partition."""
         return tuple(node for node, id_ in self.views.ids.items() if id_ not in self.view.member_ids)
 
     @property
     def stopped(self) -> tuple[NodeName, ...]:
-        """Absent, but up: they answer, and say that their corosync does not run."""
+        """The absent nodes that are up and report that corosync is stopped."""
         heard = self.quorum.by_node
         return tuple(node for node in self.absent if node in heard and heard[node].view is None)
 
     @property
     def unreachable(self) -> tuple[NodeName, ...]:
-        """Absent, and nothing was heard of them in any way: only people can know what they are."""
+        """The absent nodes that answer neither SSH nor the API. A person must confirm that they are off."""
         return tuple(node for node in self.absent if not self.is_reachable(node))
 
     @property
     def state_unknown(self) -> tuple[NodeName, ...]:
-        """Absent and alive, but what their corosync does is not known."""
+        """The absent nodes that are up but whose corosync state could not be read."""
         return tuple(node for node in self.absent if node not in self.quorum.by_node and self.is_reachable(node))
 
     def is_reachable(self, node: NodeName) -> bool:
@@ -106,5 +110,5 @@ class Facts:
         return any(node in each.by_node for each in asked)
 
     def is_configured(self, node: NodeName) -> bool:
-        """Whether the bot knows this node at all."""
+        """Return whether the node is in the bot's configuration."""
         return node in self.quorum.by_node or node in self.quorum.silent

@@ -1,9 +1,4 @@
-"""MERGED
-
-What forbids `expected N`, and what its approvers must know: corosync's own rule, then every node that is missing.
-
-expected N: lower the expected votes on a surviving side, when the others are known to be off.
-"""
+"""`expected N`: restore quorum in a surviving partition when the other nodes are known to be off."""
 
 from __future__ import annotations
 
@@ -39,12 +34,12 @@ def check(args: Args, facts: Facts) -> list[Finding]:
         *_device_refusals(facts),
         *_absent_node_warnings(facts),
     ]
-    # Of a number that corosync refuses, nothing follows.
+    # A refused number has no impact to describe.
     return found if refused else [*found, *_describe_impact(facts)]
 
 
 def _check_number(n: int, view: QuorumView) -> list[Finding]:
-    """Corosync's own rule, before anybody is asked (votequorum.c)."""
+    """Refuse a number that corosync would reject (votequorum.c) or that would not help."""
     found, right = predict_expected(view, n), suggest_expected(view)
     fix = TRY.format(n=right) if right else None
     needs = {"n": n, "needed": votes_needed(max(n, min_expected_votes(view))), "votes": view.total}
@@ -60,14 +55,14 @@ def _check_number(n: int, view: QuorumView) -> list[Finding]:
 
 
 def _quorate_refusal(n: int, view: QuorumView) -> Text:
-    """With quorum there is no emergency: raising makes it fragile, lowering takes away what guards against a split."""
+    """Explain why a quorate cluster is left alone: raising reduces the margin, lowering risks a split brain."""
     if n == view.expected:
         return ALREADY
     return RAISES if n > view.expected else LOWERS
 
 
 def _check_membership_known(facts: Facts) -> list[Finding]:
-    """Where the bot does not know the cluster well enough to say who is missing."""
+    """Refuse if the bot cannot tell reliably which nodes are missing."""
     file, own = facts.views.file, facts.survivor_conf
     if file is None or own is None:
         return [blocker(CONF_UNREADABLE.format(node=facts.survivor), START_PMXCFS.format(node=facts.survivor))]
@@ -86,7 +81,7 @@ def _check_membership_known(facts: Facts) -> list[Finding]:
 
 
 def _check_absent_nodes(facts: Facts) -> list[Finding]:
-    """A node that is alive on another side: no approval can override that."""
+    """Refuse if a missing node may be running in another partition. No approval overrides this."""
     apart = [node for node in facts.views.by_node if node not in facts.partition]
     found = [blocker(OTHER_PARTITION.format(node=node), LINKS) for node in apart]
     for node in (node for node in facts.absent if node not in apart):
@@ -119,7 +114,7 @@ def _describe_stopped(facts: Facts, node: NodeName) -> Text:
 
 
 def _describe_unreachable(facts: Facts, node: NodeName) -> Text:
-    """What was tried, and what came of it: what the approvers must answer for."""
+    """Describe the failed attempts to reach a node, for the approvers who attest that it is off."""
     why = facts.quorum.silent.get(node, verbatim("—"))
     if node not in facts.api.silent:
         return UNREACHABLE.format(node=node, why=why)
@@ -324,7 +319,7 @@ def summarize(args: Args, facts: Facts) -> Text:
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    """Where corosync is stopped on a node that is up, it is kept from starting in the middle."""
+    """Return the steps. A stopped corosync on a running node is masked so that it cannot start meanwhile."""
     members = sorted(facts.partition, key=lambda node: facts.partition[node].node_id) if facts.suspends_device else []
     suspend = [
         Step(
@@ -352,7 +347,7 @@ def _unmask_step(node: NodeName) -> Step:
 
 
 def _state_guard(facts: Facts, node: NodeName, *, is_first: bool) -> str:
-    """On the node itself, right before: the same host, cluster, ring and votes as those that were approved.
+    """Require the approved host, cluster, membership and votes.
 
     Suspending the QDevice's votes changes the counts, so the steps after it check only the membership.
     """
@@ -422,7 +417,7 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
 
 
 def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    """Report what remains after step *number* (from 0) did not succeed."""
+    """Report what remains after step `number` (counted from 0) failed."""
     result, steps = report(args, before, after), plan(args, before)
     found = list(result.findings)
     attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
@@ -444,7 +439,7 @@ def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Repo
 
 
 def remind(_args: Args, facts: Facts) -> Report | None:
-    """Remind people until the QDevice's votes are restored. Raise `Refused` if a member cannot be read."""
+    """Remind people until the QDevice's votes are restored. Raise `UserError` if a member cannot be read."""
     views = facts.views
     if found := qdevice_votes.restore_findings(views):
         return Report(Severity.WARNING, NOT_RESTORED.format(cluster=views.name), findings=tuple(found))
@@ -454,7 +449,7 @@ def remind(_args: Args, facts: Facts) -> Report | None:
 
 
 def _outcome(after: Facts) -> tuple[Severity, Text]:
-    """Quorum alone mends nothing: what people wait for is that /etc/pve can be written again, some seconds later."""
+    """Rate the result. Success requires a writable /etc/pve, which follows quorum by a few seconds."""
     if not after.view.quorate:
         return Severity.BAD, STILL_NO_QUORUM
     can_write = any(after.members.by_node[node].quorate for node in after.partition if node in after.members.by_node)

@@ -1,4 +1,4 @@
-"""expected without a number: the vote arithmetic, and what another number of expected votes would do."""
+"""`expected` without a number: show the votes and the effect of each possible value."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""/pve-cluster join MEMBER --node NEW: a new node joins the cluster, and all of its /etc/pve gives way to the cluster's."""
+"""`/pve-cluster join MEMBER --node NEW`: add a node, replacing its /etc/pve with the cluster's.
+
+The checks, steps and reports are in `bot.cluster.changes.join`, shared with `build`.
+"""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a `join` runs, what its approval rests on, and what becomes of the quorum."""
+"""The plan, preconditions and vote prediction of `join`."""
 
 from __future__ import annotations
 

@@ -1,4 +1,7 @@
-"""/pve-cluster qdevice: the outside vote: as every node has it, set up, and taken away again."""
+"""`/pve-cluster qdevice`: inspect, set up, remove or restore the cluster's external vote.
+
+Each subcommand has its own module. `prepare` and `qnetd_host` cover the host outside the cluster that runs qnetd.
+"""
 
 from __future__ import annotations
 

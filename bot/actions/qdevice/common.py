@@ -1,11 +1,4 @@
-"""MERGED
-
-Everything that forbids a change of the QDevice, be it `setup` or `remove`, whoever approves.
-
-What forbids any change of the QDevice: all of it at once. `pvecm` wants all nodes online, and logs in to each of them.
-
-What undoes, on one node, a setup that broke off before corosync.conf knew of its device.
-"""
+"""Checks and cleanup steps shared by `qdevice setup` and `qdevice remove`."""
 
 from __future__ import annotations
 
@@ -78,7 +71,7 @@ NODE_SSH_FAILED = Text(
 
 
 def check_prerequisites(standing: QdeviceState) -> list[Finding]:
-    """Without these nothing else can be said."""
+    """Refuse if the quorum state or corosync.conf is unknown. All other checks need both."""
     if not standing.ring:
         return [blocker(QUORUM_UNKNOWN, messages.START_COROSYNC)]
     conf, node = standing.facts.conf, standing.executor
@@ -88,6 +81,7 @@ def check_prerequisites(standing: QdeviceState) -> list[Finding]:
 
 
 def check_cluster(standing: QdeviceState) -> Iterator[Finding]:
+    """Require a quorate, consistent cluster with all nodes online, as pvecm does."""
     yield from _check_configured(standing)
     yield from _check_online(standing)
     yield from _check_quorum(standing)
@@ -106,14 +100,14 @@ def check_cluster(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def require_fact(standing: QdeviceState, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
-    """No answer is no answer. Of nodes that are offline, or that the bot was not told of, that is said already."""
+    """Refuse if a fact could not be read. Offline and unconfigured nodes are reported separately."""
     for node, why in asked.silent.items():
         if node in standing.nodes and node not in standing.offline:
             yield blocker(READ_FAILED.format(node=node, what=what, why=why), messages.RETRY)
 
 
 def check_node_ssh(standing: QdeviceState) -> Iterator[Finding]:
-    """Of every node, that itself too: pvecm makes no difference."""
+    """Require root's SSH login from the executor to every node. pvecm also logs in to the executor itself."""
     executor = standing.executor
     yield from require_fact(standing, standing.facts.trust, messages.FACT_TRUST)
     trust = standing.facts.trust.by_node.get(executor)
@@ -126,7 +120,7 @@ def check_node_ssh(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_addresses_listed(standing: QdeviceState) -> Iterator[Finding]:
-    """As pvecm looks each address up in /etc/pve/.members: it dies half-way at a node that has none there."""
+    """Require every node's address in /etc/pve/.members; without it pvecm fails halfway."""
     if not standing.facts.members.by_node:
         return
     for node in standing.nodes:
@@ -162,7 +156,7 @@ def _check_quorum(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_agreement(standing: QdeviceState) -> Iterator[Finding]:
-    """Of another cluster's node the numbers may all be alike: it is told by its name alone."""
+    """Refuse if the nodes disagree. A node of another cluster may differ only in the cluster name."""
     ring, confs = standing.ring, standing.facts.conf.by_node
     compared: tuple[tuple[Text, Mapping[NodeName, object]], ...] = (
         (messages.CLUSTER, {node: conf.name for node, conf in confs.items()}),
@@ -189,7 +183,7 @@ def conf_change_refusals(found: ConfChange | None) -> Iterator[Finding]:
 
 QDEVICE_DIR = "/etc/corosync/qdevice"
 CLEANUP_NAME = "undo-qdevice"
-CLEANUP_TIMEOUT_S = 120  # systemd waits 90 s for the daemon (seen)
+CLEANUP_TIMEOUT_S = 120  # systemd waits 90 s for the daemon (observed)
 # Where the package is missing there is no daemon to stop.
 CLEANUP_SCRIPT = f"""set -eu
 if systemctl cat corosync-qdevice >/dev/null 2>&1; then
@@ -204,7 +198,7 @@ _NO_DEVICE = """! cat /etc/pve/corosync.conf | grep -qE '^[[:space:]]*device[[:s
 
 
 def cleanup_steps(standing: QdeviceState) -> tuple[Step, ...]:
-    """On every node that has any of it."""
+    """Return the steps that undo, on each affected node, a setup that failed before it changed corosync.conf."""
     nodes = sorted({*standing.leftovers, *standing.running_daemons})
     return tuple(_cleanup_step(standing, node) for node in nodes)
 

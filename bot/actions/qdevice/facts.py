@@ -1,9 +1,4 @@
-"""MERGED
-
-What `qdevice setup` and `remove` look at: the cluster as all nodes see it, the device on each, and its own host.
-
-The cluster as a change of its QDevice finds it: who is in the ring, who acts, what is configured, what is left over. Pure.
-"""
+"""Arguments, facts and derived state of `qdevice setup` and `qdevice remove`."""
 
 from __future__ import annotations
 
@@ -34,9 +29,13 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class SetupArgs:
-    """*force*: also for an odd number of nodes, and over what is left of an earlier setup. *network*: where it must lie.
+    """Arguments of `qdevice setup`.
 
-    *prepare*: install and start what is needed, on the QDevice's host too, and let the executing node in there for a while.
+    Attributes:
+        address: The qnetd host.
+        force: Accept an odd number of nodes, and clear the leftovers of an earlier setup.
+        network: A network that must contain the qnetd host and an address of every node.
+        prepare: Install and start what is missing, and give the executor a temporary login on the qnetd host.
     """
 
     address: DeviceAddress
@@ -46,14 +45,14 @@ class SetupArgs:
     prepare: bool = False
 
     def command_line(self, *, prepare: bool) -> str:
-        """As it is typed."""
+        """Return the command line for these arguments, with or without `--prepare`."""
         options = "".join(f" --{name}" for name, on in (("force", self.force), ("prepare", prepare)) if on)
         return f"qdevice setup {self.address}{f' --network {self.network}' if self.network else ''}{options}"
 
 
 @dataclass(frozen=True)
 class RemoveArgs:
-    """What is there is taken away: the device, or what is left of a setup that broke off. *server*: qnetd on its host too."""
+    """Arguments of `qdevice remove`. `server` also uninstalls qnetd from its host."""
 
     _: KW_ONLY
     server: bool = False
@@ -61,9 +60,16 @@ class RemoveArgs:
 
 @dataclass(frozen=True)
 class Facts:
-    """*host_keys*, *outside*, *qnetd*, *certificates* are of the QDevice's host, and only asked where its login is configured.
+    """Facts about the nodes and, if a login for it is configured, the qnetd host.
 
-    *brief*: what is there of the executing node's. *apt*: of the hosts where a package is to be installed or removed.
+    Attributes:
+        beside: The configured qnetd host, if any.
+        host_keys: Its SSH host keys.
+        brief: The executor's temporary logins on it.
+        outside: Its IP addresses.
+        qnetd: The state of its daemon.
+        certificates: The cluster certificates that it has signed.
+        apt: Dry runs on the hosts where a package is to be installed or removed.
     """
 
     quorum: PerNode[Quorum]
@@ -87,6 +93,8 @@ class Facts:
 
 @dataclass(frozen=True)
 class QdeviceState:
+    """The cluster's membership, QDevice configuration and setup leftovers, derived from the facts."""
+
     facts: Facts
 
     @cached_property
@@ -95,14 +103,14 @@ class QdeviceState:
 
     @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:
-        """The views of those that answer, of the ring that counts."""
+        """The views of the reachable nodes in the main partition."""
         best = self.views.best
         seen = self.views.by_node.items()
         return {node: view for node, view in seen if view.node_id in best.member_ids} if best else {}
 
     @property
     def executor(self) -> NodeName:
-        """Where pvecm runs: the node of that ring with the lowest id that answers. The checks refuse if there is none."""
+        """The node that runs pvecm: the reachable member with the lowest ID. The checks ensure there is one."""
         return min(self.ring, key=lambda node: self.ring[node].node_id)
 
     @property
@@ -120,7 +128,7 @@ class QdeviceState:
 
     @property
     def device(self) -> Device | None:
-        """Of the newest corosync.conf."""
+        """The QDevice in the newest corosync.conf."""
         return self.views.file.device if self.views.file else None
 
     @property
@@ -130,19 +138,19 @@ class QdeviceState:
 
     @cached_property
     def leftovers(self) -> dict[NodeName, tuple[str, ...]]:
-        """What a setup put on each node, of those that have any of it. Of another cluster's host it is none of ours."""
+        """The files that a setup created, by node. Hosts of other clusters are ignored."""
         stores = sorted(self.facts.store.by_node.items())
         return {node: store.paths for node, store in stores if store.paths and node in self.nodes}
 
     @property
     def running_daemons(self) -> tuple[NodeName, ...]:
-        """Where the QDevice's daemon runs."""
+        """The nodes on which corosync-qdevice runs."""
         daemons = sorted(self.facts.daemon.by_node.items())
         return tuple(node for node, daemon in daemons if daemon.running and node in self.nodes)
 
     @cached_property
     def failing_nodes(self) -> tuple[NodeName, ...]:
-        """The nodes on which the configured device does not work: no connection, or no vote as the node itself counts."""
+        """The nodes that are not connected to qnetd or do not count its vote."""
         return tuple(node for node in self.nodes if not self.works_on(node))
 
     def works_on(self, node: NodeName) -> bool:
@@ -156,19 +164,19 @@ class QdeviceState:
         return next(iter(self.facts.beside), None)
 
     def is_qnetd_address(self, address: str) -> bool:
-        """Whether the host of that login has *address*, as it says itself. A name, as people may write one into the file, is none."""
+        """Return whether the qnetd host has this IP address. A hostname, which corosync.conf allows, never matches."""
         own = self.facts.outside.by_node.get(self.qnetd_host) if self.qnetd_host else None
         return own is not None and is_ip(address) and own.has(address)
 
     @cached_property
     def ssh_addresses(self) -> dict[str, NodeName]:
-        """By which addresses the nodes log in to each other: those of their names, as pmxcfs lists them."""
+        """The addresses that the nodes use to log in to each other, as listed by pmxcfs."""
         lists = self.facts.members.by_node.values()
         found = {at.address: node for each in lists for node, at in each.nodes.items() if at.address}
         return {address: node for address, node in sorted(found.items()) if node in self.nodes}
 
     def owner_of(self, address: str) -> NodeName | None:
-        """The node that has *address*, by what it says itself, by corosync.conf, or by pmxcfs."""
+        """Return the node that has this address according to its interfaces, corosync.conf or pmxcfs."""
         for node, one in self.facts.addresses.by_node.items():
             if node in self.nodes and one.has(address):
                 return node
@@ -179,14 +187,14 @@ class QdeviceState:
         return self.ssh_addresses.get(address)
 
     def unanswered(self, *asked: PerNode[Any]) -> Iterator[NodeName]:
-        """The members of the ring without an answer to one of *asked*."""
+        """Yield the online members for which any of the given facts is missing."""
         ids = self.view.member_ids
         for node, id_ in self.views.ids.items():
             if id_ in ids and any(node not in each.by_node for each in asked):
                 yield node
 
     def guards(self) -> tuple[str, ...]:
-        """On the executor: the same host, cluster, file, ring and votes."""
+        """Return guard lines that require the approved executor, cluster, config version, membership and votes."""
         conf = (self.conf.name, self.conf.version) if self.conf else ("", 0)
         return guards.require_hostname(self.executor), *guards.require_conf(*conf), *guards.require_ring(self.view)
 
@@ -209,7 +217,7 @@ class QdeviceState:
         return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
 
     def votes_with(self, worth: int) -> Votes:
-        """As it will be with a device worth so many votes, which it gives; 0 for none."""
+        """Predict the votes with a working QDevice that has `worth` votes; 0 means no QDevice."""
         listed = self.conf.nodes if self.conf else {}
         expected = sum(node.votes for node in listed.values()) + worth
         own = [member.votes for member in self.view.members]

@@ -1,4 +1,4 @@
-"""What a change of the QDevice asks once nodes and addresses are known: ways, logins, and the other end."""
+"""Reads that depend on the first round of facts: port probes, SSH logins and the state of the qnetd host."""
 
 from __future__ import annotations
 
@@ -50,7 +50,7 @@ def _preparation_reads(standing: QdeviceState) -> FollowupReads:
 
 
 def _install_dry_runs(standing: QdeviceState) -> dict[NodeName, tuple[str, ...]]:
-    """Of all nodes, also where the daemon is: its package may be but half there."""
+    """Return a dry run for every host: a package can be half installed even if its daemon is present."""
     wanted = dict.fromkeys(standing.nodes, NODE_PACKAGE)
     if standing.qnetd_host is not None:
         wanted[standing.qnetd_host] = QNETD_PACKAGE

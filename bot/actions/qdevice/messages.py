@@ -1,4 +1,4 @@
-"""What to do about what a check of the QDevice found, in words; and how a finding is made of it."""
+"""Suggested fixes and fact descriptions shared by the `qdevice` subcommands."""
 
 from __future__ import annotations
 

@@ -1,13 +1,7 @@
-"""MERGED
+"""`qdevice setup --prepare`: install packages, start qnetd and give the executor a temporary login.
 
-qdevice setup --prepare: packages, qnetd, and a login of the executing node on its host that ends by itself.
-
-What is on that host is done over the bot's own login there, whose host key is pinned; so the executing node is told host keys
-that nobody had to believe.
-
-What forbids `qdevice setup --prepare`, and what it would install: asked of apt itself, on each host that lacks something.
-
-What is told of `qdevice setup --prepare` when a step did not succeed: what came, what did not, why, and how it goes away again.
+The bot reaches the qnetd host over its own login, whose host key is pinned. The host keys that it passes on to the
+executor are therefore verified, not trusted on first use.
 """
 
 from __future__ import annotations
@@ -34,13 +28,13 @@ TAG = "pve-cluster-bot qdevice"
 
 
 def preparation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
-    """What must be there for `pvecm`; nothing that is there already."""
+    """Return the steps that provide whatever pvecm needs and is still missing."""
     installed = tuple(_install_step(host, package, address) for host, package in missing_packages(standing))
     return (*installed, *_start_steps(standing, address), *_login_steps(standing, address))
 
 
 def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
-    """Takes the login back, that nothing needs any more."""
+    """Return the steps that revoke the temporary login after the setup."""
     if not needs_login(standing, address):
         return ()
     host, executor = qnetd_host.require_qnetd_host(standing), standing.executor
@@ -63,7 +57,7 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
 
 
 def missing_packages(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
-    """The hosts that lack a package, and which."""
+    """Yield each host that lacks a package, with the package's name."""
     daemons, qnetd = standing.facts.daemon.by_node, standing.facts.qnetd.by_node
     for node in standing.nodes:
         if node in daemons and not daemons[node].installed:
@@ -73,7 +67,10 @@ def missing_packages(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
 
 
 def needs_login(standing: QdeviceState, address: str) -> bool:
-    """Also where the executing node is let in by what is left of an attempt before: that may end any minute, and is to go."""
+    """Return whether the plan must grant a temporary login.
+
+    A login left by an earlier attempt does not count: it may expire at any moment and must be revoked too.
+    """
     return not can_log_in(standing, address) or bool(has_temporary_login(standing))
 
 
@@ -83,19 +80,19 @@ def can_log_in(standing: QdeviceState, address: str) -> bool:
 
 
 def has_temporary_login(standing: QdeviceState) -> bool | None:
-    """Whether a line that let it in for a while is there; None: nobody says so."""
+    """Return whether the qnetd host has a temporary key for the executor, or None if unknown."""
     found = standing.facts.brief.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
     return key_comment(standing.executor) in found.comments if found else None
 
 
 def needs_qnetd_start(standing: QdeviceState) -> bool:
-    """Whether qnetd is still to be started: until then nobody listens."""
+    """Return whether qnetd must be started, in which case its port is expected to be closed."""
     qnetd = standing.facts.qnetd.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
     return qnetd is not None and not qnetd.running
 
 
 def preconditions(standing: QdeviceState, address: str) -> dict[str, Json]:
-    """What the plan adds is nothing that is there; with a package come those others that were shown."""
+    """Bind the approval to what is missing and to the dependencies that apt would install."""
     return {
         "lacking": dict(missing_packages(standing)),
         "coming": {host: [*standing.facts.apt.by_node[host].fresh] for host, _ in missing_packages(standing)},
@@ -105,7 +102,7 @@ def preconditions(standing: QdeviceState, address: str) -> dict[str, Json]:
 
 
 def key_comment(node: NodeName) -> str:
-    """Several words, always."""
+    """Return the comment that marks temporary keys. It always has several words."""
     return f"{TAG} {node}"
 
 
@@ -117,7 +114,7 @@ def _install_step(host: NodeName, package: str, address: str) -> Step:
 
 
 def _start_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
-    """Debian starts it when it is installed; a host may be told not to (policy-rc.d)."""
+    """Start qnetd explicitly, since policy-rc.d can prevent Debian from doing so on installation."""
     if not needs_qnetd_start(standing):
         return ()
     host, argv = qnetd_host.require_qnetd_host(standing), ("systemctl", "enable", "--now", QNETD_PACKAGE)
@@ -164,7 +161,7 @@ def _executor_addresses(standing: QdeviceState) -> list[str]:
 
 
 def _executor_key(standing: QdeviceState) -> LoginKey:
-    """`check` refuses where there is none."""
+    """Return root's public key on the executor. The checks have already refused if there is none."""
     key = standing.facts.own_key.by_node[standing.executor].key
     if key is None:
         raise ValueError(f"{standing.executor} has no key")
@@ -190,6 +187,7 @@ REMOVE_HOST_KEYS = Text(
 
 
 def check_preparation(standing: QdeviceState, address: str) -> Iterator[Finding]:
+    """Check the qnetd host and the apt dry run of every host that lacks a package."""
     facts, host = standing.facts, standing.qnetd_host
     keys = (facts.host_keys, messages.FACT_HOST_KEYS), (facts.brief, messages.FACT_LOGINS)
     asked = (facts.qnetd, messages.FACT_QNETD), *keys, (facts.apt, messages.FACT_APT)
@@ -204,7 +202,7 @@ def check_preparation(standing: QdeviceState, address: str) -> Iterator[Finding]
 
 
 def _packages_to_check(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
-    """Those that lack a package, and those where it is but half there."""
+    """Yield the hosts whose package is missing or half installed."""
     wanted = dict(missing_packages(standing))
     every = {**dict.fromkeys(standing.nodes, NODE_PACKAGE)}
     if standing.qnetd_host is not None:
@@ -234,7 +232,7 @@ WILL_INSTALL = Text(
 
 
 def package_findings(before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
-    """Of each host that lacked one."""
+    """Report the result for each package that was missing before the run."""
     still = dict(missing_packages(now))
     for host, package in missing_packages(before):
         values = {"host": host, "package": package}
@@ -257,7 +255,7 @@ def qnetd_findings(before: QdeviceState, now: QdeviceState) -> Iterator[Finding]
 
 
 def login_findings(args: SetupArgs, before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
-    """Of a login that was let in for a while: whether it was taken back."""
+    """Report whether the temporary login was revoked."""
     host, executor = now.qnetd_host, before.executor
     if host is None or not needs_login(before, args.address):
         return

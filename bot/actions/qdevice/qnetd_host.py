@@ -1,15 +1,4 @@
-"""MERGED
-
-Everything that forbids a change on the QDevice's own host, be it `setup --prepare` or `remove --server`, whoever approves.
-
-Everything that forbids `qdevice setup --prepare` besides, whoever approves.
-
-The QDevice's own host, as the steps there know it: who it is, and the guard that it is the right one.
-
-What forbids to touch the QDevice's own host: no login there, another host, an apt that is in no state to do anything.
-
-Why apt did not do it, as apt itself says when it is asked again.
-"""
+"""Login checks, apt checks and guards shared by `qdevice setup --prepare` and `qdevice remove --server`."""
 
 from __future__ import annotations
 
@@ -68,20 +57,20 @@ NO_HOST_KEY = Text(
 
 
 def require_qnetd_host(standing: QdeviceState) -> NodeName:
-    """The checks refuse where there is none."""
+    """Return the qnetd host. The checks have already refused if none is configured."""
     if standing.qnetd_host is None:
         raise ValueError("no login of the QDevice's host is configured")
     return standing.qnetd_host
 
 
 def address_guard(address: str) -> str:
-    """A line of a guard: that the host which answers has *address*."""
+    """Return a guard line that requires the host to have this address."""
     own = quote(address)
     return f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}"
 
 
 def no_upgrade_guard(words: tuple[str, ...]) -> str:
-    """A line of a guard: that apt, asked for *words*, touches nothing that is there."""
+    """Return guard lines that fail if the apt arguments `words` would upgrade or remove a package."""
     said = f'said=$(apt-get -q -s -y {join(words)}) || {{ echo "apt does not say what it would do" >&2; exit 1; }}'
     touched = guards.require_output(
         "what apt would renew or remove", f"""printf '%s\\n' "$said" | sed -n {_TOUCHED}""", ""
@@ -90,6 +79,7 @@ def no_upgrade_guard(words: tuple[str, ...]) -> str:
 
 
 def removal_guard(package: str) -> str:
+    """Return a guard line that requires apt to remove this package and no other."""
     asked = f"apt-get -q -s -y remove {package} | sed -n {_REMOVED} | xargs echo"
     return guards.require_output("what apt would remove", asked, package)
 
@@ -99,7 +89,13 @@ _REMOVED = r"'s/^Remv \([^ ]*\).*/\1/p'"
 
 
 def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNode[Any], Text]) -> Iterator[Finding]:
-    """*asked*: what it must have said, and what that is. *address*: that it must have, "" for any."""
+    """Require a working login on the right qnetd host.
+
+    Args:
+        standing: The current state.
+        address: An address that the host must have, or "" for any.
+        *asked: The facts required from the host, each with its description.
+    """
     host, outside = standing.qnetd_host, standing.facts.outside
     if host is None:
         yield blocker(NO_LOGIN, messages.ADD_LOGIN)
@@ -113,7 +109,7 @@ def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNod
 
 
 def check_apt(host: NodeName, package: str, trial: AptTrial) -> Iterator[Finding]:
-    """What is in the way whatever is asked of it."""
+    """Report problems that affect any apt operation on the host."""
     if trial.obstacle is AptObstacle.UNFINISHED:
         yield blocker(DPKG_INTERRUPTED.format(host=host, said=trial.said), messages.REPAIR_DPKG.format(host=host))
     if trial.obstacle is AptObstacle.OTHER:
@@ -130,6 +126,7 @@ APT_BUSY = Text(
 
 
 def explain_apt_failure(host: NodeName, package: str, trial: AptTrial | None) -> Iterator[Finding]:
+    """Explain a failed installation from a new apt dry run."""
     if trial is not None:
         text, fix = _APT_FAILURES[trial.obstacle]
         values = {"host": host, "package": package, "said": trial.said, "seconds": LOCK_S}

@@ -1,20 +1,7 @@
-"""MERGED
+"""`qdevice remove [--server]`: checks, plan and reports.
 
-Everything that forbids `qdevice remove` besides, whoever approves.
-
-Everything that forbids `qdevice remove --server` besides, whoever approves.
-
-qdevice remove --server: qnetd on the QDevice's host is stopped and its package removed, when nobody else needs it.
-
-What forbids `qdevice remove --server`: a host that is not the one, another cluster that needs it, an apt that would do more.
-
-What forbids `qdevice remove`: all of it at once; and what its approvers must know.
-
-qdevice remove: `pvecm` where a device is configured; where only a setup broke off, what that left on each node.
-
-What is told of `qdevice remove --server`: whether qnetd is gone from its host, and what is there of it where it is not.
-
-What is told after `qdevice remove`: whether no node knows of a device any more; and what is left where that is not so.
+pvecm removes a configured QDevice; the leftovers of an interrupted setup are deleted node by node. `--server` then
+stops and uninstalls qnetd, unless another cluster uses it.
 """
 
 from __future__ import annotations
@@ -60,8 +47,8 @@ ALSO_REMOVES = Text(
 
 PACKAGE = "corosync-qnetd"
 STOP_TIMEOUT_S, REMOVE_TIMEOUT_S = 150, 600
-# The nodes hang up when their daemons stop; qnetd notices a moment later. Where it is stopped nobody is connected; whatever
-# else keeps its tool from listing them is no answer, and forbids it.
+# qnetd notices disconnected nodes after a short delay. A stopped qnetd has no clients; any other failure to list
+# them fails the guard.
 _NO_CLIENTS = f"""listed() {{
   said=$(corosync-qnetd-tool -l 2>&1) || case "$said" in
     *{quote(NOT_RUNNING)}*) return ;;
@@ -74,14 +61,14 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do
   sleep 1
 done
 is "clusters that are connected" "$(listed)" "" """.rstrip()
-# A store that cannot be read ends the guard.
+# An unreadable certificate store fails the guard.
 _NO_OTHER_CERTIFICATES = f"""signed=""
 [ ! -e {STORE} ] || signed=$(find {STORE} -maxdepth 1 -name 'cluster-*.crt' ! -name @OWN@)
 is "certificates of other clusters" "$signed" "" """.rstrip()
 
 
 def server_steps(standing: QdeviceState) -> tuple[Step, ...]:
-    """None where it is not installed."""
+    """Return the steps that stop and uninstall qnetd, if it is installed."""
     host = qnetd_host.require_qnetd_host(standing)
     if not standing.facts.qnetd.by_node[host].installed:
         return ()
@@ -106,7 +93,7 @@ def _server_guards(standing: QdeviceState) -> tuple[str, ...]:
 
 
 def _escape_glob(name: str) -> str:
-    """As a pattern of find(1) that matches *name* alone; one of more would hide the certificates of others."""
+    """Escape a name for find(1). A wider pattern would hide other clusters' certificates."""
     return re.sub(r"[\\*?\[]", r"\\\g<0>", name)
 
 
@@ -115,6 +102,7 @@ REMOVE_QNETD = Text(en="Remove {package} from {host}", fr="Enlever {package} de 
 
 
 def check_server(standing: QdeviceState) -> Iterator[Finding]:
+    """Refuse `--server` on the wrong host, if other clusters use qnetd, or if apt would remove more."""
     facts, host, device = standing.facts, standing.qnetd_host, standing.device
     asked = (
         (facts.qnetd, messages.FACT_QNETD),
@@ -136,7 +124,7 @@ def check_server(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_other_clusters(standing: QdeviceState, host: NodeName) -> Iterator[Finding]:
-    """By name. Where this cluster has no device any more, whoever is connected is another one."""
+    """Find other users of qnetd by name. If this cluster has no QDevice, any client is another cluster."""
     own, facts = standing.views.name, standing.facts
     qnetd, known = facts.qnetd.by_node.get(host), facts.certificates.by_node.get(host)
     connected = [name for name in qnetd.clusters if name != own or not standing.device] if qnetd else []
@@ -184,7 +172,7 @@ def _check_removal(args: RemoveArgs, standing: QdeviceState) -> Iterator[Finding
 
 
 def _has_qnetd(standing: QdeviceState) -> bool:
-    """Whether it is there, or not known: what then forbids it is said of its host."""
+    """Return whether qnetd is or may be installed. `check_server` reports an unknown state."""
     qnetd = standing.facts.qnetd.by_node.get(standing.qnetd_host) if standing.qnetd_host else None
     return qnetd is None or qnetd.installed
 
@@ -216,7 +204,7 @@ NO_MARGIN = Text(
 )
 
 
-BASE_TIMEOUT_S, PER_NODE_TIMEOUT_S = 60, 100  # systemd waits 90 s for a daemon that does not stop (seen)
+BASE_TIMEOUT_S, PER_NODE_TIMEOUT_S = 60, 100  # systemd waits 90 s for a daemon that does not stop (observed)
 SETTLE_S = 40
 
 
@@ -240,7 +228,7 @@ def _cluster_summary(standing: QdeviceState) -> Text:
 
 
 def _has_node_state(standing: QdeviceState) -> bool:
-    """Whether there is anything on the nodes themselves."""
+    """Return whether there is anything to remove on the nodes."""
     return bool(standing.device or standing.leftovers or standing.running_daemons)
 
 
@@ -304,7 +292,7 @@ NOT_UNDONE = Text(
 
 
 def server_findings(now: QdeviceState) -> Iterator[Finding]:
-    """A note alone when all is well."""
+    """Report the state of qnetd after `--server`: a single note if it was removed."""
     host = now.qnetd_host
     qnetd = now.facts.qnetd.by_node.get(host) if host else None
     if host is None or qnetd is None:
@@ -325,7 +313,7 @@ def is_qnetd_removed(now: QdeviceState) -> bool:
 
 
 def _explain_qnetd_kept(now: QdeviceState) -> Iterator[Finding]:
-    """Of apt, and of who else is there now."""
+    """Report the apt problems or other clusters that prevented the removal."""
     host, facts = now.qnetd_host, now.facts
     trial = facts.apt.by_node.get(host) if host else None
     if trial is not None and trial.obstacle is AptObstacle.LOCKED:
@@ -403,7 +391,7 @@ def report(args: RemoveArgs, before: Facts, after: Facts) -> Report:
 
 
 def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) -> Report:
-    """One that broke off goes on where it stopped: the same command takes away what is still there."""
+    """Report what remains. Running the same command again removes it."""
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
         return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(verbatim("/pve-cluster status"),), data={"removed": None})
@@ -424,7 +412,7 @@ def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) 
 
 
 def _qnetd_host_note(before: QdeviceState) -> Iterator[Finding]:
-    """What pvecm leaves there, where the bot has no business."""
+    """Point out what pvecm leaves on the qnetd host, which the bot does not delete."""
     if before.device is not None:
         yield Finding(Severity.NOTE, HOST_FILES_NOT_CHECKED.format(host=before.device.host, cluster=before.views.name))
 

@@ -51,7 +51,7 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
 
 
 def _step(views: ClusterViews, node: NodeName, *, is_first: bool) -> Step:
-    """The first step changes the vote counts of all members, so later steps check only the membership."""
+    """Return one node's step. The first changes all vote counts, so later ones check only the membership."""
     conf, view = views.conf.by_node[node], views.ring[node]
     worth = conf.device.votes if conf.device else 0
     state = (
@@ -78,7 +78,7 @@ def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(_args: NoArgs, facts: Facts) -> tuple[Votes, Votes]:
-    """If qnetd already votes for one member, it will vote for the others once their daemons run."""
+    """Predict the votes. If qnetd votes for one member, it will for the others once their daemons run."""
     views = _views(facts)
     before = views.ring[qdevice_votes.nodes_to_restore(views)[0]]
     voting = next(filter(qdevice_votes.is_voting, views.ring.values()), before)

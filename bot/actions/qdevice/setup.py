@@ -1,15 +1,4 @@
-"""MERGED
-
-Everything that forbids `qdevice setup` besides, whoever approves.
-
-What the vote of a QDevice is worth, as `pvecm qdevice setup` makes it (pvecm.pm).
-
-What forbids `qdevice setup`: all of it at once; and what its approvers must know.
-
-qdevice setup IP: what it runs, what guards it, and what its approval rests on.
-
-What is told after `qdevice setup`: whether every node is connected and counts the vote; and what is left of one that broke off.
-"""
+"""`qdevice setup IP`: checks, plan and reports."""
 
 from __future__ import annotations
 
@@ -113,7 +102,10 @@ SAME_NAME = Text(
 
 
 def device_votes(nodes: int) -> int:
-    """One vote for an even number of nodes (ffsplit); for an odd one (lms) one less than there are nodes."""
+    """Return the votes that pvecm gives a QDevice (pvecm.pm).
+
+    An even node count gets 1 (ffsplit); an odd count gets one less than the number of nodes (lms).
+    """
     return nodes - 1 if nodes % 2 else 1
 
 
@@ -149,7 +141,7 @@ def _check_conf(standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_leftovers(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
-    """With a device they are its own."""
+    """Report the files of an interrupted setup. If a QDevice is configured, they belong to it."""
     for node, paths in standing.leftovers.items() if standing.device is None else ():
         text = LEFTOVERS.format(node=node, paths=", ".join(paths))
         yield Finding(Severity.WARNING, text, CLEARED) if args.force else blocker(text, messages.UNDO_LEFTOVERS)
@@ -189,7 +181,7 @@ def _check_packages(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding
 
 
 def _suggest_prepare(args: SetupArgs, standing: QdeviceState, found: Finding) -> Finding:
-    """What --prepare would see to; a button for it where the bot has the login that this takes."""
+    """Mention `--prepare` in the fix, and offer a button if the bot has a login on the qnetd host."""
     if args.prepare:
         return found
     fix = messages.OR_PREPARE.format(fix=found.fix)
@@ -213,7 +205,7 @@ def _check_port(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
 
 
 def _check_root_login(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
-    """With the RSA key of the executing node, asked for nothing."""
+    """Require a non-interactive login to the qnetd host with the executor's RSA key."""
     executor, facts = standing.executor, standing.facts
     values = {"executor": executor, "address": args.address}
     own, trust = facts.own_key.by_node.get(executor), facts.trust.by_node.get(executor)
@@ -231,7 +223,7 @@ def _check_root_login(args: SetupArgs, standing: QdeviceState) -> Iterator[Findi
 
 
 def _check_cluster_name(args: SetupArgs, standing: QdeviceState) -> Iterator[Finding]:
-    """What qnetd itself says, where the bot has a login there. A name is no obstacle if its cluster is this one."""
+    """Refuse if qnetd serves another cluster with this name. Checked only if the bot has a login there."""
     host, name = standing.qnetd_host, standing.views.name
     if host is None or not standing.is_qnetd_address(args.address) or standing.device is not None:
         return
@@ -280,7 +272,7 @@ NETWORK_UNUSED = Text(
 )
 
 
-SETUP_TIMEOUT_S = 180  # 11 s seen with two nodes; it waits 10 s for the lock of corosync.conf
+SETUP_TIMEOUT_S = 180  # took 11 s with two nodes; pvecm waits up to 10 s for the corosync.conf lock
 SETTLE_S = 60
 _NO_STORE = f"""[ -z "$(ls -d {NSS_DB} 2>/dev/null)" ] || {{ echo "{NSS_DB} is there" >&2; exit 1; }}"""
 
@@ -310,7 +302,7 @@ def _setup_step(args: SetupArgs, standing: QdeviceState) -> Step:
 
 
 def root_login_guard(address: str) -> str:
-    """In a guard: that root logs in there as pvecm will. Else that would ask, and nobody answers."""
+    """Return a guard line that tests the login that pvecm uses; pvecm itself would hang at a prompt."""
     login = join([*LOGIN, f"root@{address}", "true"])
     return f"timeout 10 {login} || {{ echo 'no login as root on' {quote(address)} >&2; exit 1; }}"
 
@@ -353,7 +345,7 @@ UNDO_ALL = Text(
 
 
 class SetupProgress(StrEnum):
-    """How far it came, by what all nodes say now."""
+    """How far a setup got, judging by the current state of all nodes."""
 
     NOTHING = "nothing changed"
     TRACES = "certificates, but no device"
@@ -412,7 +404,7 @@ def _preparation_findings(args: SetupArgs, before: QdeviceState, now: QdeviceSta
 
 
 def _remaining_logins(args: SetupArgs, before: Facts, now: QdeviceState) -> Iterator[Finding]:
-    """Who of the nodes can go on logging in to the QDevice's host."""
+    """Report whether a node can still log in to the qnetd host."""
     if not args.prepare or not prepare.needs_login(QdeviceState(before), args.address):
         yield Finding(Severity.NOTE, prepare.ROOT_LOGIN_KEPT.format(address=args.address))
     else:
@@ -438,7 +430,7 @@ def _headline(text: Text, args: SetupArgs, now: QdeviceState) -> Text:
 
 
 def _verify_nodes(now: QdeviceState) -> Iterator[Finding]:
-    """Where the device is configured and something of it is not as it should be, as each node itself says."""
+    """Report the nodes on which the configured QDevice does not work."""
     if now.device is None:
         return
     for node in now.nodes:
@@ -457,7 +449,7 @@ def _verify_nodes(now: QdeviceState) -> Iterator[Finding]:
 
 
 def _verify_qnetd(args: SetupArgs, now: QdeviceState) -> Iterator[Finding]:
-    """Where the bot has a login there."""
+    """Verify that qnetd lists the cluster, if the bot has a login on its host."""
     host = now.qnetd_host
     if host is None or not now.is_qnetd_address(args.address):
         return
@@ -482,7 +474,7 @@ def _quorum_findings(now: QdeviceState, state: SetupProgress) -> Iterator[Findin
 
 
 def _manual_commands(now: QdeviceState, state: SetupProgress) -> Iterator[CodeBlock]:
-    """To copy, where the rest is only a daemon that was not started: pvecm starts them one by one, at its end."""
+    """Offer commands for daemons that were not started. pvecm starts them last, one at a time."""
     off = [node for node in now.failing_nodes if (daemon := now.facts.daemon.by_node.get(node)) and not daemon.running]
     if state is SetupProgress.COUNTED:
         for node in off:

@@ -1,4 +1,4 @@
-"""qdevice status: the outside vote, as every node has it."""
+"""`qdevice status`: report the QDevice's state on every node."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def _not_configured(nodes: int, found: tuple[Finding, ...]) -> Report:
 
 
 def _votes_cast(views: ClusterViews) -> int | None:
-    """The votes that it gives now; None if no corosync could say: it may give them to a side that was not heard."""
+    """Return the votes that the QDevice casts, or None if unknown: it may vote for an unreachable partition."""
     if views.best is None:
         return None
     cast = views.best.qdevice.cast if views.best.qdevice else 0

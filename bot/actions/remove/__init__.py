@@ -1,4 +1,7 @@
-"""/pve-cluster remove NODE [--cleanup]: take a node out of its cluster for good, and what it leaves behind."""
+"""`/pve-cluster remove NODE [--cleanup]`: permanently remove a node, or delete its leftovers.
+
+`checks` combines the checks in `quorum`, `offline` and `resources`. `cleanup` checks and plans `--cleanup`.
+"""
 
 from __future__ import annotations
 

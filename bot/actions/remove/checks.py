@@ -1,4 +1,4 @@
-"""What forbids `remove NODE`: all of it at once; and what its approvers must know."""
+"""The entry point of the checks of `remove`, with the notes for approvers."""
 
 from __future__ import annotations
 

@@ -1,11 +1,4 @@
-"""MERGED
-
-What forbids `remove NODE --cleanup`, whoever approves.
-
-remove NODE --cleanup: takes away what a removed node left in /etc/pve, each thing a step of its own.
-
-What forbids `remove NODE --cleanup`: all of it at once; and what its approvers must know.
-"""
+"""Checks and plan of `remove NODE --cleanup`, which deletes a removed node's leftovers from /etc/pve."""
 
 from __future__ import annotations
 
@@ -100,9 +93,16 @@ TIMEOUT_S = 120
 
 @dataclass(frozen=True)
 class NodeLeftovers:
-    """What is there of the node, and can be taken away. *logins*, *hosts*: lines. *names*: those of its host key.
+    """The leftovers that a cleanup can delete. Storages and rules that name only this node are excluded.
 
-    *storages*: with the nodes that would be left. A storage or rule for this node alone is not among them.
+    Attributes:
+        folder: The entries of the node's directory, or None if it does not exist.
+        logins: Its lines in authorized_keys.
+        names: The names under which its host key is listed.
+        hosts: Its lines in known_hosts.
+        storages: The storages that name it, each with the nodes that would remain.
+        rules: The HA rules that name it.
+        jobs: The replication jobs to or from it.
     """
 
     folder: tuple[str, ...] | None = None
@@ -119,7 +119,7 @@ class NodeLeftovers:
 
     @property
     def data(self) -> dict[str, Json]:
-        """For a program, and for what an approval rests on."""
+        """The JSON form, used in reports and preconditions."""
         return {
             "folder": None if self.folder is None else [*self.folder],
             "keys": len(self.logins),
@@ -131,7 +131,7 @@ class NodeLeftovers:
 
 
 def find_leftovers(removal: Removal) -> NodeLeftovers:
-    """As the executor has them."""
+    """Return the node's leftovers, as read on the executor."""
     facts, me, node = removal.facts, removal.executor, removal.node
     folders, lists = facts.folders.by_node.get(me), facts.keys.by_node.get(me)
     names = lists.names_of(node, removal.other_addresses) if lists else ()
@@ -147,7 +147,7 @@ def find_leftovers(removal: Removal) -> NodeLeftovers:
 
 
 def plan(removal: Removal) -> tuple[Step, ...]:
-    """The directory first: where it cannot be archived, nothing else was touched."""
+    """Return one step per leftover. The directory comes first, so that a failed archive changes nothing."""
     found = find_leftovers(removal)
     return (*_directory_steps(removal, found), *_key_steps(removal, found), *_reference_steps(removal, found))
 
@@ -231,7 +231,7 @@ def _check_writable(removal: Removal) -> list[Finding]:
 
 
 def _check_single_cluster(removal: Removal) -> list[Finding]:
-    """In which of them it is to be cleaned up, nobody said."""
+    """Refuse if the configured nodes belong to several clusters, which makes the target ambiguous."""
     names = {name: conf.name for name, conf in removal.views.conf.by_node.items()}
     if len(set(names.values())) < 2:
         return []
@@ -267,7 +267,7 @@ def _check_members_answer(removal: Removal) -> list[Finding]:
 
 
 def _check_unused(removal: Removal) -> list[Finding]:
-    """What may still be needed, or must not be touched."""
+    """Refuse during a corosync.conf change, or if guests, HA services or the bot's key would be affected."""
     node, lists = removal.node, removal.facts.keys.by_node.get(removal.executor)
     found = [
         *quorum.check_conf_idle(removal, CHANGING),
@@ -286,7 +286,7 @@ def _require_facts(removal: Removal) -> list[Finding]:
 
 
 def _notes(removal: Removal) -> list[Finding]:
-    """What is told, and not touched."""
+    """Describe what the cleanup leaves in place."""
     alone = [id_ for id_, left in resources.referencing_storages(removal).items() if not left]
     lonely = [
         rule

@@ -1,4 +1,4 @@
-"""What `remove NODE` looks at: the cluster as its other nodes see it, and every trace of the node itself."""
+"""Arguments, facts and derived state of `remove`."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from bot.cluster.quorum.views import ClusterViews
 from bot.core.action import NOT_QUERIED, PerNode
 from bot.core.names import NodeName
 
-_HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # never an option of ping
+_HOST = re.compile(r"[A-Za-z0-9][A-Za-z0-9.-]*")  # no leading dash, which ping would parse as an option
 
 
 @dataclass(frozen=True)
@@ -63,14 +63,14 @@ class Facts:
 
 @dataclass(frozen=True)
 class Removal:
-    """The facts, seen with *node* being the one that goes."""
+    """The facts, interpreted for the removal of `node`."""
 
     node: NodeName
     facts: Facts
 
     @cached_property
     def views(self) -> ClusterViews:
-        """The cluster as all the others see it: the node's own word of it may be old."""
+        """The cluster as the other nodes see it. The node's own view may be outdated."""
         facts = self.facts
         return ClusterViews(
             exclude_nodes(facts.quorum, self.node),
@@ -80,12 +80,12 @@ class Removal:
 
     @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:
-        """The views of those that answer, of the ring that counts."""
+        """The views of the reachable nodes in the main partition."""
         return self.views.ring
 
     @property
     def executor(self) -> NodeName:
-        """Where it runs: the node of that ring with the lowest id that answers. `check` refuses if there is none."""
+        """The node that runs the steps: the reachable member with the lowest ID. `check` ensures there is one."""
         return self.views.lowest_node
 
     @property
@@ -99,13 +99,13 @@ class Removal:
 
     @property
     def unreachable_members(self) -> tuple[NodeName, ...]:
-        """In the ring, but without a word on it."""
+        """The other online members whose own view could not be read."""
         ids = self.view.member_ids
         return tuple(name for name, id_ in self.views.ids.items() if id_ in ids and name not in {*self.ring, self.node})
 
     @property
     def absent(self) -> tuple[NodeName, ...]:
-        """The others that are not in the ring."""
+        """The other nodes that are outside the main partition."""
         ids = self.view.member_ids
         return tuple(name for name, id_ in self.views.ids.items() if id_ not in ids and name != self.node)
 
@@ -125,7 +125,7 @@ class Removal:
 
     @property
     def addresses(self) -> tuple[str, ...]:
-        """Everything by which the others know the node on the network."""
+        """All addresses and aliases by which the cluster knows the node."""
         facts = self.facts
         confs = [conf.nodes[self.node] for conf in facts.conf.by_node.values() if self.node in conf.nodes]
         listed = [m.nodes[self.node].address for m in facts.members.by_node.values() if self.node in m.nodes]
@@ -138,7 +138,7 @@ class Removal:
 
     @cached_property
     def other_addresses(self) -> frozenset[str]:
-        """The addresses of the others."""
+        """The addresses of the other nodes."""
         facts = self.facts
         confs = [node for conf in facts.conf.by_node.values() for name, node in conf.nodes.items() if name != self.node]
         listed = [m.nodes for m in facts.members.by_node.values()]
@@ -148,7 +148,7 @@ class Removal:
         )
 
     def answers_over_ssh(self, node: NodeName) -> bool:
-        """Whether *node* said anything at all over SSH."""
+        """Return whether any SSH read succeeded on the given node."""
         facts = self.facts
         asked = (facts.quorum, facts.members, facts.conf, facts.files, facts.ha, facts.storages, facts.folders)
         return any(node in each.by_node for each in asked)

@@ -1,4 +1,4 @@
-"""Whether the node that goes is off: by every member's own view, by the bot's own tries, and by those of the members."""
+"""Checks that the node to remove is off, based on membership and on probes by the bot and the members."""
 
 from __future__ import annotations
 
@@ -11,12 +11,12 @@ from bot.core.names import NodeName
 
 
 def check(removal: Removal) -> list[Finding]:
-    """A node that answers anything, in any way, is not off."""
+    """Refuse if the node responds in any way."""
     return [*_check_membership(removal), *_check_bot_probes(removal), *_check_member_probes(removal)]
 
 
 def probe_warnings(removal: Removal) -> list[Finding]:
-    """What was tried and came to nothing: what the approvers answer for."""
+    """List the unanswered probes, for the approvers who attest that the node is off."""
     node, facts = removal.node, removal.facts
     if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
         return []
@@ -79,7 +79,10 @@ def _probe_error(removal: Removal, member: NodeName) -> Text | None:
 
 
 def _responding_addresses(removal: Removal) -> dict[str, tuple[NodeName, tuple[str, ...]]]:
-    """Each address once, with who heard something of it first, and what. Refusing takes somebody who is there, too."""
+    """Map each responding address to the first member that reached it and the probes it answered.
+
+    A refused connection counts, because it proves that a host is there.
+    """
     found: dict[str, tuple[NodeName, tuple[str, ...]]] = {}
     for member, paths in removal.facts.paths.by_node.items():
         for address in sorted(paths.probed_addresses - removal.other_addresses):
@@ -97,7 +100,7 @@ def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
 
 
 def is_reachable(removal: Removal) -> bool:
-    """Whether anything answers where the node was, to the bot or to a member."""
+    """Return whether the bot or a member gets any response from the node's addresses."""
     return (
         removal.answers_over_ssh(removal.node)
         or removal.node in removal.facts.api.by_node

@@ -1,4 +1,4 @@
-"""remove NODE: one step on another node, when the node is known to be off; and what it rests on."""
+"""The plan of `remove`, with its follow-up probes, preconditions and attestation."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ TIMEOUT_S = 120  # 10 s for the lock, 60 s of work under it (Cluster.pm, cfs_loc
 
 
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
-    """Every member tries the node's addresses."""
+    """Probe the node's addresses from every member."""
     removal = facts.for_node(args.node)
     return {} if args.cleanup else _address_probes(removal, removal.addresses)
 
 
 def watch_followup_facts(args: Args, facts: Facts, rests_on: Mapping[str, Json]) -> FollowupReads:
-    """Once it is removed nobody lists its addresses any more: those that were approved, unless another has one now."""
+    """Probe the approved addresses, which the cluster no longer lists, unless another node now has them."""
     removal, old = facts.for_node(args.node), rests_on.get("addresses")
     known = {*removal.addresses, *(map(str, old) if isinstance(old, list) else ())} - removal.other_addresses
     return {} if args.cleanup else _address_probes(removal, sorted(known))
@@ -50,7 +50,7 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def _end_maintenance_step(removal: Removal, preconditions: str) -> Step:
-    """ha-manager accepts only members' names, so this comes first.
+    """Return the step that ends HA maintenance. It runs first because ha-manager accepts only members' names.
 
     There is no need to wait: the manager also applies a queued command to a node that has since been removed
     (pve-ha-manager 5.2.0, Manager.pm, update_crm_commands).

@@ -1,10 +1,8 @@
-"""MERGED
+"""Vote arithmetic and quorum checks of `remove`.
 
-The votes before and after a removal, and whether all members see the same cluster and can be written to.
-
-remove NODE where most nodes are dead for good: the shorter list takes the quorum away, and the same step brings it back.
-
-It is one step on the node, not two of the bot's: where HA is armed, what is left has 60 s until it resets itself.
+If most nodes are gone for good, reloading the shorter node list loses quorum. The removal step then lowers the
+expected votes itself. It is one script rather than two steps because, with HA armed, the survivors fence themselves
+after 60 s.
 """
 
 from __future__ import annotations
@@ -41,21 +39,24 @@ def votes_after(removal: Removal) -> Votes:
 
 
 def view_after_reload(removal: Removal) -> QuorumView:
-    """With the file as `delnode` leaves it."""
+    """Predict the quorum state after corosync loads the file that `pvecm delnode` writes."""
     conf = removal.conf
     rest = {name: node for name, node in conf.nodes.items() if name != removal.node} if conf else {}
     return votes.predict_reload(removal.view, replace(conf, nodes=rest)) if conf else removal.view
 
 
 def lowered_votes(removal: Removal) -> int | None:
-    """The expected votes to set right after the reload, where that takes the quorum from the last ones and all others are off."""
+    """Return the expected votes to set after the reload, or None.
+
+    They are lowered only if the reload loses quorum and no absent node is up.
+    """
     return None if _partitioned_nodes(removal) else suggest_expected(_view_before_lowering(removal))
 
 
 def suspends_qdevice(removal: Removal) -> bool:
-    """Whether the step must suspend the QDevice's votes again, because the reload undoes what `expected 1` did.
+    """Return whether the step must suspend the QDevice's votes again, since the reload undoes `expected 1`.
 
-    Only on a lone survivor: every member needs the setting, and the step runs on one node.
+    This applies only to a lone survivor: every member needs the setting, and the step runs on one node.
     """
     view = removal.view
     is_alone = len(view.members) == 1 and not _partitioned_nodes(removal) and not qdevice_votes.is_voting(view)
@@ -70,12 +71,12 @@ def _view_before_lowering(removal: Removal) -> QuorumView:
 
 
 def required_offline(removal: Removal) -> tuple[NodeName, ...]:
-    """All that must be off for good: the node, and where the quorum is forced without them the others that are missing."""
+    """Return the nodes that must stay off: the removed one and, if quorum is forced, all absent ones."""
     return (removal.node, *(removal.absent if lowered_votes(removal) else ()))
 
 
 def check(removal: Removal) -> list[Finding]:
-    """What forbids it, by the votes and by those who count them."""
+    """Require a quorate, writable cluster whose members agree, and quorum after the removal."""
     return [
         *_check_writable(removal),
         *_check_members_answer(removal),
@@ -103,7 +104,7 @@ def can_write(removal: Removal) -> bool:
 
 
 def _check_members_answer(removal: Removal) -> list[Finding]:
-    """Members whose own view is missing: of the ring, or of what they list."""
+    """Refuse if a member's quorum state, member list or corosync.conf could not be read."""
     return [
         blocker(
             refusals.MEMBER_UNREACHABLE.format(member=member, node=removal.node, why=why),
@@ -121,7 +122,7 @@ def member_errors(removal: Removal) -> dict[NodeName, Text]:
 
 
 def _check_agreement(removal: Removal) -> list[Finding]:
-    """Of another cluster's node the numbers may all be alike: it is told by its name alone."""
+    """Refuse if the members disagree. A node of another cluster may differ only in the cluster name."""
     ring, confs = removal.ring, removal.views.conf.by_node
     compared: tuple[tuple[Text, Mapping[NodeName, object]], ...] = (
         (CLUSTER, {name: conf.name for name, conf in confs.items()}),
@@ -141,7 +142,7 @@ def _format_ids(view: QuorumView) -> str:
 
 
 def _check_partitioned(removal: Removal) -> list[Finding]:
-    """Others that are not in the ring: one that is up goes on with its old file."""
+    """Refuse if another node is up outside the partition: it would keep the old corosync.conf."""
     return [
         blocker(refusals.OTHER_ALIVE.format(other=other, node=removal.node), REPAIR.format(other=other))
         for other in _partitioned_nodes(removal)
@@ -168,7 +169,7 @@ def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:
 
 
 def describe_impact(removal: Removal) -> list[Finding]:
-    """What its approvers must know of the votes."""
+    """Describe the effect on the failure margin, the QDevice and other offline nodes."""
     then, conf = votes_after(removal), removal.conf
     found = [Finding(Severity.WARNING, NO_MARGIN)] if then.quorate and then.survives == 0 else []
     if conf and conf.device:
@@ -246,9 +247,9 @@ QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"
 _WAIT_S = 30
 LOWERING_TIMEOUT_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
 
-# Comments would be shown on the card as commands; why each line stands here:
-# while     set before the reload, the number would be gone with it
-# sleep 1   each node of a ring counts anew for itself, and the last word holds
+# The script is shown on the request card, so its comments are kept here:
+# while     waits for the reload, which would discard expected votes set earlier
+# sleep 1   every member recalculates the expected votes, and the last update wins
 # own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
 #           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
 #           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
@@ -285,6 +286,7 @@ done
 
 
 def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
+    """Return the script that removes the node and then sets the expected votes to `n`."""
     if suspend_qdevice:
         script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")
         return ("sh", "-c", script, QDEVICE_SCRIPT_NAME, node, str(n))
@@ -298,7 +300,7 @@ def recovery_command(removal: Removal) -> str:
 
 
 def lowering_warnings(removal: Removal) -> list[Finding]:
-    """What its approvers must know of it."""
+    """Warn approvers if the step briefly loses quorum."""
     n = lowered_votes(removal)
     if n is None:
         return []

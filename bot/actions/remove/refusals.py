@@ -1,4 +1,4 @@
-"""What forbids `remove NODE`, whoever approves."""
+"""Blocking messages of `remove NODE`, used by `checks`, `quorum`, `offline` and `resources`."""
 
 from __future__ import annotations
 

@@ -1,11 +1,4 @@
-"""MERGED
-
-What is left of a removed node in the cluster, each with the command that would take it away.
-
-What is told after `remove`: what every member sees now, what is left of the node, and whether it came back.
-
-What is left when a step of `remove` did not succeed: which of the known half-finished states is seen, and what to do.
-"""
+"""Reports after a successful or failed `remove`, and the check for a removed node that comes back."""
 
 from __future__ import annotations
 
@@ -23,6 +16,7 @@ from bot.core.names import NodeName
 
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
+    """List the node's leftovers, each with the command that deletes it."""
     return (
         *_directory_findings(removal),
         *_key_findings(removal),
@@ -97,8 +91,8 @@ DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr
 
 
 RELOAD = "corosync-cfgtool -R"
-SETTLE_S = 20  # membership is right again only after token and consensus
-WATCH_S = 30 * 24 * 3600  # an old host is switched on again long after
+SETTLE_S = 20  # membership settles only after the token and consensus timeouts
+WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
@@ -143,7 +137,7 @@ def _outcome(before: Removal, after: Removal) -> tuple[Severity, Text]:
 
 
 def lagging_members(before: Removal, after: Removal) -> list[NodeName]:
-    """The members that do not see it yet: in the file, in the list of members, in the votes that corosync expects."""
+    """Return the members whose corosync.conf, member list or expected votes do not reflect the removal yet."""
     wanted = quorum.votes_after(before).expected if before.ring and before.is_listed else None
     return [member for member in after.ring if _is_behind(after, member, wanted)]
 
@@ -157,7 +151,7 @@ def _is_behind(after: Removal, member: NodeName, expected: int | None) -> bool:
 
 
 def reload_command(before: Removal, after: Removal) -> CodeBlock:
-    """What tells every corosync of the ring to read its file again, to copy; and gives back the quorum where that takes it."""
+    """Return a command to copy that reloads corosync on all members and, if needed, restores quorum."""
     n = quorum.lowered_votes(before)
     lines = f"{RELOAD}; sleep 2; {quorum.recovery_command(before)}" if n else RELOAD
     return CodeBlock(RELOAD_ON.format(executor=after.executor), lines)
@@ -194,7 +188,7 @@ def _data(after: Removal) -> dict[str, Json]:
 
 
 def _cleanup_report(after: Removal) -> Report:
-    """What it never touches is no news of it: a storage or a rule for this node alone."""
+    """Report a cleanup. Storages and rules that name only this node are kept and do not count as failures."""
     left = cleanup.find_leftovers(after)
     level, text = (Severity.WARNING, LEFTOVERS_REMAIN) if left.any else (Severity.GOOD, CLEAN)
     told = leftover_findings(after)
@@ -204,7 +198,7 @@ def _cleanup_report(after: Removal) -> Report:
 
 
 def watch(args: Args, facts: Facts) -> Report | None:
-    """That the node came back, unless it joined again, stands alone after a `reset`, or is in another cluster."""
+    """Report that a removed node is up again, unless it rejoined, was reset or is in another cluster."""
     removal = facts.for_node(args.node)
     own = facts.members.by_node.get(args.node)
     is_elsewhere = own is not None and own.mounted and own.cluster != removal.views.name
@@ -290,7 +284,7 @@ def _count_still_listing(after: Removal) -> int:
 
 
 def _failure_after_write(before: Removal, after: Removal) -> Report:
-    """The file is out on every node's disk; corosync may still run with the one before."""
+    """Report a failure after corosync.conf was written. corosync may still run with the old one."""
     if not after.view.quorate:
         return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "/pve-cluster expected")
     behind = lagging_members(before, after)

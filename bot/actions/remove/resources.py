@@ -1,4 +1,4 @@
-"""What the cluster still has on the node that goes: guests, HA, replication, Ceph, and where it is only named."""
+"""Resources that depend on the node to remove: guests, HA, replication, Ceph and storage."""
 
 from __future__ import annotations
 
@@ -13,11 +13,11 @@ from bot.core.i18n import Text, pluralize, verbatim
 from bot.core.names import NodeName
 
 RequiredFact: TypeAlias = tuple[PerNode[Any], Text]
-"""What was asked, and how it is named in "does not say …"."""
+"""A fact, and its description for the message shown if it cannot be read."""
 
 
 def check(removal: Removal) -> list[Finding]:
-    """What forbids it."""
+    """Refuse while a resource depends on the node, or if that cannot be determined."""
     return [
         *check_guests(removal, refusals.GUESTS),
         *check_ha_services(removal, refusals.SERVICES),
@@ -31,7 +31,7 @@ def check(removal: Removal) -> list[Finding]:
 
 
 def check_guests(removal: Removal, text: Text) -> list[Finding]:
-    """By the files and by the list, of whichever member has them: the highest number counts."""
+    """Refuse if any member's config files or guest list place a guest on the node."""
     found = _describe_guests(removal)
     fix = EVACUATE if removal.is_online and removal.view.quorate else MOVE_GUESTS
     return [blocker(text.format(node=removal.node, guests=found), fix.format(node=removal.node))] if found else []
@@ -56,7 +56,7 @@ def check_ha_services(removal: Removal, text: Text) -> list[Finding]:
 
 
 def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
-    """HA's rules and groups that name the node, as the executor has them."""
+    """Return the HA rules and groups that name the node, as read on the executor."""
     own = removal.facts.rules.by_node.get(removal.executor)
     return own.for_node(removal.node) if own else ()
 
@@ -95,7 +95,10 @@ def suggest_rule_fix(rule: HaRule) -> Text:
 
 
 def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
-    """The replication jobs that go to the node, or come from it: from where the guest's file is, else where it last ran."""
+    """Return the replication jobs to or from the node.
+
+    A job's source is the node that holds the guest's config or, failing that, the node where it last ran.
+    """
     own = removal.facts.replication.by_node.get(removal.executor)
     files = removal.facts.files.by_node.get(removal.executor)
     homes = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
@@ -120,7 +123,7 @@ def _check_ceph(removal: Removal) -> list[Finding]:
 
 
 def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
-    """What must be known for a removal as for a clean-up."""
+    """Return the facts that both a removal and a cleanup require."""
     return (
         (facts.files, FACT_GUESTS),
         (facts.ha, FACT_SERVICES),
@@ -131,7 +134,7 @@ def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
 
 
 def require_facts(removal: Removal, text: Text, asked: tuple[RequiredFact, ...]) -> list[Finding]:
-    """No answer is no answer: nothing is removed on a guess."""
+    """Refuse if any of the facts could not be read on the executor."""
     me = removal.executor
     return [
         blocker(text.format(executor=me, what=what, why=each.silent[me])) for each, what in asked if me in each.silent
@@ -139,7 +142,7 @@ def require_facts(removal: Removal, text: Text, asked: tuple[RequiredFact, ...])
 
 
 def reference_notes(removal: Removal) -> list[Finding]:
-    """Where the node is only named: it stays there until somebody takes it out, and does no harm."""
+    """Note the rules and storages that merely name the node. These entries stay behind but are harmless."""
     in_rules = [
         Finding(
             Severity.NOTE,
@@ -154,7 +157,7 @@ def reference_notes(removal: Removal) -> list[Finding]:
 
 
 def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
-    """The storages that name the node, and which nodes would be left."""
+    """Map each storage that names the node to the nodes that would remain."""
     own = removal.facts.storages.by_node.get(removal.executor)
     return dict(own.remaining_nodes(removal.node)) if own else {}
 
@@ -177,7 +180,7 @@ def rule_update_argv(rule: HaRule, removal: Removal) -> tuple[str, ...]:
 
 
 def _set_rule_nodes(rule: HaRule, nodes: str) -> tuple[str, ...]:
-    """Until Proxmox VE 8 a group, since then a rule."""
+    """Return the command that updates an HA group (up to Proxmox VE 8) or rule (later versions)."""
     if rule.kind == GROUP:
         return ("ha-manager", "groupset", rule.name, "--nodes", nodes)
     # pve-ha-manager 5.1.3 rejects an update without --resources (API2/HA/Rules.pm; fixed in 5.2.0).

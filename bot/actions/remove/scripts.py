@@ -1,9 +1,4 @@
-"""MERGED
-
-What must still hold on the executing node right before a step of `remove`.
-
-What the steps of a clean-up send where no command of Proxmox VE does it: the archive of a directory, the lines of keys.
-"""
+"""Guards of `remove`, and cleanup scripts for tasks that have no Proxmox VE command."""
 
 from __future__ import annotations
 
@@ -37,7 +32,7 @@ def not_listed_guard(node: NodeName) -> str:
 
 
 def no_guests_guard(node: NodeName) -> str:
-    """`find` fails where /etc/pve is away, and that ends the guard."""
+    """Require that the node owns no guests. If /etc/pve is not mounted, `find` fails and so does the guard."""
     find = " ".join(map(quote, LocalGuests.ARGV))
     return (
         f"files=$({find})\n"
@@ -47,7 +42,7 @@ def no_guests_guard(node: NodeName) -> str:
 
 
 def no_ping_guard(addresses: tuple[str, ...]) -> str:
-    """Where there is no ping, nobody can say so."""
+    """Require that none of the addresses answers a ping. The guard also fails if ping is not installed."""
     lines = (f"! {_PING} {quote(one)} >/dev/null 2>&1 || {_abort(f'{one} answers')}" for one in addresses)
     return "\n".join((f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines))
 
@@ -62,7 +57,8 @@ def _abort(why: str) -> str:
 
 ARCHIVES = f"{NODE_STATE_DIR}/nodes-"
 
-# As KeyLists has it; want=1 prints the node's lines, want=0 all others: of a line that names others too, what is theirs.
+# Same matching as KeyLists. want=1 prints the node's lines; want=0 prints the rest, including the other names of a
+# shared line.
 _AUTHORIZED_KEYS_FILTER = """'{ own = !/^#/ && NF && ($NF == name || index($NF, name ".") == 1) } own == want'"""
 _KNOWN_HOSTS_FILTER = (
     """'BEGIN { n = split(names, all, " "); for (i = 1; i <= n; i++) gone[all[i]] } """
@@ -72,9 +68,9 @@ _KNOWN_HOSTS_FILTER = (
     """own && !want && rest != "" { print rest substr($0, index($0, $1) + length($1)) }'"""
 )
 
-# Comments would be shown on the card as commands; why each line stands here:
-# -d        compares what was archived with what is there, byte by byte, before anything is removed
-# mv, sync  a name without .part is a whole archive, also after a power cut
+# The script is shown on the request card, so its comments are kept here:
+# -d        compares the archive with the directory, byte for byte, before anything is deleted
+# mv, sync  an archive without the .part suffix is complete, even after a power cut
 _ARCHIVE = f"""set -eu
 umask 077
 node=$1
@@ -102,7 +98,7 @@ rm -rf -- "{NODES_DIR}/$node"
 echo "pve-cluster-bot: removed {NODES_DIR}/$node"
 """
 
-# mv is a rename, which /etc/pve does at once or not at all. What is taken out is printed: so it can be put back.
+# A rename is atomic in /etc/pve. Deleted lines are printed so that they can be restored.
 _REMOVE_LINES = """set -eu
 umask 077
 file=@FILE@
@@ -137,7 +133,7 @@ def _remove_lines_script(file: str, of: str) -> str:
 
 
 def authorized_keys_digest(node: NodeName) -> str:
-    """A command that prints the SHA-256 of the lines that `forget_logins` would take out."""
+    """Return a command that prints the SHA-256 of the lines that `remove_authorized_keys` would delete."""
     return f"cat {LOGINS} | awk -v want=1 -v name=root@{node} {_AUTHORIZED_KEYS_FILTER} | sha256sum | cut -c -64"
 
 

@@ -1,4 +1,4 @@
-"""/pve-cluster reset NODE: separate a node that is stuck in a cluster, or was removed from it."""
+"""`/pve-cluster reset NODE`: turn a stuck or removed node into a standalone host."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What forbids `reset NODE`: all of it at once; and what its approvers must know."""
+"""Checks of `reset`, and the notes for approvers."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> list[Finding]:
-    """That it is the node that is meant: on another host, a member would vanish."""
+    """Verify the hostname and cluster. Resetting the wrong host would take out a member."""
     found = (
         [blocker(HOSTNAME_MISMATCH.format(node=node, host=identity.host), CHECK_CONFIG)]
         if identity.host != node
@@ -49,7 +49,7 @@ def _check_identity(node: NodeName, identity: Identity, rest: ClusterViews) -> l
 
 
 def _authoritative_nodes(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
-    """Whose copies of /etc/pve count: the node's and the quorate cluster's, or all if there is no quorum."""
+    """Return the nodes whose /etc/pve is consulted: this one and the quorate members, or all without quorum."""
     return (node, *(stale.quorate_members(node, facts) or facts.nodes))
 
 
@@ -121,13 +121,13 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
 
 
 def _is_only_node(node: NodeName, facts: Facts) -> bool:
-    """Whether the cluster has no other node, as right after `create`, of which this is the way back."""
+    """Return whether the cluster has no other node, in which case `reset` undoes `create`."""
     conf = facts.identity_of(node).conf
     return conf is not None and set(conf.nodes) == {node} and not facts.other_views(node).ids
 
 
 def _require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
-    """No answer is no answer: nothing is separated on a guess."""
+    """Refuse if the fact could not be read on the node."""
     return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]))] if node in asked.silent else []
 
 

@@ -1,4 +1,4 @@
-"""What `reset NODE` looks at: the node as it sees itself, and as the rest of its cluster sees it."""
+"""Arguments and facts of `reset`."""
 
 from __future__ import annotations
 
@@ -27,6 +27,8 @@ class Args:
 
 @dataclass(frozen=True)
 class Facts:
+    """The node's own state, and the state of the rest of its cluster."""
+
     identity: PerNode[Identity]
     quorum: PerNode[Quorum]
     members: PerNode[Members]
@@ -43,26 +45,26 @@ class Facts:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
 
     def identity_of(self, node: NodeName) -> Identity:
-        """`check` refuses a node that does not say who it is."""
+        """Return the node's identity. `check` refuses if it could not be read."""
         return self.identity.by_node[node]
 
     def view(self, node: NodeName) -> QuorumView | None:
-        """Of the node itself; None also where its corosync does not run."""
+        """Return the node's own quorum view, or None if it is unknown or corosync is stopped."""
         return self.quorum.by_node[node].view if node in self.quorum.by_node else None
 
     def other_views(self, node: NodeName) -> ClusterViews:
-        """The same cluster as all the others see it."""
+        """Return the cluster as all other nodes see it."""
         return ClusterViews(
             exclude_nodes(self.quorum, node), exclude_nodes(self.members, node), exclude_nodes(self.conf, node)
         )
 
     def node_id(self, node: NodeName) -> int | None:
-        """As its own file has it, else as the others' has it."""
+        """Return the node's ID from its own corosync.conf, falling back to the other nodes' copy."""
         own = self.identity_of(node).node_id
         return own if own is not None else self.other_views(node).ids.get(node)
 
     def is_standalone(self, node: NodeName) -> bool:
-        """In no cluster, with nothing left of one, and able to write its own /etc/pve."""
+        """Return whether the node has no corosync.conf, no running corosync and a standalone /etc/pve."""
         identity, members, quorum = (each.by_node.get(node) for each in (self.identity, self.members, self.quorum))
         return (
             isinstance(identity, Identity)

@@ -1,4 +1,4 @@
-"""reset NODE: take a node that is stuck or was removed out of its cluster, on its own side."""
+"""The plan, guard and report of `reset`."""
 
 from __future__ import annotations
 
@@ -24,7 +24,7 @@ _NODE_ID = (
     '$1 == "}" && name == me { print id; exit }'
     "'"
 )
-# `find` fails where /etc/pve is away, and that ends the guard; findmnt(8): 1 is "nothing found".
+# If /etc/pve is not mounted, `find` fails and so does the guard. findmnt(8) exits with 1 if nothing matches.
 _FIND_GUESTS = """\
 vms=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
 cts=$(find /etc/pve/nodes/%s -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
@@ -56,13 +56,13 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
 
 
 def _bot_key(node: NodeName, facts: Facts) -> tuple[str, ...]:
-    """Of the bot, with which it is logged in there."""
+    """Return the key that the bot is logged in with, if known."""
     logins = facts.keys.by_node.get(node)
     return (logins.bot,) if logins and logins.bot else ()
 
 
 def _guard(node: NodeName, facts: Facts) -> str:
-    """That it is still the approved node, that nothing is on it, and that it is no quorate member."""
+    """Require the approved identity and membership, an empty node and a disarmed watchdog."""
     own, view = facts.identity_of(node), facts.view(node)
     moved = stale.guests(node, facts)
     return guards.build_guard(
@@ -103,7 +103,7 @@ def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
 
 
 def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]:
-    """Of the rest: the same before and after, for the node is not in its ring, and stays in its list."""
+    """Return the other nodes' votes, which do not change: the node is already absent and stays listed."""
     best = facts.other_views(args.node).best
     if best is None:
         return None, None

@@ -1,6 +1,7 @@
-"""What separates a node, as one script that needs nobody: new logins fail while /etc/pve is away, and the keys lie in it.
+"""The script that separates a node from its cluster.
 
-It is the documented sequence (pvecm.adoc, "Separate a Node Without Reinstalling") with what that leaves to the reader.
+It must run unattended: root's authorized keys are stored in /etc/pve, so new logins fail while that is unmounted. It
+follows "Separate a Node Without Reinstalling" in pvecm.adoc and adds the steps that the manual omits.
 """
 
 from __future__ import annotations
@@ -12,11 +13,11 @@ from bot.core.names import NodeName
 BACKUPS = "/var/lib/pve-cluster-bot/backup-"
 LOGIN_VERIFIED = "may log in again, and one did"
 
-# Comments would be shown on the card as commands; why each line stands here:
-# ended     whatever happens, pve-cluster is started again, or nobody gets in any more
-# etc-pve   before pve-cluster stops; the database only afterwards, when nobody writes it
-# pkill     killall is not on every node (psmisc); as long as one pmxcfs lives, pve-cluster cannot start
-# ha, nodes what is left of the others would be taken over by this node's own HA, and forbids it to join again
+# The script is shown on the request card, so its comments are kept here:
+# ended     always restarts pve-cluster; otherwise nobody could log in
+# etc-pve   is copied before pve-cluster stops, the database afterwards, when nothing writes to it
+# pkill     killall (psmisc) may be missing; pve-cluster cannot start while another pmxcfs runs
+# ha, nodes the other nodes' guests would be recovered by this node's HA, and would block a new join
 # signal    local mode counts as quorum, for which HA, replication and onboot guests are waiting (pve-manager 9.2.11,
 #           API2/Nodes.pm, startall). They are paused until the outdated files are gone; pve-guests refuses a manual stop
 # KILL      a pmxcfs in local mode must be gone before they resume, and starting pve-cluster may hang
@@ -24,8 +25,8 @@ LOGIN_VERIFIED = "may log in again, and one did"
 #           replace the cluster's (pve-cluster 9.1.6: pve-cluster.service; dcdb.c, dcdb_select_leader)
 # guests    and HA's files before corosync.conf, so that a failure never leaves a standalone node that starts them
 # umount    late, so that pvestatd has seen the storage disabled and does not mount it again
-# $@        a join that broke before there was quorum has left a list without anybody, the bot too
-# ssh       the node's own key lies beside the bot's: if it is let in, so is the bot
+# $@        a join that failed before quorum leaves authorized_keys empty, without even the bot's key
+# ssh       the node's key is in the same file as the bot's, so its login shows that the bot's works too
 SCRIPT = """set -eu
 umask 077
 node=$1
@@ -148,9 +149,13 @@ fi
 def separation_argv(
     node: NodeName, *keys: str, guests: Iterable[int] = (), storages: Iterable[str] = ()
 ) -> tuple[str, ...]:
-    """*keys*: lines of authorized_keys that are in the list afterwards, whatever was in it before.
+    """Return the command that runs the script.
 
-    *guests*: those whose outdated configuration files are deleted. *storages*: those to disable and unmount.
+    Args:
+        node: The node to separate.
+        *keys: Lines that authorized_keys must contain afterwards.
+        guests: The guests whose outdated config files are deleted.
+        storages: The storages to disable and unmount.
     """
     lists = {"--stale-guests": " ".join(map(str, guests)), "--detach-storages": " ".join(storages)}
     options = (word for option, ids in lists.items() if ids for word in (option, ids))

@@ -10,7 +10,7 @@ _AUTOMOUNTED = frozenset({"nfs", "cifs", "cephfs", "glusterfs"})
 
 
 def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
-    """Return the members whose /etc/pve overrides that of *node*: quorate without it, and fully read."""
+    """Return the members whose /etc/pve overrides that of `node`: quorate without it, and fully read."""
     rest, own_view = facts.other_views(node), facts.view(node)
     partitions = {frozenset(view.member_ids) for view in rest.by_node.values() if view.quorate}
     if len(partitions) != 1 or (own_view and own_view.quorate):
@@ -30,20 +30,20 @@ def quorate_members(node: NodeName, facts: Facts) -> tuple[NodeName, ...]:
 
 
 def guests(node: NodeName, facts: Facts) -> dict[int, str]:
-    """Return the guests that only the outdated copy places on *node*, each with its current node."""
+    """Return the guests that only the outdated copy places on `node`, each with its current node."""
     own, moved = facts.guests.by_node.get(node), _moved_guests(node, facts)
     return {id_: moved[id_] for id_ in own.on(node) if id_ in moved} if own else {}
 
 
 def services(node: NodeName, facts: Facts) -> set[str]:
-    """Return the HA services that only the outdated copy places on *node*."""
+    """Return the HA services that only the outdated copy places on `node`."""
     moved = {str(id_) for id_ in _moved_guests(node, facts)}
     outdated = services_on(node, facts, node) - services_on(node, facts, *quorate_members(node, facts))
     return {sid for sid in outdated if sid.partition(":")[2] in moved}
 
 
 def services_on(node: NodeName, facts: Facts, *sources: NodeName) -> set[str]:
-    """Return the HA services that any of *sources* places on *node*."""
+    """Return the HA services that any of `sources` places on `node`."""
     states = (ha for name, ha in facts.ha.by_node.items() if name in sources)
     return {sid for ha in states for sid, (on, _) in ha.services.items() if on == node}
 

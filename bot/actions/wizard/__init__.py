@@ -1,4 +1,7 @@
-"""/pve-cluster wizard: which hosts and networks a new cluster could have; Slack asks for the rest in a form."""
+"""`/pve-cluster wizard`: list the hosts and networks available for a new cluster.
+
+The Slack adapter turns this report into a form that ends in a `build` command.
+"""
 
 from __future__ import annotations
 
@@ -25,7 +28,7 @@ class Facts:
 
 
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
-    """*data* has what the form offers."""
+    """List the shared networks. The report's `data` holds the choices for the form."""
     found = shared_networks(facts.addresses, facts.own_name)
     mute = tuple(no_answer_finding(node, why) for node, why in sorted(facts.identity.silent.items()))
     data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in found]}
@@ -44,7 +47,7 @@ def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
 
 
 def _host_clusters(facts: Facts) -> dict[str, Json]:
-    """Of each host that answers the cluster that it is in, "" for none."""
+    """Map each reachable host to its cluster's name, or to "" if it is standalone."""
     lists = facts.members.by_node
     return {node: lists[node].cluster if node in lists else own.cluster for node, own in facts.identity.by_node.items()}
 
@@ -70,7 +73,7 @@ def _format_addresses(each: SharedNetwork) -> str:
 
 
 def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
-    """Of the hosts that have an address in all of these."""
+    """Suggest a `build` command for the hosts that have an address in all the given networks."""
     hosts = [node for node in best[0].addresses if all(node in each.addresses for each in best)]
     typed = " ".join(f"{node}={','.join(each.addresses[node] for each in best)}" for node in hosts)
     return BUILD_COMMAND.format(hosts=typed)

@@ -1,4 +1,4 @@
-"""The networks that hosts have in common, and which of them are best for corosync."""
+"""Discovery of the networks that hosts share, ranked by suitability for corosync."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ from bot.cluster.host.resolver import OwnName
 from bot.core.action import PerNode
 from bot.core.names import NodeName
 
-DEFAULT_LINK_COUNT = 2  # corosync carries on over the second when the first fails; a third adds little
+DEFAULT_LINK_COUNT = 2  # corosync fails over to a second link; a third adds little
 
 
 @dataclass(frozen=True)
 class SharedNetwork:
-    """A network, with the one address of each host in it, and its interface. *is_management*: host names lie in it."""
+    """A network with each host's address and interface in it.
+
+    `is_management` is true if a hostname resolves into this network.
+    """
 
     network: Network
     addresses: Mapping[NodeName, str]
@@ -24,7 +27,7 @@ class SharedNetwork:
 
 
 def shared_networks(addresses: PerNode[Addresses], names: PerNode[OwnName]) -> tuple[SharedNetwork, ...]:
-    """Those in which at least two hosts have an address, or one where there is but one; what suits corosync best first."""
+    """Return the networks shared by at least two hosts (all networks of a single host), best first."""
     found = [_describe_network(network, addresses, names) for network in _all_networks(addresses)]
     shared = [each for each in found if len(each.addresses) >= min(2, len(addresses.by_node))]
     return tuple(sorted(shared, key=lambda each: (-len(each.addresses), each.is_management, str(each.network))))

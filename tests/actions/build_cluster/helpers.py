@@ -1,4 +1,4 @@
-"""Three real hosts that stand alone, on three networks: what `build NAME` then sees."""
+"""Facts for `build`: three fake standalone hosts on three networks."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ Answers = Mapping[tuple[str, str], Answer]
 
 
 def standalone_answers(node: str) -> dict[tuple[str, str], Answer]:
-    """What `create` asks of a host that stands alone, and what else `join` does."""
+    """Return a standalone host's answers to the reads of `create` and `join`."""
     number = node[-1]
     own: dict[str, Answer] = {
         CONF: CommandResult(NodeName(node), 1, "", NO_CONF),
@@ -51,7 +51,7 @@ def standalone_answers(node: str) -> dict[tuple[str, str], Answer]:
 
 @dataclass
 class Hosts:
-    """*said*: what is otherwise than `alone`, a Text for no answer; a node with `*` says nothing at all."""
+    """Fake standalone hosts. `said` overrides answers: a `Text` is a failure, and `*` matches any command."""
 
     said: Answers = field(default_factory=dict)
     names: tuple[NodeName, ...] = tuple(map(NodeName, HOSTS))
@@ -69,7 +69,7 @@ class Hosts:
 
 
 def followup_answers(call: RemoteCommand) -> dict[tuple[str, str], Answer]:
-    """Everything comes back at once, every name is known, and the first host shows its certificate."""
+    """Return successful answers to probes, name lookups and the read of the served certificate."""
     node, command = call.node, " ".join(call.argv)
     if call.argv[0] == "bash":
         return {(node, "bash"): lone.successful_probes(call.argv[4:])}
@@ -107,7 +107,7 @@ def blocker_texts(more: Answers | None = None, line: str = LINE) -> list[str]:
 
 
 def cluster_answers(*nodes: str, name: str = "pve-prod") -> dict[tuple[str, str], Answer]:
-    """What these say once they are a cluster, in that order."""
+    """Return the answers of these nodes after they formed a cluster in this order."""
     file = _conf(name, nodes)
     said: dict[tuple[str, str], Answer] = {}
     for number, node in enumerate(nodes, 1):
@@ -133,7 +133,7 @@ def _members(name: str, me: str, nodes: Sequence[str]) -> str:
 
 
 def _ring(me: int, nodes: Sequence[str]) -> str:
-    """As corosync 3.1.9 shows it, of nodes that all are there."""
+    """Return quorumtool output in the format of corosync 3.1.9, with all nodes online."""
     count = len(nodes)
     rows = "".join(
         f"0x{id_:08x}          1 10.0.1.1{node[-1]}{' (local)' * (id_ == me)}\n" for id_, node in enumerate(nodes, 1)

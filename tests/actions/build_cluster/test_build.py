@@ -1,4 +1,4 @@
-"""/pve-cluster build NAME: what forbids it, what is approved, and how it goes on where a step did not succeed."""
+"""`build`: checks, plan and resuming after a failed step."""
 
 from __future__ import annotations
 

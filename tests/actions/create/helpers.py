@@ -1,4 +1,4 @@
-"""Two real hosts that stand alone, and a third that does too: what `create NAME --node pve01` then sees."""
+"""Facts for `create NAME --node pve01`: three fake standalone hosts."""
 
 from __future__ import annotations
 
@@ -32,7 +32,7 @@ Answers = Mapping[tuple[str, str], str | Text | CommandResult]
 
 
 def conf(name: str, *links: str, node: str = "pve01") -> str:
-    """As `pvecm create` was seen to write it (pve-cluster 9.1.6)."""
+    """Return a corosync.conf as written by `pvecm create` (pve-cluster 9.1.6)."""
     rings = "".join(f"    ring{number}_addr: {link}\n" for number, link in enumerate(links))
     return (
         f"nodelist {{\n  node {{\n    name: {node}\n    nodeid: 1\n    quorum_votes: 1\n{rings}  }}\n}}\n\n"
@@ -53,7 +53,7 @@ def members(node: str, name: str, *, quorate: bool = True) -> str:
 
 
 def ring(address: str, *, quorate: bool = True) -> CommandResult:
-    """One node alone, as corosync 3.1.9 shows it."""
+    """Return quorumtool output for a one-node cluster, in the format of corosync 3.1.9."""
     text = (
         "Quorum information\n------------------\nDate:             Sun Nov 22 10:29:31 2026\n"
         "Quorum provider:  corosync_votequorum\nNodes:            1\nNode ID:          0x00000001\nRing ID:          1.5\n"
@@ -76,7 +76,7 @@ def package(name: str, version: str) -> str:
 
 
 def clock(offset_s: float) -> CommandResult:
-    """The bot asked at SENT_S and heard 2 ms later."""
+    """Return a clock reading that was requested at `SENT_S` and took 2 ms."""
     at = f"{SENT_S + 0.001 + offset_s:.9f}\n"
     return CommandResult(NodeName("pve01"), 0, at, sent_at_us=SENT_S * 1_000_000, took_us=2000)
 
@@ -93,7 +93,7 @@ def interfaces(number: int) -> str:
 
 
 def standalone_answers(node: str) -> dict[tuple[str, str], str | Text | CommandResult]:
-    """It answers, belongs to no cluster, and has three networks."""
+    """Return the answers of a standalone host with three networks."""
     number = 10 + int(node[-1])
     said: dict[str, str | Text | CommandResult] = {
         IDENTITY: identity(node),
@@ -112,7 +112,7 @@ def standalone_answers(node: str) -> dict[tuple[str, str], str | Text | CommandR
 
 
 def created(name: str = "pve-prod", *links: str) -> dict[tuple[str, str], str | Text | CommandResult]:
-    """What pve01 says afterwards."""
+    """Return the answers of pve01 after the cluster was created."""
     links = links or ("10.0.1.11", "10.0.2.11")
     return {
         ("pve01", IDENTITY): identity("pve01", conf(name, *links)),
@@ -124,7 +124,7 @@ def created(name: str = "pve-prod", *links: str) -> dict[tuple[str, str], str | 
 
 @dataclass
 class Hosts:
-    """*said*: what is otherwise than `alone`, a Text for no answer; a node with `*` says nothing at all."""
+    """Fake standalone hosts. `said` overrides answers: a `Text` is a failure, and `*` matches any command."""
 
     said: Answers = field(default_factory=dict)
     names: tuple[NodeName, ...] = tuple(map(NodeName, NODES))
@@ -146,7 +146,7 @@ class Hosts:
 
 
 def successful_probes(words: Sequence[str]) -> str:
-    """Everything answers at once."""
+    """Return probe output in which everything responds at once."""
     lines = []
     for kind, address, size in zip(words[::3], words[1::3], words[2::3], strict=True):
         echoes = "3 packets transmitted, 3 received, 0% packet loss|time=0.2 ms" if kind == "ping" else ""

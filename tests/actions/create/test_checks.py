@@ -1,4 +1,4 @@
-"""/pve-cluster create NAME: what forbids it, what is pointed out, and what is looked at."""
+"""`create`: refusals, warnings and the facts that it reads."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whatever is typed after `create`: it is refused, or arrives as it was typed, and nothing else is in the plan."""
+"""`create`: arbitrary input is either refused or reaches the plan unchanged."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster create NAME: what is approved, and what guards it on the node."""
+"""`create`: the plan and its guard."""
 
 from __future__ import annotations
 

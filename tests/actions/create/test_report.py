@@ -1,4 +1,4 @@
-"""/pve-cluster create NAME: what is told afterwards, and what is left where it failed."""
+"""`create`: reports after success and failure."""
 
 from __future__ import annotations
 

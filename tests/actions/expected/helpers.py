@@ -1,4 +1,4 @@
-"""Two of five real nodes without quorum, and three that say nothing, unless they do: what `expected N` then sees."""
+"""Facts for `expected N`, based on a recording of two of five nodes without quorum."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ CONF = answers("no-quorum", "cat /etc/pve/corosync.conf")[0].stdout
 
 @dataclass(frozen=True)
 class RecordedApi:
-    """What port 8006 of some nodes says; the others do not answer."""
+    """A fake Proxmox VE API. Only the nodes in `said` answer."""
 
     said: Mapping[str, str] = field(default_factory=dict)
 
@@ -45,7 +45,7 @@ def gather_facts(
     situation: str = "no-quorum",
     more: tuple[str, ...] = GONE,
 ) -> Facts:
-    """Two of five, and three that say nothing, unless they do."""
+    """Gather the facts. The three missing nodes are unreachable unless `said` gives other answers."""
     nodes = RecordedNodes(situation, UNREACHABLE if said is None else said, more)
     found: Facts = FactCollector(nodes, None if api is None else RecordedApi(api)).gather(Facts)
     return found

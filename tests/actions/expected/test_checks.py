@@ -1,4 +1,4 @@
-"""/pve-cluster expected N on what real nodes answered: what forbids it, and what its approvers are told."""
+"""`expected N`: refusals and warnings, on recorded output."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster expected N: what is approved, what guards it on the node, and what is told when it is done."""
+"""`expected N`: the plan, its guards and the report."""
 
 from __future__ import annotations
 

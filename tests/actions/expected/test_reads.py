@@ -1,4 +1,4 @@
-"""/pve-cluster expected and qdevice on what real nodes answered."""
+"""`expected` and `qdevice status` on recorded output."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Three real nodes on two links, and an empty one beside them: what `join` then sees."""
+"""Facts for `join`: a recorded three-node cluster with two links, and an empty fourth node."""
 
 from __future__ import annotations
 
@@ -62,7 +62,7 @@ def logins(*lines: str) -> CommandResult:
 
 
 def interfaces(*addresses: str) -> str:
-    """`ADDRESS/BITS` each, every one on a card of its own."""
+    """Return `ip -j addr` output with one interface per `ADDRESS/BITS`."""
     cards = [
         {
             "ifname": f"eth{number}",
@@ -122,7 +122,7 @@ def default_answers(more: Answers | None = None) -> dict[tuple[str, str], Answer
 
 @dataclass
 class OpenNetwork(RecordedNodes):
-    """Everything comes back from everywhere, but what is said otherwise."""
+    """Recorded nodes whose probes all succeed unless overridden."""
 
     def _answer(self, call: RemoteCommand) -> CommandResult | NodeUnreachableError:
         words = call.argv[4:]
@@ -159,5 +159,5 @@ def blocker_texts(more: Answers | None = None, line: str = OVER_API) -> list[str
 
 
 def advisory_texts(more: Answers | None = None, line: str = OVER_API) -> list[str]:
-    """All that is no refusal."""
+    """Return the English text of the findings that do not block."""
     return [found.text.render("en") for found in check(args(line), gather_facts(more, line)) if not found.blocks]

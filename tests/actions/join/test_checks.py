@@ -1,4 +1,4 @@
-"""/pve-cluster join: what is derived, what forbids it, what is approved, what guards it."""
+"""`join`: derived addresses and refusals."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What the approvers of a `join` are told, and what forbids nothing."""
+"""`join`: warnings and notes for approvers."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What is approved of a `join`: the steps, what they rest on, what guards them; and that nothing typed gets into them as it is."""
+"""`join`: steps, preconditions, guards and resistance to shell injection."""
 
 from __future__ import annotations
 

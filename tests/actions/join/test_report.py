@@ -1,4 +1,4 @@
-"""What is told after a `join`: of one that worked, and of each half-finished state, with the next safe command."""
+"""`join`: the success report, and recovery advice for each partial state."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The scripts of the trust between two nodes, run by a real shell on files of the test, as a login would find them."""
+"""`join --use_ssh`: the trust scripts, run by a real shell on temporary files."""
 
 from __future__ import annotations
 

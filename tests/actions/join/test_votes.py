@@ -1,4 +1,4 @@
-"""What a `join` does to the quorum where `expected` had lowered the votes: all that are listed count again."""
+"""`join`: the effect on quorum after the expected votes were lowered."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Two simulated members without a QDevice, and the host of one beside them: what `qdevice setup` and `remove` are asked of."""
+"""A simulated two-node cluster for tests of `qdevice setup` and `qdevice remove`."""
 
 from __future__ import annotations
 
@@ -27,9 +27,10 @@ RawAnswer = tuple[int, str, str]
 
 @dataclass
 class OverriddenNodes(HealthyNodes):
-    """*instead*: what a node, or the host beside, answers to a command that holds a word: exit code, output, errors.
+    """Simulated nodes with overridden answers.
 
-    With `=` before it, it must be the whole word.
+    `instead` maps (host, word) to the exit code, stdout and stderr of commands that contain the word. With a leading
+    `=`, the word must match a whole argument.
     """
 
     instead: dict[tuple[str, str], RawAnswer] = field(default_factory=dict)

@@ -11,7 +11,7 @@ from tests.support.simulated_nodes import SimulatedNodes
 
 
 def outage(count: int = 2, survivors: int = 1) -> SimulatedNodes:
-    """An odd *count* uses lms, as `pvecm qdevice setup` does."""
+    """Return the cluster during the outage. An odd `count` uses lms, as `pvecm qdevice setup` does."""
     names = tuple(f"pve0{number}" for number in range(1, count + 1))
     now = ClusterState(Layout("pve-lab", names))
     if count % 2:
@@ -23,7 +23,7 @@ def outage(count: int = 2, survivors: int = 1) -> SimulatedNodes:
 
 
 def recovered() -> SimulatedNodes:
-    """A pair with every host back after `expected 1`."""
+    """Return a pair with every host back after `expected 1`."""
     nodes = outage()
     nodes.cluster.change(lambda now: votes.force(votes.suspend_qdevice(now, "pve01"), "pve01", 1))
     for host in (QNETD, "pve02"):

@@ -1,4 +1,4 @@
-"""The host of a QDevice beside two simulated members, as it answers over the bot's own login there."""
+"""Canned answers of the qnetd host to the bot's own login."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def signed_clusters(*clusters: str) -> RawAnswer:
 
 
 def qnetd_answers(**more: RawAnswer) -> dict[tuple[str, str], RawAnswer]:
-    """*more*: by `tool`, `signed`, `apt`, `addr`, `keys`, `brief`."""
+    """Return the host's answers. Override them with `tool`, `signed`, `apt`, `addr`, `keys` or `brief`."""
     said: Mapping[str, RawAnswer] = {
         "addr": (0, INTERFACES, ""),
         "keys": (0, f"==> /etc/ssh/ssh_host_ed25519_key.pub <==\n{HOST_KEY}\n", ""),
@@ -65,7 +65,7 @@ def qnetd_answers(**more: RawAnswer) -> dict[tuple[str, str], RawAnswer]:
 
 
 def unprepared_answers(**more: RawAnswer) -> dict[tuple[str, str], RawAnswer]:
-    """pve02 lacks its package, the host has nothing, and nobody was let in there."""
+    """Return answers in which pve02 and the qnetd host lack their packages and root's login is refused."""
     return {
         ("pve02", "=corosync-qdevice-tool"): NO_QDEVICE_PACKAGE,
         ("pve02", f"={NAME}"): (0, COMES, ""),
@@ -78,7 +78,7 @@ def unprepared_answers(**more: RawAnswer) -> dict[tuple[str, str], RawAnswer]:
 
 
 def serving_answers(**more: RawAnswer) -> dict[tuple[str, str], RawAnswer]:
-    """It serves this cluster alone."""
+    """Return the answers of a qnetd that serves only this cluster."""
     return qnetd_answers(
         **{
             "tool": connected_clusters("pve-lab"),

@@ -1,4 +1,4 @@
-"""What must still hold on the QDevice's host right before a step acts there, asked in a real shell of tools that stand in for its own."""
+"""Guards on the qnetd host, run by a real shell with stub tools."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""qdevice setup --prepare and remove --server: what forbids them, what they run, what is told where they break off."""
+"""`qdevice setup --prepare` and `qdevice remove --server`: checks and plans."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""qdevice setup --prepare and remove --server: what is told of what is left."""
+"""`qdevice setup --prepare` and `qdevice remove --server`: reports."""
 
 from __future__ import annotations
 

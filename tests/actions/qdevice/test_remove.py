@@ -1,4 +1,4 @@
-"""qdevice remove: what forbids it, what it runs, what is told of it; and that it undoes a setup that broke off."""
+"""`qdevice remove`: checks, plan, reports and undoing an interrupted setup."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""qdevice setup: what forbids it, what it runs, what is told of it."""
+"""`qdevice setup`: checks, plan and reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Four real nodes, and the traces of a fifth that was removed: what `remove pve05 --cleanup` then sees."""
+"""Facts for `remove pve05 --cleanup`: four nodes and the leftovers of a removed fifth."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ LEFTOVERS: Answers = {
 
 
 def cleanup_facts(more: Answers | None = None) -> Facts:
-    """Nobody lists it any more; all that it can leave is there."""
+    """Gather facts in which pve05 is no longer listed and every kind of leftover exists."""
     lists = everywhere(MEMBERS, members("pve01", FOUR, quorate=True, online=ALIVE))
     return gather_facts({**lists, **everywhere(CONF_CMD, CONF_WITHOUT_NODE), **LEFTOVERS, **(more or {})}, cleanup=True)
 

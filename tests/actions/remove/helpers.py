@@ -1,4 +1,4 @@
-"""Four of five real nodes with quorum, and one that is off, unless something answers: what `remove pve05` then sees."""
+"""Facts for `remove pve05`, based on a recording of four quorate nodes with the fifth off."""
 
 from __future__ import annotations
 
@@ -43,13 +43,13 @@ VIEW = answers("one-node-down", QUORUM)[0]
 
 
 def head_output(command: str, *texts: str) -> str:
-    """An answer to `head -v`, of files in their order."""
+    """Return the output of a `head -v` command, given its files' contents in order."""
     paths = command.split()[4:]
     return "\n".join(f"==> {path} <==\n{text}" for path, text in zip(paths, texts, strict=True))
 
 
 def guest_list_output(**guests: str) -> str:
-    """`.vmlist` and `.rrd`: node by number of the guest."""
+    """Return `.vmlist` and `.rrd` for a mapping of guest ID to node."""
     ids = {id_: {"node": node, "type": "qemu", "version": 1} for id_, node in guests.items()}
     return head_output(GUESTS, json.dumps({"version": 1, "ids": ids}), "")
 
@@ -68,7 +68,7 @@ DEFAULT_ANSWERS: Mapping[str, str | CommandResult] = {
 
 
 class ProbingNodes(RecordedNodes):
-    """Asked further, whether something answers: *signs* are lines of such an answer by member, a Text for none at all."""
+    """Recorded nodes that also answer probes. `signs` holds extra output by member, or a `Text` for a failure."""
 
     signs: Mapping[str, str | Text] = {}
 
@@ -82,7 +82,7 @@ class ProbingNodes(RecordedNodes):
 
 
 def failed_probes(asked: tuple[str, ...]) -> str:
-    """Nothing comes back from anything that is tried."""
+    """Return probe output in which nothing responds."""
     lines = []
     for kind, address, number in zip(asked[::3], asked[1::3], asked[2::3], strict=True):
         said = "3 packets transmitted, 0 received, 100% packet loss" if kind == "ping" else ""
@@ -99,7 +99,7 @@ def gather_facts(
     signs: Mapping[str, str | Text] | None = None,
     situation: str = "one-node-down",
 ) -> Facts:
-    """Four of five have quorum, and pve05 says nothing."""
+    """Gather the facts, with `more` overriding the default answers."""
     up = [name for name in ALIVE if (name, "*") not in (more or {})]
     usual = {(name, command): said for name in up for command, said in DEFAULT_ANSWERS.items()}
     off = {("pve05", "*"): verbatim("timed out")}
@@ -113,7 +113,7 @@ def gather_facts(
 
 
 def everywhere(command: str, said: str | Text | CommandResult) -> Answers:
-    """The same answer of all four."""
+    """Return the same answer for all four running nodes."""
     return {(name, command): said for name in ALIVE}
 
 
@@ -130,7 +130,7 @@ def advisory_texts(facts: Facts) -> list[str]:
 
 
 def with_votes(view: CommandResult, **fields: str) -> CommandResult:
-    """The same view with other numbers."""
+    """Return the quorumtool output with the given fields replaced."""
     lines = view.stdout.splitlines(keepends=True)
     changed = {name.replace("_", " "): value for name, value in fields.items()}
     new = [f"{name}: {changed[name]}\n" if (name := line.partition(":")[0]) in changed else line for line in lines]
@@ -144,7 +144,7 @@ def without_quorum() -> Answers:
 
 
 def lone_survivor(n: int) -> Answers:
-    """The ring of pve01 alone, with its one vote, since `expected 1`."""
+    """Return the answers of pve01 as the only member, expecting `n` votes."""
     alone = "".join(
         line
         for line in VIEW.stdout.splitlines(keepends=True)
@@ -155,7 +155,7 @@ def lone_survivor(n: int) -> Answers:
 
 
 def three_members(gone: str) -> dict[tuple[str, str], CommandResult]:
-    """Of five, three and no more are in the ring."""
+    """Return the quorumtool outputs after `gone` has also left, so that three of five remain."""
     line = next(line for line in VIEW.stdout.splitlines(keepends=True) if line.startswith(f"0x0000000{gone[-1]}"))
     return {
         (node, QUORUM): with_votes(replace(view, stdout=view.stdout.replace(line, "")), Total_votes="3")

@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE: what forbids it, and what its approvers are told."""
+"""`remove NODE`: refusals."""
 
 from __future__ import annotations
 

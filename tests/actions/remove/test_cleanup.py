@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE --cleanup: what forbids it, each of its steps, run by a real shell, and what it leaves alone."""
+"""`remove NODE --cleanup`: checks, steps and reports."""
 
 from __future__ import annotations
 

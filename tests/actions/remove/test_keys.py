@@ -1,4 +1,4 @@
-"""The lists of keys, whatever they hold: what is shown of them is what awk takes out, and none of it becomes a command."""
+"""Key cleanup on arbitrary input: awk deletes exactly the lines shown, and none is executed."""
 
 from __future__ import annotations
 

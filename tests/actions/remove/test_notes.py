@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE: what its approvers are told, beside what forbids it."""
+"""`remove NODE`: warnings and notes for approvers."""
 
 from __future__ import annotations
 

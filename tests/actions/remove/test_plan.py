@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE: what is approved, what guards it on the node, and what is told of it afterwards."""
+"""`remove NODE`: the plan, its guards and the reports."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The guards and scripts of a clean-up, by the real shell, tar and awk."""
+"""Cleanup guards and scripts, run with the real shell, tar and awk."""
 
 from __future__ import annotations
 

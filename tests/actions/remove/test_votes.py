@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE: what corosync expects once the list is shorter, and what keeps the quorum then."""
+"""`remove NODE`: the expected votes after the reload, and how quorum is kept."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""/pve-cluster remove NODE: when it is told that the node came back."""
+"""`remove NODE`: detecting a removed node that comes back."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Four of five real nodes with quorum, and one that is stuck: what `reset NODE` then sees."""
+"""Facts for `reset pve05`, based on a recording of four quorate nodes with the fifth stuck."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def identity(host: str, conf: str | None = CONF) -> str | CommandResult:
 
 
 def stuck_answers(node: str = "pve05") -> dict[tuple[str, str], str | Text | CommandResult]:
-    """It answers; its corosync is stopped, nothing is on it."""
+    """Return the answers of an empty node whose corosync is stopped."""
     return {
         **stopped(node),
         (node, IDENTITY): identity(node),
@@ -43,7 +43,7 @@ def stuck_answers(node: str = "pve05") -> dict[tuple[str, str], str | Text | Com
 
 
 def gather_facts(more: Answers | None = None, situation: str = "one-node-down") -> Facts:
-    """Four of five have quorum, and pve05 is stuck."""
+    """Gather the facts, with `more` overriding the default answers."""
     found: Facts = FactCollector(RecordedNodes(situation, {**stuck_answers(), **(more or {})}, ("pve05",))).gather(
         Facts
     )

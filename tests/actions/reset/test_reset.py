@@ -1,4 +1,4 @@
-"""/pve-cluster reset NODE: what forbids it, what is approved, what guards it, and what is told afterwards."""
+"""`reset NODE`: checks, plan, guard and report."""
 
 from __future__ import annotations
 

@@ -1,1 +1,1 @@
-"""A cluster on its first node: what is looked at, what forbids it, the step, and what is left where that fails."""
+"""Cluster creation, shared by `create` and `build`: facts, checks, the step and failure reports."""

@@ -1,11 +1,4 @@
-"""MERGED
-
-All that forbids `create NAME`.
-
-What `create NAME` says to do about what forbids it, and what it only points out.
-
-What forbids `create NAME`: all of it at once; and what its approvers must know.
-"""
+"""Checks for creating a cluster, and the notes for approvers."""
 
 from __future__ import annotations
 
@@ -207,8 +200,8 @@ PRIORITY_0 = Text(
 )
 
 
-# corosync needs no clock that is right. The reference asks for a second; above 300 s a ticket of another host is one of the
-# future, which Proxmox VE does not take (AccessControl.pm, verify_ticket), so that no node could join.
+# corosync does not need accurate clocks, but 1 s is the recommended limit. Above 300 s, Proxmox VE rejects another
+# host's ticket as issued in the future (AccessControl.pm, verify_ticket), so no node could join.
 CLOCK_WARNS_S, CLOCK_BLOCKS_S = 1, 300
 _US = 1_000_000
 
@@ -234,7 +227,7 @@ def check(args: Args, facts: Facts) -> list[Finding]:
 
 
 def _require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
-    """No answer is no answer: nothing is made on a guess."""
+    """Refuse if the fact could not be read on the node."""
     if node in asked.silent:
         yield blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), RETRY)
 
@@ -264,7 +257,7 @@ def _check_standalone(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Of the key alone `reset` takes nothing away: for it, the node is in no cluster."""
+    """Refuse files of an earlier cluster. A lone authkey needs a manual fix: `reset` sees a standalone node."""
     files = facts.leftovers.by_node[node].files if node in facts.leftovers.by_node else ()
     fix = MOVE_KEY.format(node=node, key=KEY) if files == (KEY,) else RESET_FIRST.format(node=node)
     if files:
@@ -272,7 +265,7 @@ def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Pvecm itself does not start without (Cluster.pm), and the certificates are made out to that address."""
+    """Require a hostname that resolves to a local address. pvecm (Cluster.pm) and the certificates need it."""
     own, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
     fix = HOSTS.format(node=node, address=ADDRESS_PLACEHOLDER)
     if own is not None and not own.addresses:
@@ -283,7 +276,7 @@ def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
 
 
 def _check_cluster_name(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Each cluster on one network must have a name of its own (pvecm.adoc); and people tell them apart by nothing else."""
+    """Require a unique name: pvecm.adoc demands it within a network, and users identify clusters by it."""
     if args.name in facts.elsewhere:
         yield blocker(NAME_CONFIGURED.format(name=args.name), ANOTHER_NAME)
 
@@ -304,7 +297,7 @@ def _check_peers(args: Args, facts: Facts) -> Iterator[Finding]:
 def _check_links(args: Args, facts: Facts) -> Iterator[Finding]:
     yield from _require_fact(args.node, facts.addresses, FACT_ADDRESSES)
     typed, network = link_addresses(args, facts), planned_links(args, facts)
-    # Without it corosync ends with “No valid name found for local host”, and /etc/pve stays read-only (3.1.7, seen).
+    # Without link 0, corosync 3.1.7 exits with "No valid name found for local host" and /etc/pve stays read-only.
     if typed and 0 not in typed:
         yield blocker(NO_LINK0.format(links=", ".join(map(str, typed))), BEGIN_WITH_0)
     bad = preflight.check_link_addresses(network, facts.addresses) if links_from_args(args) else []

@@ -1,4 +1,4 @@
-"""What `create NAME` looks at: the host that is to be the first node, and those that may join it later."""
+"""Arguments and facts for creating a cluster."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ from bot.core.names import ClusterName, NodeName, Number
 
 @dataclass(frozen=True)
 class Args(NodeLinkArgs):
-    """*link0* and so on: none given is the address of the host's own name."""
+    """Arguments of `create`. Without link options, link 0 uses the address of the node's hostname."""
 
     name: ClusterName
     _: KW_ONLY
@@ -35,6 +35,8 @@ class Args(NodeLinkArgs):
 
 @dataclass(frozen=True)
 class Facts:
+    """The state of the first node and of the hosts that may join later."""
+
     identity: PerNode[Identity]
     members: PerNode[Members]
     quorum: PerNode[Quorum]
@@ -57,12 +59,12 @@ class Facts:
         return tuple(other for other in self.nodes if other != node)
 
     def cluster_of(self, node: NodeName) -> str:
-        """By its corosync.conf or its /etc/pve; "" for none that is known."""
+        """Return the node's cluster name from pmxcfs or corosync.conf, or "" if none is known."""
         members, identity = self.members.by_node.get(node), self.identity.by_node.get(node)
         return (members.cluster if members else "") or (identity.cluster if identity else "")
 
     def hostname_address(self, node: NodeName) -> str | None:
-        """Of its host name, if that is an address that others can reach it by."""
+        """Return the address of the node's hostname, if other hosts can use it."""
         own = self.own_name.by_node.get(node)
         return own.address if own else None
 
@@ -71,13 +73,13 @@ class Facts:
 
 
 def link_addresses(args: Args, facts: Facts) -> Mapping[int, LinkAddress]:
-    """By number, as pvecm is given them; empty: nobody knows the address of the host's name."""
+    """Return the links to pass to pvecm, by number. Empty if none was given and the hostname has no address."""
     given, own = links_from_args(args), facts.hostname_address(args.node)
     return given or ({0: LinkAddress(own)} if own else {})
 
 
 def planned_links(args: Args, facts: Facts) -> PlannedLinks:
-    """Who is to be at the other ends is not known yet: the other configured nodes, as far as they have addresses there."""
+    """Return the planned links, treating the other configured nodes in the same networks as future peers."""
     typed = link_addresses(args, facts)
     own = {number: link.address for number, link in typed.items()}
     contacts = {node: facts.hostname_address(node) for node in facts.nodes}

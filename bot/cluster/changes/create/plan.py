@@ -1,4 +1,4 @@
-"""The one command that makes a cluster of a host, and what guards it."""
+"""The `pvecm create` step and its guard."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from bot.cluster.host.leftovers import FILES
 from bot.core.action import Step
 from bot.core.i18n import Text
 
-TIMEOUT_S = 120  # 3 s were seen
-# pvecm's last line; it exits with 0 also when it failed (ClusterConfig.pm).
+TIMEOUT_S = 120  # observed: 3 s
+# pvecm's last line of output. It exits with 0 even on failure (ClusterConfig.pm).
 MARKER = "Restart corosync and cluster filesystem"
-# ls(1): 2 is "one is missing", which is what is wanted of all.
+# ls(1) exits with 2 if a file is missing, which is expected here.
 _NO_LEFTOVERS = f"""\
 found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
 [ -z "$found" ] || {{ echo "left of a cluster:" $found >&2; exit 1; }}
@@ -27,7 +27,7 @@ def create_step(args: Args, facts: Facts) -> Step:
 
 
 def _argv(args: Args, facts: Facts) -> tuple[str, ...]:
-    """The links also where none was typed: what was approved is what runs, whatever the name means by then."""
+    """Return the command. Links are always explicit, so a later DNS change cannot alter what was approved."""
     typed = [word for number, link in link_addresses(args, facts).items() for word in (f"--link{number}", str(link))]
     numbers = (("--nodeid", args.nodeid), ("--votes", args.votes))
     given = [word for option, number in numbers if number is not None for word in (option, str(number))]

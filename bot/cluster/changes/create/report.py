@@ -1,9 +1,4 @@
-"""MERGED
-
-What of a new cluster is not yet as it was wanted, by what its node shows.
-
-What is left where `create NAME` did not succeed, and what to do about it; nothing is repaired by guesswork.
-"""
+"""Verification of a new cluster, and recovery advice after a failed creation."""
 
 from __future__ import annotations
 
@@ -16,7 +11,7 @@ from bot.core.names import NodeName
 
 
 def verify_creation(args: Args, after: Facts) -> Text | None:
-    """What is not yet as it should be; None: the cluster is there, has quorum, writes, and the wanted addresses."""
+    """Return the first problem, or None if the cluster is quorate, writable and uses the planned links."""
     members, view = after.members.by_node[args.node], after.view(args.node)
     if members.cluster != args.name and after.cluster_of(args.node) == args.name:
         return NOT_STARTED.format(node=args.node, name=args.name)
@@ -38,7 +33,7 @@ def _listed_addresses(node: NodeName, after: Facts) -> dict[int, str]:
 
 
 def _ring_address(after: Facts, node: NodeName) -> str | None:
-    """Corosync itself shows the address of link 0 alone, as long as there is one node."""
+    """Return the node's address on link 0, the only one that corosync shows in a one-node cluster."""
     view = after.view(node)
     return next((member.address for member in view.members if member.local), None) if view else None
 
@@ -74,12 +69,12 @@ _STATUS = verbatim("/pve-cluster status")
 
 
 def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
-    """There is one step: how far it came is told by what lies on the node, also where it seemed to succeed."""
+    """Report how far pvecm got, judging by the files on the node. Also used if it only seemed to succeed."""
     return describe_failure(args, after, verbatim(format_command("create", args)))
 
 
 def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
-    """*anew*: what is typed to ask for it again."""
+    """Describe the node's state and how to recover. `anew` is the command that retries."""
     node = args.node
     if node not in after.members.by_node or node not in after.leftovers.by_node:
         why = {**after.leftovers.silent, **after.members.silent}.get(node, verbatim("—"))

@@ -1,1 +1,1 @@
-"""A node that joins a cluster: who joins whom, over which addresses, and what stands in the way."""
+"""Joining a node, shared by `join`, `build` and `diagnose join`: facts, checks, steps and reports."""

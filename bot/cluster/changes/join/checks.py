@@ -1,21 +1,4 @@
-"""MERGED
-
-What must hold of the cluster that is joined: quorum on every member, one view, the name and the number free, no QDevice.
-
-How the new node reaches the members: which ways are asked of whom, and what of the answers forbids or warns.
-
-What must hold of the links: the new node has an address for each that the cluster has, and no other node has it.
-
-What must hold of the node that joins: its name, that it is empty and in no cluster, its version, its clock.
-
-What must hold between the two nodes: who is who, by which certificate or key, and that the bot can still log in afterwards.
-
-What forbids a join: all of it at once.
-
-What forbids a `join`: all of it at once; and what its approvers must know.
-
-What `join` asks once it is known who joins whom: ways and certificates.
-"""
+"""Checks for joining a node: the cluster, the new node, the links and the trust between both sides."""
 
 from __future__ import annotations
 
@@ -40,6 +23,7 @@ from bot.core.names import NodeName
 
 
 def check_cluster(joining: JoinState) -> Iterator[Finding]:
+    """Require a quorate, consistent cluster without a QDevice, in which the name and ID are free."""
     yield from _check_quorum(joining)
     yield from _check_votes(joining)
     yield from _check_writable(joining)
@@ -49,14 +33,14 @@ def check_cluster(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_quorum(joining: JoinState) -> Iterator[Finding]:
-    """Of every member that answers: one that is cut off, or stopped, would be told of the new node too late."""
+    """Require quorum on every reachable member. A partitioned or stopped one would miss the new config."""
     views = joining.views
     for node in joining.members:
         view = views.by_node.get(node)
         if node in views.quorum.by_node and not (view and view.quorate):
             yield blocker(messages.NO_QUORUM.format(node=node), messages.RESTORE)
     rings = {node: ", ".join(map(str, sorted(view.member_ids))) for node, view in views.by_node.items()}
-    # A node of another cluster is told by that one's name alone: the numbers may all be alike.
+    # A node of another cluster may differ only in the cluster name.
     names = {node: conf.name for node, conf in views.conf.by_node.items()}
     for said in (rings, names):
         if len(set(said.values())) > 1:
@@ -64,11 +48,11 @@ def _check_quorum(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_votes(joining: JoinState) -> Iterator[Finding]:
-    """Only where `expected` lowered them can it come to that: who has more than half keeps it with one more."""
+    """Refuse a join that would lose quorum, which is possible only after the expected votes were lowered."""
     view, then = joining.view, votes_after_join(joining)
     if then is None or then.quorate or not (view and view.quorate):
         return
-    # With as many as are absent beyond those present, and one, it is more than half.
+    # Votes that the new node would need for a majority: absent minus present, plus one.
     alone = then.expected - joining.votes - 2 * view.total + 1
     values = {"node": joining.new_node, "present": then.present, "expected": then.expected, "needed": then.needed}
     back = {"votes": then.needed - joining.votes, "nodes": ", ".join(joining.views.missing())}
@@ -78,7 +62,7 @@ def _check_votes(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_writable(joining: JoinState) -> Iterator[Finding]:
-    """For some seconds after a start corosync has quorum and /etc/pve is still read-only."""
+    """Require a writable /etc/pve. It stays read-only for a few seconds after corosync gains quorum."""
     member, view = joining.member, joining.view
     own = joining.views.members.by_node.get(member) if member else None
     if view and view.quorate and own and not own.quorate:
@@ -86,7 +70,7 @@ def _check_writable(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_name_and_id(joining: JoinState) -> Iterator[Finding]:
-    """`--use_ssh` adds by force: a node of the same name would be overwritten."""
+    """Require an unused name and ID. `--use_ssh` forces the addition and would overwrite a namesake."""
     new, wanted = joining.new_node, joining.args.nodeid
     if new in joining.views.ids:
         yield blocker(
@@ -99,7 +83,7 @@ def _check_name_and_id(joining: JoinState) -> Iterator[Finding]:
 
 
 def _name_conflict_fix(joining: JoinState) -> Text:
-    """A clustered node or one with guests is never renamed: /etc/pve/nodes/OLD would be nobody's."""
+    """Choose the fix. Renaming a node with guests or in a cluster would orphan /etc/pve/nodes/OLD."""
     facts, new = joining.facts, joining.new_node
     guests = facts.guests.by_node.get(new)
     if facts.identity.by_node[new].cluster == joining.views.name:
@@ -109,7 +93,7 @@ def _name_conflict_fix(joining: JoinState) -> Text:
 
 
 def _check_interfaces(joining: JoinState) -> Iterator[Finding]:
-    """Before it adds a node Proxmox VE wants each link to have its section, or none (Corosync.pm, verify_conf)."""
+    """Require an interface section for every link or for none, as Proxmox VE does (Corosync.pm, verify_conf)."""
     conf = joining.conf
     sections = conf.root.sections("totem", "interface") if conf else ()
     numbers = [each.get("linknumber") or each.get("ringnumber", "?") for each in sections]
@@ -120,7 +104,7 @@ def _check_interfaces(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_qdevice(joining: JoinState) -> Iterator[Finding]:
-    """The code does not refuse it; the new node then has no certificate for the QDevice and no vote of it (seen: NR)."""
+    """Refuse a QDevice. pvecm allows it, but the new node gets no certificate or vote from it (observed: NR)."""
     device = joining.conf.device if joining.conf else None
     if device is not None:
         fix = messages.DEVICE_FIRST if all(map(joining.views.online, joining.views.ids)) else messages.ONLINE_FIRST
@@ -132,7 +116,7 @@ def reachability_probes(joining: JoinState) -> Mapping[NodeName, tuple[str, ...]
 
 
 def check_reachability(joining: JoinState) -> Iterator[Finding]:
-    """The one port without which `pvecm add` cannot even ask; all other ways are for people to judge."""
+    """Require the port that `pvecm add` connects to. Other failed probes are left to the approvers."""
     new, paths = joining.new_node, joining.facts.paths
     yield from require_fact(new, paths, messages.FACT_REACHABILITY)
     port = SSH if joining.args.use_ssh else API
@@ -154,6 +138,7 @@ NO_RESPONSE = Text(en="nothing comes back", fr="rien ne revient")
 
 
 def check_links(joining: JoinState) -> Iterator[Finding]:
+    """Require an unused address on the new node for each of the cluster's links."""
     for number, link in joining.links.items():
         yield from _check_link(joining, number, link)
     yield from _check_addresses_free(joining)
@@ -178,7 +163,7 @@ def _check_link(joining: JoinState, number: int, link: DerivedLink) -> Iterator[
 
 
 def _check_addresses_free(joining: JoinState) -> Iterator[Finding]:
-    """Proxmox VE refuses it of the cluster's own list; two links on one address, nobody does."""
+    """Refuse an address that corosync.conf assigns to another node, as Proxmox VE does."""
     used = {
         address: other
         for other, node in (joining.conf.nodes if joining.conf else {}).items()
@@ -195,6 +180,7 @@ MAX_CLOCK_SKEW_US = 1_000_000
 
 
 def check_new_node(joining: JoinState) -> Iterator[Finding]:
+    """Require an empty, standalone node with a valid hostname and a matching version and clock."""
     yield from _check_hostname(joining)
     yield from _check_guests(joining)
     yield from _check_leftovers(joining)
@@ -203,7 +189,10 @@ def check_new_node(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_hostname(joining: JoinState) -> Iterator[Finding]:
-    """Proxmox VE takes a node's first address from its name; 127.0.1.1 is what Debian's installer writes for it."""
+    """Require a hostname that resolves to a local address. Debian's installer maps it to 127.0.1.1.
+
+    Proxmox VE derives a node's primary address from its hostname.
+    """
     node, facts = joining.new_node, joining.facts
     yield from require_fact(node, facts.own_name, messages.FACT_NAME)
     yield from require_fact(node, facts.addresses, messages.FACT_ADDRESSES)
@@ -221,7 +210,7 @@ def _check_hostname(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_guests(joining: JoinState) -> Iterator[Finding]:
-    """By what its own /etc/pve has, of whichever node: `pvecm add` counts all of them."""
+    """Refuse guests under any node directory of the new node's /etc/pve, as `pvecm add` does."""
     node, guests = joining.new_node, joining.facts.guests
     yield from require_fact(node, guests, messages.FACT_GUESTS)
     here = guests.by_node.get(node)
@@ -254,7 +243,7 @@ def _check_leftovers(joining: JoinState) -> Iterator[Finding]:
 
 
 def _check_version(joining: JoinState) -> Iterator[Finding]:
-    """The major version is what must be the same; a join itself only compares the version of its own API."""
+    """Require the same major version. pvecm itself compares only the version of the join API."""
     node, versions = joining.new_node, joining.facts.versions
     yield from require_fact(node, versions, messages.FACT_VERSION)
     mine = versions.by_node.get(node)
@@ -273,7 +262,7 @@ def _major(version: str) -> str:
 
 
 def _check_clock(joining: JoinState) -> Iterator[Finding]:
-    """Against each member; certificates and tickets fail across clocks that are apart."""
+    """Compare the clock with each member's. Skew invalidates certificates and tickets."""
     node, clocks = joining.new_node, joining.facts.clocks
     yield from require_fact(node, clocks, messages.FACT_CLOCK)
     mine = clocks.by_node.get(node)
@@ -287,6 +276,7 @@ def _check_clock(joining: JoinState) -> Iterator[Finding]:
 
 
 def check_trust(joining: JoinState) -> Iterator[Finding]:
+    """Check the keys and certificates that the join needs, and that the bot can log in afterwards."""
     member = joining.member
     if member is None:
         return
@@ -296,13 +286,13 @@ def check_trust(joining: JoinState) -> Iterator[Finding]:
         yield from _check_ssh_keys(joining, member)
     else:
         yield from _check_tfa(joining, member)
-    # Over SSH none is needed; whoever gives one wants it compared all the same.
+    # An SSH join needs no fingerprint, but one that was given is still verified.
     if not joining.args.use_ssh or joining.args.fingerprint:
         yield from _check_certificate(joining, member)
 
 
 def _check_bot_key(joining: JoinState, member: NodeName) -> Iterator[Finding]:
-    """The list of the new node gives way to the cluster's."""
+    """Require the bot's key in the cluster's authorized_keys, which replaces that of the new node."""
     logins = joining.facts.logins
     yield from require_fact(member, logins, messages.FACT_KEYS)
     own = logins.by_node.get(member)
@@ -313,7 +303,7 @@ def _check_bot_key(joining: JoinState, member: NodeName) -> Iterator[Finding]:
 
 
 def _check_distinct_keys(joining: JoinState, bot: str) -> Iterator[Finding]:
-    """A join puts root's own key into the list without any restriction, beside the line that restricts the bot."""
+    """Refuse if the bot uses root's key of the new node. The join authorizes that key without restrictions."""
     new, keys = joining.new_node, joining.facts.own_key
     yield from require_fact(new, keys, messages.FACT_OWN_KEY)
     own = keys.by_node.get(new)
@@ -322,7 +312,7 @@ def _check_distinct_keys(joining: JoinState, bot: str) -> Iterator[Finding]:
 
 
 def _check_ca(joining: JoinState, member: NodeName) -> Iterator[Finding]:
-    """The new node's certificate is made last: without one it is a member that nobody can work with."""
+    """Require a usable CA. The node's certificate is issued last, so a failure leaves an unusable member."""
     seen = [own] if (own := joining.facts.certificates.by_node.get(member)) else []
     yield from ca_checks.check_ca_valid(seen)
     yield from ca_checks.check_ca_expiry(seen)
@@ -345,7 +335,7 @@ def _check_tfa(joining: JoinState, member: NodeName) -> Iterator[Finding]:
 
 
 def _check_certificate(joining: JoinState, member: NodeName) -> Iterator[Finding]:
-    """From the cluster itself, by two members where another one answers; then what is given, and what is served."""
+    """Compare the member's fingerprint with `--fingerprint`, another member's copy and the served one."""
     own = joining.fingerprint
     yield from require_fact(member, joining.facts.certificates, messages.FACT_CERTIFICATE)
     if not own:
@@ -368,7 +358,7 @@ def _check_certificate_copies(joining: JoinState, member: NodeName, own: str) ->
 
 
 def _check_served_certificate(joining: JoinState, member: NodeName, own: str) -> Iterator[Finding]:
-    """Where nothing is served, the port is closed, which is told of all ports."""
+    """Compare the certificate served to the new node. `check_reachability` reports a closed port."""
     new, served = joining.new_node, joining.facts.served
     yield from require_fact(new, served, messages.FACT_SERVED)
     shown = served.by_node[new].fingerprint if new in served.by_node else ""
@@ -378,18 +368,18 @@ def _check_served_certificate(joining: JoinState, member: NodeName, own: str) ->
 
 
 def check_requirements(joining: JoinState) -> list[Finding]:
-    """Of who joins through whom, where nothing is `unsure` about the two."""
+    """Run all remaining checks. `check_prerequisites` must have passed."""
     return [*check_cluster(joining), *check_new_node(joining), *check_links(joining), *check_trust(joining)]
 
 
 def check_prerequisites(joining: JoinState) -> list[Finding]:
-    """Why nobody can say more: the new node or the member is not known, does not answer, or is another host."""
+    """Refuse if the new node or the member is unknown, unreachable or a different host."""
     found = check_new_node_answers(joining)
     return [*found, *_check_member(joining)] if joining.new_node in joining.facts.nodes else found
 
 
 def check_new_node_answers(joining: JoinState) -> list[Finding]:
-    """Of a node that does not answer, or that is another one, nothing else can be said."""
+    """Require that the new node is configured, reachable and has the expected hostname."""
     node, nodes, identity = joining.new_node, joining.facts.nodes, joining.facts.identity
     if node not in nodes:
         return [
@@ -422,7 +412,7 @@ def _check_member(joining: JoinState) -> list[Finding]:
 
 
 def _check_identity(joining: JoinState, node: NodeName) -> list[Finding]:
-    """Its keys and its certificate are taken for those of *node*."""
+    """Verify the hostname, since this host's keys and certificate will be trusted as the node's."""
     identity = joining.facts.identity.by_node.get(node)
     if identity is None or identity.host == node:
         return []
@@ -438,6 +428,7 @@ NodeCommands = Mapping[NodeName, tuple[str, ...]]
 
 
 def followup_facts(args: Args, facts: Facts) -> Mapping[str, NodeCommands]:
+    """Return the network probes and certificate reads for the chosen member."""
     joining = JoinState(args, facts)
     member = joining.member
     if member is None:
@@ -452,6 +443,6 @@ def followup_facts(args: Args, facts: Facts) -> Mapping[str, NodeCommands]:
 
 
 def _certificate_copy_read(joining: JoinState, member: NodeName) -> NodeCommands:
-    """One other member is enough: they share the file."""
+    """Read the member's certificate on one other member. One is enough, since all share the file."""
     other = next((node for node in joining.members if node != member and node in joining.views.members.by_node), None)
     return {other: PeerCertificate.argv(member)} if other else {}

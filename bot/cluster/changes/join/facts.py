@@ -1,9 +1,4 @@
-"""MERGED
-
-What is typed after `join`: a member by its address or its name, and a fingerprint.
-
-What `join` looks at: the node that joins, the members that take it in, and how the one reaches the other.
-"""
+"""Arguments and facts for joining a node."""
 
 from __future__ import annotations
 
@@ -36,7 +31,7 @@ _FINGERPRINT = re.compile(r"([0-9A-F]{2}:){31}[0-9A-F]{2}")
 
 
 class Peer(str):
-    """An address as the library writes it, or a node's name. Raise `Refused` if *word* is neither."""
+    """A normalized IP address or a node name. Any other input raises `UserError`."""
 
     def __new__(cls, word: str) -> Self:
         if re.fullmatch(r"[0-9.]+|[0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*", word):
@@ -52,7 +47,7 @@ class Peer(str):
 
 
 class Fingerprint(str):
-    """SHA-256 of a certificate, as Proxmox VE writes it. Raise `Refused` for anything else, an SSH fingerprint too."""
+    """A certificate's SHA-256 fingerprint in Proxmox VE's format. Any other input raises `UserError`."""
 
     def __new__(cls, word: str) -> Self:
         if not _FINGERPRINT.fullmatch(word.upper()):
@@ -71,7 +66,7 @@ INVALID_FINGERPRINT = Text(
 
 @dataclass(frozen=True)
 class Args(NodeLinkArgs):
-    """*member*: who takes the new node in, by name or address. *node*: the new one."""
+    """Arguments of `join`. `node` is the new node; `member` is the name or address that it joins through."""
 
     member: Peer
     _: KW_ONLY
@@ -83,6 +78,8 @@ class Args(NodeLinkArgs):
 
 @dataclass(frozen=True)
 class Facts:
+    """The state of the new node, the members and the network between them."""
+
     identity: PerNode[Identity]
     quorum: PerNode[Quorum]
     members: PerNode[Members]

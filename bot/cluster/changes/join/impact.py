@@ -1,4 +1,4 @@
-"""What the approvers of a `join` must know: what is replaced, what it does to the quorum, what could not be seen."""
+"""Warnings and notes for the approvers of a join."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def describe_impact(joining: JoinState) -> Iterator[Finding]:
 
 
 def _quorum_findings(joining: JoinState) -> Iterator[Finding]:
-    """From the moment that it is listed until it is there, its votes are expected and not present."""
+    """Describe the effect on quorum. From being listed until it is up, the node's votes are missing."""
     then = votes_after_join(joining)
     if then is None or not then.quorate:
         return
@@ -39,7 +39,7 @@ def _quorum_findings(joining: JoinState) -> Iterator[Finding]:
 
 
 def _warn_lost_keys(joining: JoinState) -> Iterator[Finding]:
-    """Root's own key is put into the cluster's list by the join itself, the bot's is checked by itself."""
+    """Warn of keys that lose access. The join keeps root's key, and the bot's is checked separately."""
     logins, member = joining.facts.logins, joining.member
     mine, theirs = logins.by_node.get(joining.new_node), logins.by_node.get(member) if member else None
     if mine is None or theirs is None:
@@ -55,7 +55,7 @@ def _warn_lost_keys(joining: JoinState) -> Iterator[Finding]:
 
 
 def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
-    """Who is in the ring gets the new corosync.conf also where the bot hears nothing of it."""
+    """Warn of members that could not be read. Online ones still receive the new corosync.conf."""
     version = joining.conf.version if joining.conf else "?"
     for node in joining.views.ids:
         fix = None if joining.views.online(node) else OFFLINE_NODE_OUTDATED.format(other=node, version=version)
@@ -66,7 +66,7 @@ def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
 
 
 def _version_findings(joining: JoinState) -> Iterator[Finding]:
-    """The same major version is a condition of its own; what else differs mends itself with the next upgrade."""
+    """Point out version differences. Only a different major version blocks, in a separate check."""
     facts, new = joining.facts, joining.new_node
     for asked, level, text in (
         (facts.versions, Severity.NOTE, OTHER_MINOR),
@@ -81,7 +81,7 @@ def _version_findings(joining: JoinState) -> Iterator[Finding]:
 
 
 def _warn_ignored_priorities(joining: JoinState) -> Iterator[Finding]:
-    """A priority is the link's and not the node's: `pvecm add` takes one and leaves it out (Corosync.pm)."""
+    """Warn that `pvecm add` ignores priorities, which belong to the link and not to the node (Corosync.pm)."""
     own = joining.conf.priorities if joining.conf else {}
     for number, link in links_from_args(joining.args).items():
         if link.priority is not None and number in own and link.priority != own[number]:
@@ -90,7 +90,7 @@ def _warn_ignored_priorities(joining: JoinState) -> Iterator[Finding]:
 
 
 def _warn_token_timeout(joining: JoinState) -> Iterator[Finding]:
-    """Nothing limits the number of nodes but this: from the third on, each makes the token longer."""
+    """Warn if failure detection gets too slow for HA. Each node from the third on extends the token timeout."""
     if joining.conf is None:
         return
     entries = (*joining.conf.root.entries, Section("nodelist", (Section("node"),)))

@@ -1,9 +1,4 @@
-"""MERGED
-
-Everything that forbids a `join`, whoever approves.
-
-What to do about what a check of `join` found, in words; and how a finding is made of it.
-"""
+"""Blocking messages, suggested fixes and fact descriptions for the join checks."""
 
 from __future__ import annotations
 
@@ -216,7 +211,7 @@ READ_FAILED = Text(
 
 
 def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
-    """No answer is no answer: nobody is joined on a guess."""
+    """Refuse if the fact could not be read on the node."""
     if node not in asked.silent:
         return []
     return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), CHECK_NODE.format(node=node))]

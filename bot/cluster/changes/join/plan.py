@@ -1,4 +1,4 @@
-"""What brings a node into a cluster: the commands on both sides, and what guards each of them."""
+"""The steps and guards of a join, on the new node and on the member."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from bot.core.action import Step
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
-ADD_TIMEOUT_S = 120  # 11 to 14 s seen; what takes longer waits for a quorum that does not come, and would for ever
+ADD_TIMEOUT_S = 120  # observed: 11 to 14 s; a much longer join is waiting for quorum and would never end
 TRUST_TIMEOUT_S = 60
 VERIFY_TIMEOUT_S = 20
 MARKER = "successfully added node '{node}' to cluster."
 _NO_LEFTOVERS = f"""found=$(ls -d {" ".join(FILES)} 2>/dev/null) || [ "$?" -eq 2 ]
 [ -z "$found" ] || {{ echo "left of a cluster: $found" >&2; exit 1; }}"""
-# `find` fails where /etc/pve is away, and that ends the guard.
+# If /etc/pve is not mounted, `find` fails and so does the guard.
 _NO_GUESTS = """found=$(find /etc/pve/nodes/{node} -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/qemu-server/*')
 found=$found$(find /etc/pve/nodes/{node} -mindepth 2 -maxdepth 2 -name '*.conf' -path '*/lxc/*')
 [ -z "$found" ] || {{ echo "guests: $found" >&2; exit 1; }}"""
@@ -35,12 +35,15 @@ def join_steps(joining: JoinState) -> tuple[Step, ...]:
 
 
 def add_node_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
-    """*takes_in*: the guard on the member. Over the API none of these runs there: it must have been asked before."""
+    """Return the steps that add the node.
+
+    `takes_in` is the guard for the member. An API join has no step there, so the caller must check the member first.
+    """
     return _ssh_steps(joining, takes_in) if joining.args.use_ssh else (_pvecm_add_step(joining),)
 
 
 def _verify_member_step(joining: JoinState, takes_in: str) -> Step:
-    """Nothing but its guard: what only the member knows is looked at again there, right before `pvecm` runs elsewhere."""
+    """Return a guard-only step that rechecks the member just before pvecm runs on the new node."""
     member = require_member(joining)
     return Step(member, VERIFY.format(member=member, node=joining.new_node), ("true",), takes_in, VERIFY_TIMEOUT_S)
 
@@ -58,7 +61,7 @@ def _pvecm_add_step(joining: JoinState) -> Step:
 
 
 def _argv(joining: JoinState) -> tuple[str, ...]:
-    """Never --force: it would join with guests."""
+    """Return the `pvecm add` command. It never has `--force`, which would join a node with guests."""
     args = joining.args
     how = ("--use_ssh", "1") if args.use_ssh else ("--fingerprint", joining.fingerprint)
     links = (word for number, link in joining.links.items() for word in (f"--link{number}", link.address))
@@ -91,14 +94,14 @@ def _ssh_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
 
 
 def require_member(joining: JoinState) -> NodeName:
-    """`check` refuses where there is none."""
+    """Return the member to join through. The checks have already refused if there is none."""
     if joining.member is None:
         raise ValueError(f"{joining.args.member} is no member")
     return joining.member
 
 
 def _root_key(joining: JoinState) -> LoginKey:
-    """`check` refuses where there is none."""
+    """Return root's public key on the new node. The checks have already refused if there is none."""
     key = joining.facts.own_key.by_node[joining.new_node].key
     if key is None:
         raise ValueError(f"{joining.new_node} has no key")
@@ -106,7 +109,7 @@ def _root_key(joining: JoinState) -> LoginKey:
 
 
 def _new_node_guard(joining: JoinState) -> str:
-    """On the node that joins, right before: still that host, still empty, still with these addresses."""
+    """Require the approved host, still empty and with the planned addresses."""
     addresses = (link.address for link in joining.links.values())
     return guards.build_guard(
         guards.require_hostname(joining.new_node),
@@ -118,7 +121,7 @@ def _new_node_guard(joining: JoinState) -> str:
 
 
 def _member_guard(joining: JoinState) -> str:
-    """On the member, right before `pvecm` on the new node has it add that node, over SSH by force: the name is still free."""
+    """Require the approved cluster state and an unused node name, since an SSH join would overwrite it."""
     conf, view = joining.conf, joining.view
     return guards.build_guard(
         guards.require_hostname(require_member(joining)),

@@ -1,9 +1,4 @@
-"""MERGED
-
-What is left when a step of a `join` did not succeed: which half-finished state is seen, and the next safe command for it.
-
-What is told after a `join`: whether every member sees the new one, over every link, and whether it can be worked with.
-"""
+"""Verification of a join, and recovery advice for each way in which it can stop halfway."""
 
 from __future__ import annotations
 
@@ -23,7 +18,7 @@ from bot.core.introspect import format_command
 
 
 class JoinProgress(StrEnum):
-    """How far it came, by what both sides say now."""
+    """How far a join got, judging by the current state of both sides."""
 
     NOTHING = "nothing changed"
     KEY = "only a key or file is left"
@@ -41,7 +36,13 @@ def failure_report(args: Args, _before: Facts, after: Facts, number: int) -> Rep
 
 
 def describe_failure(now: JoinState, number: int, anew: Text) -> Report:
-    """*number*: of the step among those of this join. *anew*: what is typed to ask for it again."""
+    """Describe the state of both sides and how to recover.
+
+    Args:
+        now: The state after the failure.
+        number: The index of the failed step within this join.
+        anew: The command that retries.
+    """
     state = detect_progress(now)
     level = (
         Severity.WARNING if state in {JoinProgress.NOTHING, JoinProgress.JOINED, JoinProgress.BARE} else Severity.BAD
@@ -74,7 +75,7 @@ def detect_progress(now: JoinState) -> JoinProgress:
 
 
 def _listed_node_progress(now: JoinState) -> JoinProgress:
-    """Of a node that the cluster lists and that has its file."""
+    """Classify a node that the cluster lists and that has the cluster's corosync.conf."""
     view = _new_node_view(now)
     if view is None or not view.quorate:
         return JoinProgress.WAITING
@@ -88,7 +89,7 @@ def _new_node_view(now: JoinState) -> QuorumView | None:
 
 
 def _quorum_findings(now: JoinState) -> Iterator[Finding]:
-    """What each side sees of the votes: the cluster without the new node, and that node."""
+    """Report the votes as seen by the cluster and by the new node."""
     rest, own = now.views.best, _new_node_view(now)
     for who, view in ((now.views.name, rest), (now.new_node, own)):
         if view is not None:
@@ -122,7 +123,7 @@ def _advice(now: JoinState, state: JoinProgress) -> Iterator[Finding]:
 
 
 def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
-    """Of the steps over SSH, those that were done and are not taken back."""
+    """Report temporary SSH trust that was not revoked."""
     if not now.args.use_ssh:
         return
     member = now.member or now.args.member
@@ -133,13 +134,13 @@ def _leftover_trust(now: JoinState, number: int) -> Iterator[Finding]:
 
 
 def _has_temporary_login(now: JoinState, number: int) -> bool:
-    """By the member's list; where that is not seen, by the steps that let it in and out again."""
+    """Check the member's authorized_keys or, if that is unreadable, infer the answer from the failed step."""
     own = now.facts.logins.by_node.get(now.member) if now.member else None
     return any(key.comment == key_comment(now.new_node) for key in own.keys) if own else number in {1, 2, 3}
 
 
 def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]:
-    """To copy: what no action here does."""
+    """Offer commands for repairs that no action performs."""
     if state is JoinProgress.BARE:
         yield CodeBlock(
             RUN_ON.format(node=now.new_node), "pvecm updatecerts -f && systemctl restart pveproxy pvedaemon"
@@ -157,7 +158,7 @@ def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]
 
 
 def _recovery_commands(now: JoinState, state: JoinProgress, anew: Text) -> tuple[Text, ...]:
-    """In this order. A node that is listed is taken out of the list before it is joined again, and is off for that."""
+    """Return the recovery commands in order. A listed node must be powered off and removed before a retry."""
     new, rest = now.new_node, now.views.best
     restore = (_slash_command(f"expected {rest.total}"),) if rest and not rest.quorate and rest.total else ()
     taken_out = (*restore, POWER_OFF.format(node=new), _slash_command(f"remove {new}"), POWER_ON.format(node=new), anew)
@@ -182,7 +183,7 @@ def _data(now: JoinState, state: JoinProgress, number: int) -> dict[str, Json]:
     return {"state": state.value, "step": number + 1, "listed": now.new_node in now.views.ids, "node": now.new_node}
 
 
-# Out of /etc/pve, which the join replaces.
+# Back up outside /etc/pve, which the join replaces.
 BACKUP_PATHS = {SHARED_CONF: "/root/corosync.conf.old"}
 HEADLINES = {
     JoinProgress.NOTHING: Text(
@@ -316,13 +317,14 @@ def report(args: Args, _before: Facts, after: Facts) -> Report:
 
 
 def _level(missing: tuple[Finding, ...]) -> Severity:
-    """Whoever does not see it as a member yet, on either side, makes it none."""
+    """Rate the join. It has failed if any node, including the new one, does not see the new member."""
     if any(found.level is Severity.BAD for found in missing):
         return Severity.BAD
     return Severity.WARNING if missing else Severity.GOOD
 
 
 def verify_join(now: JoinState) -> Iterator[Finding]:
+    """Yield the problems with the new node's membership, links, login and certificate."""
     yield from _verify_membership(now)
     yield from _verify_links(now)
     yield from _verify_usable(now)
@@ -330,7 +332,7 @@ def verify_join(now: JoinState) -> Iterator[Finding]:
 
 
 def _warn_unreachable_members(now: JoinState) -> Iterator[Finding]:
-    """A member that was away when the file changed knows no new node, and forms no ring with those that do (seen)."""
+    """Warn of unreachable members. One that missed the new corosync.conf stays isolated (observed)."""
     for node in now.members:
         if node in now.views.quorum.silent:
             why = now.views.quorum.silent[node]
@@ -353,7 +355,7 @@ def _verify_membership(now: JoinState) -> Iterator[Finding]:
 
 
 def _verify_links(now: JoinState) -> Iterator[Finding]:
-    """An end that could not be asked says nothing."""
+    """Report the new node's links that are known to be down."""
     if now.conf is None or now.new_node not in now.conf.nodes:
         return
     ends = state.LinkFacts(now.facts.conf, now.facts.stats, PerNode({}, {}))

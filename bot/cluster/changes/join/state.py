@@ -1,9 +1,4 @@
-"""MERGED
-
-Who joins which cluster through whom, and over which addresses, as far as that can be told from what was seen. Pure.
-
-The quorum of a cluster after a node has joined it, in numbers.
-"""
+"""The parties, link addresses and votes of a join, derived from the facts."""
 
 from __future__ import annotations
 
@@ -26,9 +21,12 @@ from bot.core.names import NodeName
 
 @dataclass(frozen=True)
 class DerivedLink:
-    """Where a link's address on the new node comes from. *network* None: nobody says in which one the link lies.
+    """The new node's address on one link, and how it was chosen.
 
-    *given*: it was typed. *candidates*: the new node's own addresses in that network.
+    Attributes:
+        network: The link's network, or None if unknown.
+        given: The address from the command line, if any.
+        candidates: The new node's addresses in that network.
     """
 
     network: Network | None
@@ -37,7 +35,7 @@ class DerivedLink:
 
     @property
     def address(self) -> str:
-        """Nothing ("") where it cannot be told."""
+        """The address to use, or "" if there is none or it is ambiguous."""
         if self.given:
             return self.given
         return self.candidates[0] if len(self.candidates) == 1 else ""
@@ -45,6 +43,8 @@ class DerivedLink:
 
 @dataclass(frozen=True)
 class JoinState:
+    """The facts, interpreted for one node joining through one member."""
+
     args: Args
     facts: Facts
 
@@ -54,7 +54,7 @@ class JoinState:
 
     @cached_property
     def views(self) -> ClusterViews:
-        """The cluster as the nodes see it that are not the new one."""
+        """The cluster as all nodes except the new one see it."""
         quorum, members, conf = (
             exclude_nodes(each, self.new_node) for each in (self.facts.quorum, self.facts.members, self.facts.conf)
         )
@@ -66,7 +66,7 @@ class JoinState:
 
     @property
     def listed(self) -> tuple[NodeName, ...]:
-        """Those that the cluster lists, the new one too if it does, as the bot can ask them."""
+        """The configured nodes that the cluster lists, which may include the new one."""
         return tuple(node for node in self.views.ids if node in self.facts.nodes)
 
     @property
@@ -75,7 +75,7 @@ class JoinState:
 
     @cached_property
     def member(self) -> NodeName | None:
-        """The one that takes the new node in; None: no member has that name or address."""
+        """The member to join through, or None if no member has the given name or address."""
         typed = self.args.member
         if not typed.is_address:
             return next((node for node in self.members if str(node) == str(typed)), None)
@@ -83,7 +83,7 @@ class JoinState:
 
     @property
     def address(self) -> str:
-        """Of that member, as it is typed on the new node; "" where no IP address of it is known."""
+        """The member's IP address for `pvecm add`, or "" if none is known."""
         if self.args.member.is_address or self.member is None:
             return str(self.args.member)
         listed = self.facts.members.by_node.get(self.member)
@@ -92,19 +92,19 @@ class JoinState:
 
     @property
     def view(self) -> QuorumView | None:
-        """Of the member that takes it in."""
+        """The quorum view of the member to join through."""
         return self.views.by_node.get(self.member) if self.member else None
 
     @cached_property
     def links(self) -> dict[int, DerivedLink]:
-        """By number: every link of the cluster, and those that were typed."""
+        """The cluster's links and those given on the command line, by number."""
         given = {number: link.address for number, link in links_from_args(self.args).items()}
         known = self.conf.links if self.conf else ()
         return {number: self._derive_link(number, given.get(number, "")) for number in sorted({*known, *given})}
 
     @property
     def planned_links(self) -> PlannedLinks:
-        """The links of the new node as far as they can be told, and what is at their other ends."""
+        """The new node's known link addresses, with those of its peers."""
         links = {number: link.address for number, link in self.links.items() if link.address}
         priorities = self.conf.priorities if self.conf else {}
         peers = {node: self._link_ips(node) for node in self.members if node in self.views.quorum.by_node}
@@ -116,7 +116,7 @@ class JoinState:
 
     @property
     def fingerprint(self) -> str:
-        """Of what the member shows, from its own files; "" where it has none."""
+        """The fingerprint of the member's certificate, read from its own files, or "" if it has none."""
         own = self.facts.certificates.by_node.get(self.member) if self.member else None
         return own.served.fingerprint if own and own.served else ""
 
@@ -127,7 +127,7 @@ class JoinState:
         return DerivedLink(network, given, candidates)
 
     def _network(self, number: int) -> Network | None:
-        """As a member has it that has an address of that link; that of the first that says so."""
+        """Return a link's network, from the first member that reports it."""
         for node in (*([self.member] if self.member else []), *self.members):
             own = self.facts.addresses.by_node.get(node)
             address = self.conf.nodes[node].addresses.get(number, "") if self.conf else ""
@@ -137,12 +137,12 @@ class JoinState:
         return None
 
     def _link_ips(self, node: NodeName) -> dict[int, str]:
-        """A host name says nothing here: who knows which address the other node makes of it."""
+        """Return a node's link addresses, skipping hostnames, which another node may resolve differently."""
         addresses = self.conf.nodes[node].addresses if self.conf and node in self.conf.nodes else {}
         return {number: address for number, address in addresses.items() if is_ip(address)}
 
     def _management_addresses(self) -> dict[NodeName, str]:
-        """Where each is reached over TCP: the address that the cluster lists, the typed one, the one of the own name."""
+        """Return each node's address for TCP probes, from pmxcfs, the command line or its hostname."""
         lists = self.views.members.by_node.values()
         listed = {node: at.address for each in lists for node, at in each.nodes.items() if at.address}
         mine = self.facts.own_name.by_node.get(self.new_node)
@@ -153,7 +153,7 @@ class JoinState:
         return tuple(self.conf.nodes[node].addresses.values()) if self.conf and node in self.conf.nodes else ()
 
     def _addresses_of(self, node: NodeName) -> tuple[str, ...]:
-        """Those that the cluster lists and, where it says so, those that it has."""
+        """Return the node's listed addresses, plus the one from the command line if the node has it."""
         listed = (each.nodes[node].address for each in self.views.members.by_node.values() if node in each.nodes)
         own = self.facts.addresses.by_node.get(node)
         mine = (self.args.member,) if own and own.has(self.args.member) else ()
@@ -161,7 +161,7 @@ class JoinState:
 
 
 def routable_addresses(addresses: Addresses) -> tuple[str, ...]:
-    """Those by which another host can reach it."""
+    """Return the addresses that are neither loopback nor link-local."""
     every = (each.ip for one in addresses.interfaces for each in one.addresses)
     return tuple(str(ip) for ip in every if not ip.is_loopback and not ip.is_link_local)
 
@@ -171,7 +171,7 @@ def addresses_in_network(addresses: Addresses, network: Network) -> tuple[str, .
 
 
 def votes_after_join(joining: JoinState) -> Votes | None:
-    """Of the file as `addnode` leaves it, which counts anew as soon as it is loaded. None where nobody says what it lists."""
+    """Predict the votes, or return None if unknown. Loading the new corosync.conf resets the expected votes."""
     view, conf, joined = joining.view, joining.conf, joining.votes
     if view is None or conf is None:
         return None

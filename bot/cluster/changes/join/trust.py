@@ -1,4 +1,4 @@
-"""The trust that `pvecm add --use_ssh` needs between two nodes: who is let in, how it is told from lasting trust, and its end."""
+"""The temporary SSH trust that `pvecm add --use_ssh` needs between the new node and the member."""
 
 from __future__ import annotations
 
@@ -32,11 +32,11 @@ def revoke_join_login(key: LoginKey, node: NodeName) -> tuple[str, ...]:
 
 
 def known_hosts_lines(address: str, keys: Iterable[LoginKey], node: NodeName) -> tuple[str, ...]:
-    """The lines of known_hosts by which the new node knows the member."""
+    """Return the member's entries for known_hosts on the new node."""
     name = str(ip_address(address))
     return tuple(f"{name} {key.type} {key.blob} {key_comment(node)}" for key in keys)
 
 
 def key_comment(node: NodeName) -> str:
-    """Several words, always."""
+    """Return the comment that marks temporary keys. It always has several words."""
     return f"{TAG} {node}"
