@@ -42,7 +42,7 @@ class Facts(joining.Facts):
         return replace(self, **rest)
 
     @property
-    def create_facts(self) -> create_facts.Facts:
+    def create_facts(self) -> creating.Facts:
         """The same facts in the form that `create` expects."""
         return creating.Facts(
             identity=self.identity,

@@ -128,7 +128,7 @@ class BuildState:
         return tuple(each for each in self.args.nodes if each not in {*self.existing, self.first})
 
     @property
-    def create_inputs(self) -> tuple[create_inputs.Args, create_inputs.Facts]:
+    def create_inputs(self) -> tuple[creating.Args, creating.Facts]:
         """The arguments and facts for `create` on the first host, omitting the build's other hosts."""
         others = [each.node for each in self.args.nodes if each.node != self.first.node]
         args = creating.Args(self.args.name, node=self.first.node, **_link_options(self.first))

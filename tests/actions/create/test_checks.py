@@ -7,15 +7,15 @@ from typing import Any
 
 import pytest
 
-from bot.cluster.changes.create import checks
 from bot.cluster.changes.create.checks import CLOCK, LEFTOVERS, PEER_IN_CLUSTER, check
 from bot.cluster.changes.create.facts import Facts, followup_facts
 from bot.commands.gather import FactCollector
 from bot.core.action import CommandResult, Finding
-from bot.core.i18n import Text, verbatim
+from bot.core.i18n import verbatim
 from bot.core.names import NodeName
 from tests.actions.create import helpers
 from tests.actions.create.helpers import LINE, Answers, args, gather_facts
+from tests.support.refusals import refusal_codes
 
 NEW = NodeName("pve01")
 
@@ -41,98 +41,143 @@ def test_hosts_that_stand_alone_on_good_networks_may_begin_a_cluster() -> None:
 
 
 FORBIDDEN: list[tuple[str, Answers, str, str]] = [
-    ("NO_SUCH_NODE", {}, "create pve-prod --node pve09", "This cluster has no node “pve09” in config.toml: it has"),
-    ("SILENT", {("pve01", "*"): verbatim("timed out")}, LINE, "pve01 does not answer: timed out"),
     (
-        "NOT_KNOWN",
+        "create.unknown-node",
+        {},
+        "create pve-prod --node pve09",
+        "This cluster has no node “pve09” in config.toml: it has",
+    ),
+    ("create.node-unreachable", {("pve01", "*"): verbatim("timed out")}, LINE, "pve01 does not answer: timed out"),
+    (
+        "create.read-failed",
         {("pve01", helpers.ADDRESSES): verbatim("timed out")},
         LINE,
         "pve01 does not say which addresses it has",
     ),
     (
-        "NOT_KNOWN",
+        "create.read-failed",
         {("pve01", helpers.LEFTOVERS): verbatim("timed out")},
         LINE,
         "pve01 does not say what it has left of a",
     ),
     (
-        "NOT_KNOWN",
+        "create.read-failed",
         {("pve01", helpers.MEMBERS): verbatim("timed out")},
         LINE,
         "pve01 does not say whether it is in a cluster",
     ),
-    ("NOT_KNOWN", {("pve01", helpers.QUORUM): verbatim("timed out")}, LINE, "pve01 does not say whether corosync runs"),
     (
-        "NOT_KNOWN",
+        "create.read-failed",
+        {("pve01", helpers.QUORUM): verbatim("timed out")},
+        LINE,
+        "pve01 does not say whether corosync runs",
+    ),
+    (
+        "create.read-failed",
         {("pve01", helpers.WRITABLE): verbatim("timed out")},
         LINE,
         "pve01 does not say whether /etc/pve takes",
     ),
     (
-        "NOT_KNOWN",
+        "create.read-failed",
         {("pve01", helpers.NAME): verbatim("timed out")},
         LINE,
         "pve01 does not say what its own host name means",
     ),
-    ("NOT_KNOWN", {("pve01", helpers.CLOCK): verbatim("timed out")}, LINE, "pve01 does not say what time it is there"),
     (
-        "OTHER_HOST",
+        "create.read-failed",
+        {("pve01", helpers.CLOCK): verbatim("timed out")},
+        LINE,
+        "pve01 does not say what time it is there",
+    ),
+    (
+        "create.hostname-mismatch",
         {("pve01", helpers.IDENTITY): helpers.identity("pve07")},
         LINE,
         "The host that answers as pve01 is named",
     ),
-    ("MEMBER", helpers.created("old"), LINE, "pve01 is in the cluster old already"),
+    ("create.already-member", helpers.created("old"), LINE, "pve01 is in the cluster old already"),
     (
-        "LEFTOVERS",
+        "create.leftover-files",
         {("pve01", helpers.LEFTOVERS): helpers.leftovers(helpers.KEY)},
         LINE,
         "pve01 is in no cluster, but has left of",
     ),
-    ("RUNNING", {("pve01", helpers.QUORUM): helpers.ring("10.0.1.11")}, LINE, "corosync runs on pve01, which is in no"),
     (
-        "NOT_MOUNTED",
+        "create.corosync-running",
+        {("pve01", helpers.QUORUM): helpers.ring("10.0.1.11")},
+        LINE,
+        "corosync runs on pve01, which is in no",
+    ),
+    (
+        "create.pmxcfs-not-mounted",
         {("pve01", helpers.MEMBERS): CommandResult(NEW, 1, "", "cat: /etc/pve/.members: No such file or directory")},
         LINE,
         "/etc/pve is not mounted on pve01",
     ),
-    ("READ_ONLY", {("pve01", helpers.WRITABLE): ""}, LINE, "/etc/pve takes no writes on pve01"),
+    ("create.pmxcfs-read-only", {("pve01", helpers.WRITABLE): ""}, LINE, "/etc/pve takes no writes on pve01"),
     (
-        "UNRESOLVED",
+        "create.hostname-unresolved",
         {("pve01", helpers.NAME): CommandResult(NEW, 1, "", "hostname: Name or service not known\n")},
         LINE,
         "pve01 does not know its own host name",
     ),
     (
-        "NAME_ELSEWHERE",
+        "create.hostname-not-local",
         {("pve01", helpers.NAME): "127.0.1.1\n"},
         LINE,
         "On pve01 its own host name means 127.0.1.1, and",
     ),
     (
-        "NAME_ELSEWHERE",
+        "create.hostname-not-local",
         {("pve01", helpers.NAME): "10.0.0.99\n"},
         LINE,
         "On pve01 its own host name means 10.0.0.99, and",
     ),
-    ("NO_LINK0", {}, "create pve-prod --node pve01 --link1 10.0.1.11", "There is no link 0 among the links 1"),
-    ("LOOPBACK", {}, "create pve-prod --node pve01 --link0 127.0.0.1", "Link 0 would be 127.0.0.1, which no other"),
-    ("NOT_LOCAL", {}, "create pve-prod --node pve01 --link0 10.0.1.12", "Link 0 would be 10.0.1.12, which is no"),
-    ("TWICE", {}, "create p --node pve01 --link0 10.0.1.11 --link1 10.0.1.11", "Links 0 and 1 would both be 10.0.1.11"),
-    ("CLOCK", {("pve01", helpers.CLOCK): helpers.clock(-301)}, LINE, "The clock of pve01 is 301 s off the bot's"),
     (
-        "CLUSTER_THERE",
+        "create.link0-missing",
+        {},
+        "create pve-prod --node pve01 --link1 10.0.1.11",
+        "There is no link 0 among the links 1",
+    ),
+    (
+        "network.loopback-address",
+        {},
+        "create pve-prod --node pve01 --link0 127.0.0.1",
+        "Link 0 would be 127.0.0.1, which no other",
+    ),
+    (
+        "network.address-not-local",
+        {},
+        "create pve-prod --node pve01 --link0 10.0.1.12",
+        "Link 0 would be 10.0.1.12, which is no",
+    ),
+    (
+        "network.duplicate-address",
+        {},
+        "create p --node pve01 --link0 10.0.1.11 --link1 10.0.1.11",
+        "Links 0 and 1 would both be 10.0.1.11",
+    ),
+    (
+        "create.clock-skew",
+        {("pve01", helpers.CLOCK): helpers.clock(-301)},
+        LINE,
+        "The clock of pve01 is 301 s off the bot's",
+    ),
+    (
+        "create.peer-in-cluster",
         {("pve02", helpers.MEMBERS): helpers.members("pve02", "old")},
         LINE,
         "pve02, which is to be in the same cluster as pve01, is in the cluster old already",
     ),
     (
-        "NAME_CONFIGURED",
+        "create.name-configured",
         {},
         f"create {helpers.OTHER_CLUSTER} --node pve01",
         "The configuration has another cluster of the name pve-test",
     ),
     (
-        "NAME_TAKEN",
+        "create.name-taken",
         {("pve03", helpers.IDENTITY): helpers.identity("pve03", helpers.conf("pve-prod", "10.0.1.13"))},
         LINE,
         "There is a cluster pve-prod already: pve03 is in it",
@@ -140,17 +185,17 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
 ]
 
 
-@pytest.mark.parametrize(("name", "more", "line", "why"), FORBIDDEN)
-def test_what_forbids_it(name: str, more: Answers, line: str, why: str) -> None:
+@pytest.mark.parametrize(("code", "more", "line", "why"), FORBIDDEN)
+def test_what_forbids_it(code: str, more: Answers, line: str, why: str) -> None:
     (found,) = [one for one in findings(more, line) if one.blocks]
     assert found.text.render("en").startswith(why)
-    assert found.code == getattr(checks, name).code
+    assert found.code == code
     assert found.fix is not None
-    assert found.fix.render("fr") != found.fix.render("en") or name == "NOT_LOCAL"
+    assert found.fix.render("fr") != found.fix.render("en") or code == "network.address-not-local"
 
 
 def test_every_refusal_is_among_these() -> None:
-    assert {name for name, *_ in FORBIDDEN} == {n for n, value in vars(checks).items() if isinstance(value, Text)}
+    assert {code for code, *_ in FORBIDDEN} == refusal_codes("create")
 
 
 def test_all_that_forbids_it_is_said_at_once() -> None:
@@ -260,7 +305,7 @@ def test_the_priority_that_pvecm_drops_is_said() -> None:
     assert "note: pvecm drops the priority 0 of link 0: it gets corosync's own, 1" in told(line=line)
 
 
-@pytest.mark.parametrize(("name", "more", "line", "_why"), FORBIDDEN)
+@pytest.mark.parametrize(("code", "more", "line", "_why"), FORBIDDEN)
 def test_every_finding_is_said_in_both_languages(name: str, more: Answers, line: str, _why: str) -> None:
     for found in findings(more, line):
         assert found.text.render("en") != found.text.render("fr"), name

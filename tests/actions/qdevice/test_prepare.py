@@ -191,8 +191,8 @@ def test_what_prepare_would_see_to_has_a_button_where_the_bot_can(beside: bool, 
 
 def test_a_typed_line_is_repeated_whole() -> None:
     args = parse(f"{SETUP} --network 10.0.1.0/24 --force", load_actions()).args
-    assert args.line(prepare=True) == f"{SETUP} --network 10.0.1.0/24 --force --prepare"
-    assert parse(args.line(prepare=False), load_actions()).args == args
+    assert args.command_line(prepare=True) == f"{SETUP} --network 10.0.1.0/24 --force --prepare"
+    assert parse(args.command_line(prepare=False), load_actions()).args == args
 
 
 # remove --server

@@ -8,10 +8,9 @@ from dataclasses import replace
 import pytest
 
 from bot.actions import load_actions
-from bot.actions.remove import cleanup, refusals
 from bot.actions.remove.facts import Args
 from bot.commands.parser import parse
-from bot.core.i18n import Text, UserError, verbatim
+from bot.core.i18n import UserError, verbatim
 from bot.core.names import NodeName
 from tests.actions.expected.helpers import api_status
 from tests.actions.remove.cleanup_helpers import cleanup_facts
@@ -242,13 +241,6 @@ def test_every_finding_is_said_in_both_languages(more: Answers) -> None:
     for found in findings(gather_facts(more)):
         assert found.text.render("en") != found.text.render("fr")
         assert found.fix is None or found.fix.render("en") != found.fix.render("fr")
-
-
-@pytest.mark.parametrize("module", [refusals, cleanup])
-def test_a_module_of_refusals_holds_nothing_else(module: object) -> None:
-    own = {name: value for name, value in vars(module).items() if name.isupper()}
-    assert own
-    assert all(isinstance(value, Text) for value in own.values())
 
 
 @pytest.mark.parametrize("line", ["remove", "remove pve05 pve04", "remove ../etc", "remove pve05;reboot", "remove -rf"])
