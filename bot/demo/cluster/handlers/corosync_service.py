@@ -46,10 +46,10 @@ def _unit(host: HostContext) -> str:
 def _set_running(*, runs: bool) -> Effect:
     """Return an effect that starts or stops corosync. A masked unit does not start."""
 
-    def effect(state: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
-        if runs and node in state.masked:
+    def effect(now: ClusterState, node: str, _clock: float) -> tuple[ProcessOutput, ClusterState]:
+        if runs and node in now.masked:
             raise ProgramExitError(ProcessOutput("", MASKED, 1))
-        return ProcessOutput(), state.with_service(node, Service.COROSYNC, runs=runs)
+        return ProcessOutput(), now.with_service(node, Service.COROSYNC, runs=runs)
 
     return effect
 
