@@ -60,7 +60,7 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
         facts.members, facts.daemons, facts.metrics, facts.disks, facts.pmxcfs, facts.clock, facts.inodes
     )
     outages = pmxcfs_outages(ClusterViews(facts.quorum, facts.members, NOT_QUERIED))
-    silent = [one for one in _failed_read_findings(facts) if one.text.values["node"] not in outages]
+    silent = [finding for finding in _failed_read_findings(facts) if finding.text.values["node"] not in outages]
     found = (
         *outages.values(),
         *health.findings(),
@@ -82,11 +82,11 @@ def report(args: Args, facts: Facts, _after: Facts) -> Report:
 
 def _node_names(args: Args, facts: Facts) -> list[NodeName]:
     """Return the queried nodes and, unless one was named, all that the cluster lists."""
-    asked = [*facts.booted.by_node, *facts.booted.silent]
+    queried = [*facts.booted.by_node, *facts.booted.silent]
     if args.node:
-        return asked
+        return queried
     listed = {name for members in facts.members.by_node.values() for name in members.nodes}
-    return sorted({*asked, *listed})
+    return sorted({*queried, *listed})
 
 
 def _headline(nodes: list[NodeName], answered: list[NodeName], differences: list[Finding]) -> Text:
@@ -109,9 +109,9 @@ def _check_versions(facts: Facts) -> list[Finding]:
         (CONFIG, {node: m.version for node, m in facts.members.by_node.items() if m.cluster}, SEE_STATUS),
     ]
     return [
-        Finding(Severity.WARNING, DIFFERENT.format(what=what, views=format_by_value(said)), fix)
-        for what, said, fix in compared
-        if len(set(said.values())) > 1
+        Finding(Severity.WARNING, DIFFERENT.format(what=what, views=format_by_value(versions)), fix)
+        for what, versions, fix in compared
+        if len(set(versions.values())) > 1
     ]
 
 
@@ -124,22 +124,24 @@ def _check_clocks(facts: Facts) -> list[Finding]:
 
 
 def _check_recent_boots(facts: Facts) -> list[Finding]:
-    young = [(node, up.uptime_s) for node, up in facts.booted.by_node.items() if up.uptime_s < RECENT_S]
+    recent = [(node, up.uptime_s) for node, up in facts.booted.by_node.items() if up.uptime_s < RECENT_S]
     return [
         Finding(Severity.NOTE, RESTARTED.format(node=node, since=_format_uptime(up)), SEE_LOG.format(node=node))
-        for node, up in young
+        for node, up in recent
     ]
 
 
 def _failed_read_findings(facts: Facts) -> list[Finding]:
-    asked = (facts.members, facts.pve, facts.corosync, facts.booted, facts.guests, facts.clock)
+    queried = (facts.members, facts.pve, facts.corosync, facts.booted, facts.guests, facts.clock)
     return [
         Finding(
             Severity.WARNING,
-            (READ_FAILED if any(node in each.by_node for each in asked) else UNREACHABLE).format(node=node, why=why),
+            (READ_FAILED if any(node in each.by_node for each in queried) else UNREACHABLE).format(
+                node=node, why=reason
+            ),
         )
-        for node, reasons in errors_by_node(*asked).items()
-        for why in reasons
+        for node, reasons in errors_by_node(*queried).items()
+        for reason in reasons
     ]
 
 
@@ -163,8 +165,8 @@ def _row(node: NodeName, facts: Facts) -> tuple[Cell, ...]:
 
 def _guest_count(node: NodeName, facts: Facts) -> GuestCount | None:
     """Return the node's own guest count, falling back to another node's count for it."""
-    said = facts.guests.by_node.get(node) or facts.guests.any
-    return said.on(node) if said else None
+    guests = facts.guests.by_node.get(node) or facts.guests.any
+    return guests.on(node) if guests else None
 
 
 def _format_guests(count: GuestCount | None) -> Cell:

@@ -63,7 +63,7 @@ SILENT = Text(en="no route to host", fr="hôte injoignable")
 
 
 def one_side_heard() -> RecordedNodes:
-    """Three nodes say nothing, and the two that do have no quorum."""
+    """Three nodes are unreachable, and the other two have no quorum."""
     others = ("pve03", "pve04", "pve05")
     return RecordedNodes("no-quorum", {(node, "*"): SILENT for node in others}, others)
 

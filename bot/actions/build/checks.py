@@ -6,34 +6,15 @@ from collections.abc import Iterable, Iterator
 
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import BuildState
-from bot.cluster.changes.create import checks
-from bot.cluster.changes.join import checks as joining
+from bot.cluster.changes.create import checks as create_checks
+from bot.cluster.changes.join import checks as join_checks
+from bot.cluster.changes.join import impact
 from bot.cluster.changes.join.checks import check_new_node, check_new_node_answers
-from bot.cluster.changes.join.impact import EVEN as IMPACT_EVEN
-from bot.cluster.changes.join.impact import ODD as IMPACT_ODD
 from bot.cluster.changes.join.state import JoinState, votes_after_join
 from bot.cluster.links.node_args import NodeLinks
 from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
 from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text, pluralize
-
-DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is named twice", fr="{node} est nommé deux fois")
-LINKS_MISMATCH = Text(
-    code="build.links-mismatch",
-    en="{node} is given {links}, {first} {wanted}: every node needs an address on every link",
-    fr="{node} reçoit {links}, {first} {wanted} : chaque nœud a besoin d'une adresse sur chaque lien",
-)
-ADDRESS_MISMATCH = Text(
-    code="build.address-mismatch",
-    en="{node} is in the cluster {name} already, with {own} and not with {typed}",
-    fr="{node} est déjà dans le cluster {name}, avec {own} et non avec {typed}",
-)
-ALREADY_COMPLETE = Text(
-    code="build.already-complete",
-    en="All of these are in the cluster {name} already: {nodes}",
-    fr="Tous ceux-ci sont déjà dans le cluster {name} : {nodes}",
-)
-
 
 _SINGLE_NODE = Votes(1, 1, 1, quorate=True, survives=0)
 
@@ -67,23 +48,6 @@ def even_votes_warning(votes: Votes) -> Finding:
     return Finding(Severity.WARNING, EVEN.format(**values, more=with_device), QDEVICE)
 
 
-ODD = Text(
-    code="build.odd-votes",
-    en="{votes} votes afterwards: {needed} needed, {survives} may fail",
-    fr="{votes} voix ensuite : il en faut {needed}, {survives} {survives:peut|peuvent} tomber",
-)
-EVEN = Text(
-    code="build.even-votes",
-    en="{votes} votes are an even number: {needed} needed, {survives} may fail. With a QDevice it is {more}: one is recommended",
-    fr="{votes} voix, c'est un nombre pair : il en faut {needed}, {survives} {survives:peut|peuvent} tomber. Avec un QDevice, {more} : il est "
-    "recommandé",
-)
-QDEVICE = Text(
-    en="Once it stands, /pve-cluster wizard asks where; typed: /pve-cluster qdevice setup IP, a host outside of the cluster",
-    fr="Une fois debout, /pve-cluster wizard demande où ; tapé : /pve-cluster qdevice setup IP, un hôte hors du cluster",
-)
-
-
 def check(args: Args, facts: Facts) -> list[Finding]:
     building = BuildState(args, facts)
     return [*_check_args(args)] or _deduplicate(_check_hosts(building))
@@ -112,7 +76,7 @@ def _address_count(of: NodeLinks) -> Text:
 def _check_hosts(building: BuildState) -> Iterator[Finding]:
     yield from _check_existing(building)
     if not building.existing:
-        yield from checks.check(*building.create_inputs)
+        yield from create_checks.check(*building.create_inputs)
     for each in building.joins:
         yield from _check_join(building, each)
     yield from parity_findings(building)
@@ -132,13 +96,13 @@ def _check_existing(building: BuildState) -> Iterator[Finding]:
             yield blocker(ADDRESS_MISMATCH.format(**values, typed=",".join(each.links.values())), fix)
 
 
-def _check_join(building: BuildState, joining_: JoinState) -> Iterator[Finding]:
+def _check_join(building: BuildState, join: JoinState) -> Iterator[Finding]:
     """Check one join. If the first host is unreachable, check only the joining node."""
     if building.first.node not in building.facts.identity.by_node:
-        yield from check_new_node_answers(joining_) or check_new_node(joining_)
+        yield from check_new_node_answers(join) or check_new_node(join)
         return
-    for found in joining.check(joining_.args, joining_.facts):
-        if found.text.code not in {IMPACT_EVEN.code, IMPACT_ODD.code}:  # the vote count of an unfinished cluster
+    for found in join_checks.check(join.args, join.facts):
+        if found.text.code not in {impact.EVEN.code, impact.ODD.code}:  # the vote count of an unfinished cluster
             yield found
 
 
@@ -149,6 +113,39 @@ def _deduplicate(found: Iterable[Finding]) -> list[Finding]:
         kept.setdefault(each.text.render("en"), each)
     return [*kept.values()]
 
+
+DUPLICATE_NODE = Text(code="build.duplicate-node", en="{node} is named twice", fr="{node} est nommé deux fois")
+LINKS_MISMATCH = Text(
+    code="build.links-mismatch",
+    en="{node} is given {links}, {first} {wanted}: every node needs an address on every link",
+    fr="{node} reçoit {links}, {first} {wanted} : chaque nœud a besoin d'une adresse sur chaque lien",
+)
+ADDRESS_MISMATCH = Text(
+    code="build.address-mismatch",
+    en="{node} is in the cluster {name} already, with {own} and not with {typed}",
+    fr="{node} est déjà dans le cluster {name}, avec {own} et non avec {typed}",
+)
+ALREADY_COMPLETE = Text(
+    code="build.already-complete",
+    en="All of these are in the cluster {name} already: {nodes}",
+    fr="Tous ceux-ci sont déjà dans le cluster {name} : {nodes}",
+)
+
+ODD = Text(
+    code="build.odd-votes",
+    en="{votes} votes afterwards: {needed} needed, {survives} may fail",
+    fr="{votes} voix ensuite : il en faut {needed}, {survives} {survives:peut|peuvent} tomber",
+)
+EVEN = Text(
+    code="build.even-votes",
+    en="{votes} votes are an even number: {needed} needed, {survives} may fail. With a QDevice it is {more}: one is recommended",
+    fr="{votes} voix, c'est un nombre pair : il en faut {needed}, {survives} {survives:peut|peuvent} tomber. Avec un QDevice, {more} : il est "
+    "recommandé",
+)
+QDEVICE = Text(
+    en="Once it stands, /pve-cluster wizard asks where; typed: /pve-cluster qdevice setup IP, a host outside of the cluster",
+    fr="Une fois debout, /pve-cluster wizard demande où ; tapé : /pve-cluster qdevice setup IP, un hôte hors du cluster",
+)
 
 NAME_ONCE = Text(en="Name each host once", fr="Nommez chaque hôte une seule fois")
 SAME_NUMBER = Text(

@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import KW_ONLY, dataclass, fields, replace
 from typing import Any
 
-from bot.cluster.changes.create import facts as creating
-from bot.cluster.changes.join import facts as joining
+from bot.cluster.changes.create import facts as create
+from bot.cluster.changes.join import facts as join
 from bot.cluster.corosync.service import CorosyncPackage
 from bot.cluster.links.node_args import NodeLinks
 from bot.cluster.parsing.results import exclude_nodes
@@ -26,7 +26,7 @@ class Args:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Facts(joining.Facts):
+class Facts(join.Facts):
     """The facts of `join`, plus those that only `create` needs."""
 
     writable: PerNode[Writable]
@@ -42,9 +42,9 @@ class Facts(joining.Facts):
         return replace(self, **rest)
 
     @property
-    def create_facts(self) -> creating.Facts:
+    def create_facts(self) -> create.Facts:
         """The same facts in the form that `create` expects."""
-        return creating.Facts(
+        return create.Facts(
             identity=self.identity,
             members=self.members,
             quorum=self.quorum,

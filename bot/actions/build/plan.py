@@ -33,6 +33,8 @@ retry_for {WAIT_S} stands || {{ say "after {WAIT_S} s: $found" >&2; exit 1; }}
 say "$votes votes, /etc/pve takes writes"
 """
 
+SETTLE_S = 40
+
 
 def build_steps(building: BuildState) -> tuple[Step, ...]:
     return tuple(each for _, each in _steps_with_nodes(building))
@@ -84,15 +86,6 @@ def _vote_guards(joining: JoinState) -> tuple[str, ...]:
     return guards.require_votes(joining.view) if joining.view else ()
 
 
-WAIT_TITLE = Text(
-    en="Wait until {cluster} stands with {nodes}, and takes {node} in",
-    fr="Attendre que {cluster} soit debout avec {nodes}, et accueille {node}",
-)
-
-
-SETTLE_S = 40
-
-
 def summarize(args: Args, facts: Facts) -> Text:
     building = BuildState(args, facts)
     coming = ", ".join(each.node for each in building.pending)
@@ -129,6 +122,11 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
 def describe_undo(args: Args, _facts: Facts) -> Text:
     return UNDO.format(last=args.nodes[-1].node)
 
+
+WAIT_TITLE = Text(
+    en="Wait until {cluster} stands with {nodes}, and takes {node} in",
+    fr="Attendre que {cluster} soit debout avec {nodes}, et accueille {node}",
+)
 
 BUILD = Text(
     en="Create the cluster {name} on {first}, and join {nodes} to it, one after the other",

@@ -9,9 +9,9 @@ from bot.actions.build.checks import current_votes, even_votes_warning
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.plan import step_nodes
 from bot.actions.build.state import BuildState
-from bot.cluster.changes.create import report as creating
+from bot.cluster.changes.create import report as create_report
 from bot.cluster.changes.create.report import verify_creation
-from bot.cluster.changes.join import report as joining
+from bot.cluster.changes.join import report as join_report
 from bot.cluster.changes.join.report import verify_join
 from bot.cluster.links.node_args import NodeLinks
 from bot.core.action import Finding, Json, Report, Severity
@@ -19,6 +19,8 @@ from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 
 STATUS = verbatim("/pve-cluster status")
+
+_PVECM_ADD_STEP = 2  # assumed failed step of a join: at that point the temporary login still exists
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
@@ -57,6 +59,32 @@ def _next_commands(wants_device: bool) -> tuple[Text, ...]:  # noqa: FBT001 - pr
     return (STATUS, links, verbatim("/pve-cluster qdevice setup IP")) if wants_device else (STATUS, links)
 
 
+def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    """Report how far the build got. The same command resumes it, because it skips existing members."""
+    now, retry = BuildState(args, after), verbatim(format_command("build", args))
+    result = _node_failure_report(now, _failed_node(now, before, number), retry)
+    members = ", ".join(each.node for each in now.existing) or "—"
+    values = {"name": args.name, "count": len(now.existing), "wanted": len(args.nodes), "nodes": members}
+    resume = (*(() if retry in result.next else (retry,)), USE_WIZARD) if now.pending else ()
+    return replace(result, headline=PROGRESS.format(**values, what=result.headline), next=(*result.next, *resume))
+
+
+def _failed_node(now: BuildState, before: Facts, number: int) -> NodeLinks:
+    """Return the host whose step failed.
+
+    If the facts from before the run were lost, `before` holds the current ones; assume the next pending host.
+    """
+    if before is now.facts:
+        return next(iter(now.pending), now.args.nodes[-1]) if now.existing else now.first
+    return step_nodes(BuildState(now.args, before))[number]
+
+
+def _node_failure_report(now: BuildState, failed: NodeLinks, retry: Text) -> Report:
+    if failed == now.first:
+        return create_report.describe_failure(*now.create_inputs, retry)
+    return join_report.describe_failure(now.join_state(failed, now.facts), _PVECM_ADD_STEP, retry)
+
+
 BUILT = Text(
     en="The cluster {name} stands: {count} nodes ({nodes}), {present} of {expected} votes, {survives} may fail; each sees all others "
     "on every link",
@@ -71,36 +99,6 @@ NO_CLUSTER = Text(
     en="There is no cluster {name} on any of these hosts", fr="Il n'y a de cluster {name} sur aucun de ces hôtes"
 )
 UNREACHABLE = Text(code="build.node-unreachable", en="{node} does not answer", fr="{node} ne répond pas")
-
-
-_PVECM_ADD_STEP = 2  # assumed failed step of a join: at that point the temporary login still exists
-
-
-def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    """Report how far the build got. The same command resumes it, because it skips existing members."""
-    now, anew = BuildState(args, after), verbatim(format_command("build", args))
-    told = _node_failure_report(now, _failed_node(now, before, number), anew)
-    here = ", ".join(each.node for each in now.existing) or "—"
-    values = {"name": args.name, "count": len(now.existing), "wanted": len(args.nodes), "nodes": here}
-    goes_on = (*(() if anew in told.next else (anew,)), USE_WIZARD) if now.pending else ()
-    return replace(told, headline=PROGRESS.format(**values, what=told.headline), next=(*told.next, *goes_on))
-
-
-def _failed_node(now: BuildState, before: Facts, number: int) -> NodeLinks:
-    """Return the host whose step failed.
-
-    If the facts from before the run were lost, `before` holds the current ones; assume the next pending host.
-    """
-    if before is now.facts:
-        return next(iter(now.pending), now.args.nodes[-1]) if now.existing else now.first
-    return step_nodes(BuildState(now.args, before))[number]
-
-
-def _node_failure_report(now: BuildState, broken: NodeLinks, anew: Text) -> Report:
-    if broken == now.first:
-        return creating.describe_failure(*now.create_inputs, anew)
-    return joining.describe_failure(now.join_state(broken, now.facts), _PVECM_ADD_STEP, anew)
-
 
 USE_WIZARD = Text(
     en="Or, seeing first what is in the way: /pve-cluster wizard",

@@ -11,10 +11,10 @@ from functools import cached_property
 from typing import Any, TypeVar
 
 from bot.actions.build.facts import Args, Facts
-from bot.cluster.changes.create import facts as creating
+from bot.cluster.changes.create import facts as create_facts
 from bot.cluster.changes.create.facts import planned_links
-from bot.cluster.changes.join import checks
-from bot.cluster.changes.join import facts as joining
+from bot.cluster.changes.join import checks as join_checks
+from bot.cluster.changes.join import facts as join_facts
 from bot.cluster.changes.join.facts import Peer
 from bot.cluster.changes.join.state import JoinState
 from bot.cluster.conf.model import DEFAULT_PRIORITY, CorosyncConf, Node
@@ -43,8 +43,8 @@ def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
     view = _add_to_view(views.best or _EMPTY_VIEW, conf, conf.nodes[new.node])
     inside = [node for node in conf.nodes if node == new.node or node in views.ring]
     listed = {
-        node: MemberEntry(own.id, online=True, address=_hostname_address(facts, node))
-        for node, own in conf.nodes.items()
+        node: MemberEntry(entry.id, online=True, address=_hostname_address(facts, node))
+        for node, entry in conf.nodes.items()
     }
     members = Members(mounted=True, cluster=name, version=conf.version, quorate=view.quorate, nodes=listed)
     return replace(
@@ -59,7 +59,7 @@ def with_member(facts: Facts, name: ClusterName, new: NodeLinks) -> Facts:
 
 def cluster_views(facts: Facts, name: ClusterName) -> ClusterViews:
     """Return the views of this cluster's members only; other hosts may belong to other clusters."""
-    inside = {node for node, own in facts.members.by_node.items() if own.cluster == name}
+    inside = {node for node, entry in facts.members.by_node.items() if entry.cluster == name}
     return ClusterViews(
         select_nodes(facts.quorum, inside), select_nodes(facts.members, inside), select_nodes(facts.conf, inside)
     )
@@ -89,12 +89,14 @@ def _add_to_view(view: QuorumView, conf: CorosyncConf, node: Node) -> QuorumView
 
 def _hostname_address(facts: Facts, node: NodeName) -> str:
     """Return the address of the node's hostname, which is the one that Proxmox VE lists."""
-    own = facts.own_name.by_node.get(node)
-    return (own.address if own else None) or ""
+    entry = facts.own_name.by_node.get(node)
+    return (entry.address if entry else None) or ""
 
 
-def _override_answers(each: PerNode[T], said: Mapping[NodeName, T]) -> PerNode[T]:
-    return PerNode({**each.by_node, **said}, {node: why for node, why in each.silent.items() if node not in said})
+def _override_answers(each: PerNode[T], overrides: Mapping[NodeName, T]) -> PerNode[T]:
+    return PerNode(
+        {**each.by_node, **overrides}, {node: reason for node, reason in each.silent.items() if node not in overrides}
+    )
 
 
 @dataclass(frozen=True)
@@ -128,10 +130,10 @@ class BuildState:
         return tuple(each for each in self.args.nodes if each not in {*self.existing, self.first})
 
     @property
-    def create_inputs(self) -> tuple[creating.Args, creating.Facts]:
+    def create_inputs(self) -> tuple[create_facts.Args, create_facts.Facts]:
         """The arguments and facts for `create` on the first host, omitting the build's other hosts."""
         others = [each.node for each in self.args.nodes if each.node != self.first.node]
-        args = creating.Args(self.args.name, node=self.first.node, **_link_options(self.first))
+        args = create_facts.Args(self.args.name, node=self.first.node, **_link_options(self.first))
         return args, self.facts.without(*others).create_facts
 
     @cached_property
@@ -146,7 +148,7 @@ class BuildState:
 
     def join_state(self, new: NodeLinks, facts: Facts) -> JoinState:
         member = Peer(str(self.first.node))
-        return JoinState(joining.Args(member, node=new.node, use_ssh=self.args.use_ssh, **_link_options(new)), facts)
+        return JoinState(join_facts.Args(member, node=new.node, use_ssh=self.args.use_ssh, **_link_options(new)), facts)
 
 
 def _link_options(of: NodeLinks) -> dict[str, Any]:
@@ -156,15 +158,15 @@ def _link_options(of: NodeLinks) -> dict[str, Any]:
 def followup_facts(args: Args, facts: Facts) -> FollowupReads:
     """Return the follow-up reads of `create` and of every join, combined into one read per fact and node."""
     building = BuildState(args, facts)
-    own = () if building.existing else (planned_links(*building.create_inputs),)
-    each = [checks.followup_facts(one.args, one.facts) for one in building.joins]
+    entry = () if building.existing else (planned_links(*building.create_inputs),)
+    each = [join_checks.followup_facts(join.args, join.facts) for join in building.joins]
     return {
-        "paths": combined_probe_commands((*own, *(one.planned_links for one in building.joins)), facts.addresses),
-        "served": _merge_commands(one.get("served", {}) for one in each),
+        "paths": combined_probe_commands((*entry, *(join.planned_links for join in building.joins)), facts.addresses),
+        "served": _merge_commands(join.get("served", {}) for join in each),
         # Only existing members have copies of the other nodes' certificates.
         "copies": each[0].get("copies", {}) if building.existing and each else {},
     }
 
 
 def _merge_commands(each: Iterable[Mapping[NodeName, tuple[str, ...]]]) -> Mapping[NodeName, tuple[str, ...]]:
-    return {node: argv for asked in each for node, argv in asked.items()}
+    return {node: argv for queried in each for node, argv in queried.items()}

@@ -106,8 +106,8 @@ class Facts:
         return self.answers_over_ssh(node) or node in self.api.by_node
 
     def answers_over_ssh(self, node: NodeName) -> bool:
-        asked = (self.quorum, self.members, self.conf, self.guests, self.ha)
-        return any(node in each.by_node for each in asked)
+        queried = (self.quorum, self.members, self.conf, self.guests, self.ha)
+        return any(node in each.by_node for each in queried)
 
     def is_configured(self, node: NodeName) -> bool:
         """Return whether the node is in the bot's configuration."""

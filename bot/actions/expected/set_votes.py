@@ -12,7 +12,7 @@ from bot.cluster.quorum import qdevice_votes
 from bot.cluster.quorum.quorumtool import QuorumView
 from bot.cluster.quorum.views_json import votes_to_json
 from bot.cluster.quorum.votes import (
-    failure_tolerance,
+    as_votes,
     min_expected_votes,
     predict_expected,
     suggest_expected,
@@ -21,6 +21,11 @@ from bot.cluster.quorum.votes import (
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, UserError, pluralize, verbatim
 from bot.core.names import NodeName
+
+SETTLE_S = 15
+_QNETD_DISCONNECTED = """if corosync-qdevice-tool -s 2>/dev/null | grep -q '^State:[[:space:]]*Connected'; then
+  echo "qnetd is reachable again" >&2; exit 1
+fi"""
 
 
 def check(args: Args, facts: Facts) -> list[Finding]:
@@ -115,10 +120,10 @@ def _describe_stopped(facts: Facts, node: NodeName) -> Text:
 
 def _describe_unreachable(facts: Facts, node: NodeName) -> Text:
     """Describe the failed attempts to reach a node, for the approvers who attest that it is off."""
-    why = facts.quorum.silent.get(node, verbatim("—"))
+    reason = facts.quorum.silent.get(node, verbatim("—"))
     if node not in facts.api.silent:
-        return UNREACHABLE.format(node=node, why=why)
-    return SSH_AND_API_UNREACHABLE.format(node=node, why=why, api=facts.api.silent[node])
+        return UNREACHABLE.format(node=node, why=reason)
+    return SSH_AND_API_UNREACHABLE.format(node=node, why=reason, api=facts.api.silent[node])
 
 
 def _describe_impact(facts: Facts) -> list[Finding]:
@@ -132,6 +137,149 @@ def _describe_impact(facts: Facts) -> list[Finding]:
     if nodes := sorted(armed_nodes(facts.ha, facts.lrm, facts.clocks)):
         found.append(Finding(Severity.WARNING, WATCHDOG.format(seconds=Ha.WATCHDOG_S, nodes=", ".join(nodes))))
     return [*found, Finding(Severity.NOTE, TEMPORARY)]
+
+
+def summarize(args: Args, facts: Facts) -> Text:
+    text = SUMMARY_SUSPENDING if facts.suspends_device else SUMMARY
+    return text.format(n=args.n, votes=_format_votes(facts.view.total), cluster=facts.views.name, node=facts.survivor)
+
+
+def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
+    """Return the steps. A stopped corosync on a running node is masked so that it cannot start meanwhile."""
+    members = sorted(facts.partition, key=lambda node: facts.partition[node].node_id) if facts.suspends_device else []
+    suspend = [
+        Step(
+            node,
+            SUSPEND.format(node=node),
+            qdevice_votes.SUSPEND_ARGV,
+            _state_guard(facts, node, is_first=node == members[0]),
+            timeout_s=30,
+        )
+        for node in members
+    ]
+    unchanged = _state_guard(facts, facts.survivor, is_first=not suspend)
+    lower = Step(facts.survivor, SET.format(n=args.n), ("pvecm", "expected", str(int(args.n))), unchanged, timeout_s=30)
+    return (*map(_mask_step, facts.stopped), *suspend, lower, *map(_unmask_step, facts.stopped))
+
+
+def _mask_step(node: NodeName) -> Step:
+    is_still_down = guards.build_guard(guards.require_hostname(node), guards.require_corosync_stopped())
+    return Step(node, MASK_TITLE.format(node=node), ("systemctl", "mask", "--runtime", "corosync"), is_still_down)
+
+
+def _unmask_step(node: NodeName) -> Step:
+    argv = ("systemctl", "unmask", "--runtime", "corosync")
+    return Step(node, UNMASK_TITLE.format(node=node), argv, guards.build_guard(guards.require_hostname(node)))
+
+
+def _state_guard(facts: Facts, node: NodeName, *, is_first: bool) -> str:
+    """Require the approved host, cluster, membership and votes.
+
+    Suspending the QDevice's votes changes the counts, so the steps after it check only the membership.
+    """
+    conf = facts.survivor_conf
+    version = conf.version if conf else 0
+    state = guards.require_ring(facts.view) if is_first else guards.require_membership(facts.view)
+    if facts.missing_device and qdevice_votes.is_eligible(facts.views, facts.view):
+        state = (*state, _QNETD_DISCONNECTED)
+    return guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, version), *state)
+
+
+def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
+    view, views = facts.view, facts.views
+    absent: dict[str, Json] = {node: "stopped" if node in facts.stopped else "silent" for node in facts.absent}
+    return {
+        "cluster": views.name,
+        "config_version": views.file.version if views.file else None,
+        "ring": [*sorted(view.member_ids)],
+        "votes": view.total,
+        "expected": view.expected,
+        "quorate": view.quorate,
+        "absent": absent,
+    }
+
+
+def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
+    view, after = facts.view, predict_expected(facts.planned_view, int(args.n))
+    before = as_votes(view)
+    return before, Votes(
+        view.total,
+        max(int(args.n), min_expected_votes(facts.planned_view)),
+        after.needed,
+        after.quorate,
+        after.survives,
+    )
+
+
+def _format_votes(n: int) -> Text:
+    return pluralize(n, en=("vote", "votes"), fr=("voix", "voix"))
+
+
+def describe_undo(_args: Args, facts: Facts) -> Text:
+    climbs = (UNDO_SUSPENDED if facts.suspends_device else UNDO).format(expected=facts.view.expected)
+    return UNDO_MASKED.format(climbs=climbs, nodes=", ".join(facts.stopped)) if facts.stopped else climbs
+
+
+def confirmation_word(_args: Args, facts: Facts) -> str:
+    return facts.views.name
+
+
+def attestation(_args: Args, facts: Facts) -> Text | None:
+    if facts.unreachable and (device := facts.missing_device):
+        return ATTEST_DEVICE.format(host=device.host, nodes=", ".join(facts.unreachable))
+    return ATTEST_OFF.format(nodes=", ".join(facts.unreachable)) if facts.unreachable else None
+
+
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    if after.views.best is None:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN, data={"quorate": None})
+    view = after.view
+    level, text = _outcome(after)
+    headline = text.format(votes=_format_votes(view.total), expected=view.expected, needed=view.needed, n=args.n)
+    found = tuple(qdevice_votes.restore_findings(after.views))
+    return Report(
+        level, headline, findings=found, next=(verbatim("/pve-cluster status"),), data=votes_to_json(after.views, view)
+    )
+
+
+def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    """Report what remains after step `number` (counted from 0) failed."""
+    result, steps = report(args, before, after), plan(args, before)
+    found = list(result.findings)
+    attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
+    if unseen := [node for node in attempted if node not in after.partition or after.partition[node].qdevice is None]:
+        found.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
+    if masked := [
+        node for node in before.stopped if _mask_step(node) in steps[:number] and _unmask_step(node) in steps[number:]
+    ]:
+        found.append(Finding(Severity.WARNING, STILL_MASKED.format(nodes=", ".join(masked)), UNMASK))
+    can_retry = not any(finding.blocks for finding in check(args, after))
+    return replace(
+        result,
+        level=Severity.WARNING if result.level is Severity.GOOD else result.level,
+        headline=INTERRUPTED.format(step=number + 1, steps=len(steps), state=result.headline),
+        findings=tuple(found),
+        next=(verbatim(f"/pve-cluster expected {args.n}" if can_retry else "/pve-cluster diagnose"),),
+        data={**result.data, "step": number + 1},
+    )
+
+
+def remind(_args: Args, facts: Facts) -> Report | None:
+    """Remind people until the QDevice's votes are restored. Raise `UserError` if a member cannot be read."""
+    views = facts.views
+    if found := qdevice_votes.restore_findings(views):
+        return Report(Severity.WARNING, NOT_RESTORED.format(cluster=views.name), findings=tuple(found))
+    if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
+        raise UserError(STATE_UNKNOWN)
+    return None
+
+
+def _outcome(after: Facts) -> tuple[Severity, Text]:
+    """Rate the result. Success requires a writable /etc/pve, which follows quorum by a few seconds."""
+    if not after.view.quorate:
+        return Severity.BAD, STILL_NO_QUORUM
+    can_write = any(after.members.by_node[node].quorate for node in after.partition if node in after.members.by_node)
+    return (Severity.GOOD, QUORATE) if can_write else (Severity.WARNING, READ_ONLY)
 
 
 STANDALONE = Text(
@@ -305,156 +453,6 @@ TEMPORARY = Text(
     en="The number is not kept: it climbs again as nodes come back, and a reload of corosync.conf recomputes it",
     fr="Le nombre n'est pas conservé : il remonte au retour des nœuds, et recharger corosync.conf le recalcule",
 )
-
-
-SETTLE_S = 15
-_QNETD_DISCONNECTED = """if corosync-qdevice-tool -s 2>/dev/null | grep -q '^State:[[:space:]]*Connected'; then
-  echo "qnetd is reachable again" >&2; exit 1
-fi"""
-
-
-def summarize(args: Args, facts: Facts) -> Text:
-    text = SUMMARY_SUSPENDING if facts.suspends_device else SUMMARY
-    return text.format(n=args.n, votes=_format_votes(facts.view.total), cluster=facts.views.name, node=facts.survivor)
-
-
-def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
-    """Return the steps. A stopped corosync on a running node is masked so that it cannot start meanwhile."""
-    members = sorted(facts.partition, key=lambda node: facts.partition[node].node_id) if facts.suspends_device else []
-    suspend = [
-        Step(
-            node,
-            SUSPEND.format(node=node),
-            qdevice_votes.SUSPEND_ARGV,
-            _state_guard(facts, node, is_first=node == members[0]),
-            timeout_s=30,
-        )
-        for node in members
-    ]
-    unchanged = _state_guard(facts, facts.survivor, is_first=not suspend)
-    lower = Step(facts.survivor, SET.format(n=args.n), ("pvecm", "expected", str(int(args.n))), unchanged, timeout_s=30)
-    return (*map(_mask_step, facts.stopped), *suspend, lower, *map(_unmask_step, facts.stopped))
-
-
-def _mask_step(node: NodeName) -> Step:
-    is_still_down = guards.build_guard(guards.require_hostname(node), guards.require_corosync_stopped())
-    return Step(node, MASK_TITLE.format(node=node), ("systemctl", "mask", "--runtime", "corosync"), is_still_down)
-
-
-def _unmask_step(node: NodeName) -> Step:
-    argv = ("systemctl", "unmask", "--runtime", "corosync")
-    return Step(node, UNMASK_TITLE.format(node=node), argv, guards.build_guard(guards.require_hostname(node)))
-
-
-def _state_guard(facts: Facts, node: NodeName, *, is_first: bool) -> str:
-    """Require the approved host, cluster, membership and votes.
-
-    Suspending the QDevice's votes changes the counts, so the steps after it check only the membership.
-    """
-    conf = facts.survivor_conf
-    version = conf.version if conf else 0
-    state = guards.require_ring(facts.view) if is_first else guards.require_membership(facts.view)
-    if facts.missing_device and qdevice_votes.is_eligible(facts.views, facts.view):
-        state = (*state, _QNETD_DISCONNECTED)
-    return guards.build_guard(guards.require_hostname(node), *guards.require_conf(facts.views.name, version), *state)
-
-
-def preconditions(_args: Args, facts: Facts) -> dict[str, Json]:
-    view, views = facts.view, facts.views
-    absent: dict[str, Json] = {node: "stopped" if node in facts.stopped else "silent" for node in facts.absent}
-    return {
-        "cluster": views.name,
-        "config_version": views.file.version if views.file else None,
-        "ring": [*sorted(view.member_ids)],
-        "votes": view.total,
-        "expected": view.expected,
-        "quorate": view.quorate,
-        "absent": absent,
-    }
-
-
-def predict_votes(args: Args, facts: Facts) -> tuple[Votes, Votes]:
-    view, after = facts.view, predict_expected(facts.planned_view, int(args.n))
-    before = Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
-    return before, Votes(
-        view.total,
-        max(int(args.n), min_expected_votes(facts.planned_view)),
-        after.needed,
-        after.quorate,
-        after.survives,
-    )
-
-
-def _format_votes(n: int) -> Text:
-    return pluralize(n, en=("vote", "votes"), fr=("voix", "voix"))
-
-
-def describe_undo(_args: Args, facts: Facts) -> Text:
-    climbs = (UNDO_SUSPENDED if facts.suspends_device else UNDO).format(expected=facts.view.expected)
-    return UNDO_MASKED.format(climbs=climbs, nodes=", ".join(facts.stopped)) if facts.stopped else climbs
-
-
-def confirmation_word(_args: Args, facts: Facts) -> str:
-    return facts.views.name
-
-
-def attestation(_args: Args, facts: Facts) -> Text | None:
-    if facts.unreachable and (device := facts.missing_device):
-        return ATTEST_DEVICE.format(host=device.host, nodes=", ".join(facts.unreachable))
-    return ATTEST_OFF.format(nodes=", ".join(facts.unreachable)) if facts.unreachable else None
-
-
-def report(args: Args, _before: Facts, after: Facts) -> Report:
-    if after.views.best is None:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN, data={"quorate": None})
-    view = after.view
-    level, text = _outcome(after)
-    headline = text.format(votes=_format_votes(view.total), expected=view.expected, needed=view.needed, n=args.n)
-    found = tuple(qdevice_votes.restore_findings(after.views))
-    return Report(
-        level, headline, findings=found, next=(verbatim("/pve-cluster status"),), data=votes_to_json(after.views, view)
-    )
-
-
-def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    """Report what remains after step `number` (counted from 0) failed."""
-    result, steps = report(args, before, after), plan(args, before)
-    found = list(result.findings)
-    attempted = [step.on for step in steps[: number + 1] if step.argv == qdevice_votes.SUSPEND_ARGV]
-    if unseen := [node for node in attempted if node not in after.partition or after.partition[node].qdevice is None]:
-        found.append(Finding(Severity.UNKNOWN, MAYBE_SUSPENDED.format(nodes=", ".join(unseen))))
-    if masked := [
-        node for node in before.stopped if _mask_step(node) in steps[:number] and _unmask_step(node) in steps[number:]
-    ]:
-        found.append(Finding(Severity.WARNING, STILL_MASKED.format(nodes=", ".join(masked)), UNMASK))
-    can_retry = not any(finding.blocks for finding in check(args, after))
-    return replace(
-        result,
-        level=Severity.WARNING if result.level is Severity.GOOD else result.level,
-        headline=INTERRUPTED.format(step=number + 1, steps=len(steps), state=result.headline),
-        findings=tuple(found),
-        next=(verbatim(f"/pve-cluster expected {args.n}" if can_retry else "/pve-cluster diagnose"),),
-        data={**result.data, "step": number + 1},
-    )
-
-
-def remind(_args: Args, facts: Facts) -> Report | None:
-    """Remind people until the QDevice's votes are restored. Raise `UserError` if a member cannot be read."""
-    views = facts.views
-    if found := qdevice_votes.restore_findings(views):
-        return Report(Severity.WARNING, NOT_RESTORED.format(cluster=views.name), findings=tuple(found))
-    if views.best is None or views.file is None or qdevice_votes.unreachable_members(views):
-        raise UserError(STATE_UNKNOWN)
-    return None
-
-
-def _outcome(after: Facts) -> tuple[Severity, Text]:
-    """Rate the result. Success requires a writable /etc/pve, which follows quorum by a few seconds."""
-    if not after.view.quorate:
-        return Severity.BAD, STILL_NO_QUORUM
-    can_write = any(after.members.by_node[node].quorate for node in after.partition if node in after.members.by_node)
-    return (Severity.GOOD, QUORATE) if can_write else (Severity.WARNING, READ_ONLY)
-
 
 SUMMARY = Text(
     en="Set the expected votes of {cluster} to {n}, with {votes} present (on {node})",

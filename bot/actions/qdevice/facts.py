@@ -22,7 +22,7 @@ from bot.cluster.quorum.qdevice_args import Cidr, DeviceAddress
 from bot.cluster.quorum.qnetd import Qnetd, QnetdCertificates
 from bot.cluster.quorum.quorumtool import Quorum, QuorumView
 from bot.cluster.quorum.views import ClusterViews
-from bot.cluster.quorum.votes import count_tolerated_failures, failure_tolerance, votes_needed
+from bot.cluster.quorum.votes import as_votes, count_tolerated_failures, votes_needed
 from bot.core.action import NOT_QUERIED, ExternalHosts, Json, PerNode, Votes
 from bot.core.names import NodeName
 
@@ -104,14 +104,12 @@ class QdeviceState:
     @cached_property
     def ring(self) -> dict[NodeName, QuorumView]:
         """The views of the reachable nodes in the main partition."""
-        best = self.views.best
-        seen = self.views.by_node.items()
-        return {node: view for node, view in seen if view.node_id in best.member_ids} if best else {}
+        return self.views.ring
 
     @property
     def executor(self) -> NodeName:
         """The node that runs pvecm: the reachable member with the lowest ID. The checks ensure there is one."""
-        return min(self.ring, key=lambda node: self.ring[node].node_id)
+        return self.views.lowest_node
 
     @property
     def view(self) -> QuorumView:
@@ -177,8 +175,8 @@ class QdeviceState:
 
     def owner_of(self, address: str) -> NodeName | None:
         """Return the node that has this address according to its interfaces, corosync.conf or pmxcfs."""
-        for node, one in self.facts.addresses.by_node.items():
-            if node in self.nodes and one.has(address):
+        for node, addresses in self.facts.addresses.by_node.items():
+            if node in self.nodes and addresses.has(address):
                 return node
         for conf in self.facts.conf.by_node.values():
             for name, listed in conf.nodes.items():
@@ -213,8 +211,7 @@ class QdeviceState:
         }
 
     def current_votes(self) -> Votes:
-        view = self.view
-        return Votes(view.total, view.expected, view.needed, view.quorate, failure_tolerance(view))
+        return as_votes(self.view)
 
     def votes_with(self, worth: int) -> Votes:
         """Predict the votes with a working QDevice that has `worth` votes; 0 means no QDevice."""

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from bot.actions.qdevice.facts import Facts, QdeviceState, RemoveArgs, SetupArgs
-from bot.actions.qdevice.prepare import NODE_PACKAGE, QNETD_PACKAGE, key_comment
+from bot.actions.qdevice.prepare import QNETD_PACKAGE, key_comment, required_packages
 from bot.cluster.host.addresses import Addresses
 from bot.cluster.host.apt import INSTALL, AptTrial
 from bot.cluster.host.reachability import Paths, Port
@@ -51,10 +51,7 @@ def _preparation_reads(standing: QdeviceState) -> FollowupReads:
 
 def _install_dry_runs(standing: QdeviceState) -> dict[NodeName, tuple[str, ...]]:
     """Return a dry run for every host: a package can be half installed even if its daemon is present."""
-    wanted = dict.fromkeys(standing.nodes, NODE_PACKAGE)
-    if standing.qnetd_host is not None:
-        wanted[standing.qnetd_host] = QNETD_PACKAGE
-    return {host: AptTrial.argv(*INSTALL, package) for host, package in wanted.items()}
+    return {host: AptTrial.argv(*INSTALL, package) for host, package in required_packages(standing).items()}
 
 
 def _qnetd_host_reads(host: NodeName | None) -> FollowupReads:

@@ -14,6 +14,7 @@ from bot.actions.qdevice.facts import QdeviceState, SetupArgs
 from bot.actions.qdevice.qnetd_host import explain_apt_failure
 from bot.cluster.changes import guards
 from bot.cluster.changes.join.messages import MAKE_HOST_KEYS
+from bot.cluster.changes.join.state import routable_addresses
 from bot.cluster.host import apt, temporary_login
 from bot.cluster.host.apt import AptObstacle, AptTrial
 from bot.cluster.host.ssh_keys import LoginKey, add_known_hosts_argv, remove_known_hosts_argv
@@ -39,21 +40,29 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
         return ()
     host, executor = qnetd_host.require_qnetd_host(standing), standing.executor
     names = {"node": executor, "host": host}
-    dismissed = temporary_login.revoke_login_argv(_executor_key(standing), key_comment(executor))
-    there, here = (
+    revoke = temporary_login.revoke_login_argv(_executor_key(standing), key_comment(executor))
+    qnetd_guard, executor_guard = (
         guards.build_guard(qnetd_host.address_guard(address)),
         guards.build_guard(guards.require_hostname(executor)),
     )
     return (
-        Step(host, REVOKE_LOGIN.format(**names), dismissed, there, STEP_TIMEOUT_S),
+        Step(host, REVOKE_LOGIN.format(**names), revoke, qnetd_guard, STEP_TIMEOUT_S),
         Step(
             executor,
             REMOVE_HOST_KEYS.format(**names),
             remove_known_hosts_argv(_known_hosts_lines(standing, address)),
-            here,
+            executor_guard,
             STEP_TIMEOUT_S,
         ),
     )
+
+
+def required_packages(state: QdeviceState) -> dict[NodeName, str]:
+    """Map each node, and the qnetd host if configured, to the package that it needs."""
+    packages = dict.fromkeys(state.nodes, NODE_PACKAGE)
+    if state.qnetd_host is not None:
+        packages[state.qnetd_host] = QNETD_PACKAGE
+    return packages
 
 
 def missing_packages(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
@@ -130,10 +139,10 @@ def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
         return ()
     host, executor = qnetd_host.require_qnetd_host(standing), standing.executor
     names = {"node": executor, "host": host, "hours": temporary_login.VALID_HOURS}
-    admitted = temporary_login.grant_login_argv(
-        _executor_key(standing), _executor_addresses(standing), key_comment(executor)
+    grant = temporary_login.grant_login_argv(
+        _executor_key(standing), routable_addresses(standing.facts.addresses.by_node[executor]), key_comment(executor)
     )
-    there, here = (
+    qnetd_guard, executor_guard = (
         guards.build_guard(qnetd_host.address_guard(address)),
         guards.build_guard(guards.require_hostname(executor)),
     )
@@ -142,22 +151,16 @@ def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             executor,
             ADD_HOST_KEYS.format(**names),
             add_known_hosts_argv(_known_hosts_lines(standing, address)),
-            here,
+            executor_guard,
             STEP_TIMEOUT_S,
         ),
-        Step(host, GRANT_LOGIN.format(**names), admitted, there, STEP_TIMEOUT_S),
+        Step(host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S),
     )
 
 
 def _known_hosts_lines(standing: QdeviceState, address: str) -> tuple[str, ...]:
     keys = standing.facts.host_keys.by_node[qnetd_host.require_qnetd_host(standing)].keys
     return tuple(f"{ip_address(address)} {key.type} {key.blob} {key_comment(standing.executor)}" for key in keys)
-
-
-def _executor_addresses(standing: QdeviceState) -> list[str]:
-    own = standing.facts.addresses.by_node[standing.executor]
-    found = (address.ip for one in own.interfaces for address in one.addresses)
-    return [str(ip) for ip in found if not ip.is_loopback and not ip.is_link_local]
 
 
 def _executor_key(standing: QdeviceState) -> LoginKey:
@@ -168,30 +171,12 @@ def _executor_key(standing: QdeviceState) -> LoginKey:
     return key
 
 
-INSTALL = Text(en="Install {package} on {host}", fr="Installer {package} sur {host}")
-START = Text(
-    en="Start qnetd on {host}, now and at each boot", fr="Démarrer qnetd sur {host}, maintenant et à chaque démarrage"
-)
-ADD_HOST_KEYS = Text(
-    en="Let {node} know the host keys of {host}", fr="Faire connaître à {node} les clés d'hôte de {host}"
-)
-GRANT_LOGIN = Text(
-    en="Let root of {node} log in to {host} for {hours} h at most",
-    fr="Laisser root de {node} se connecter à {host}, {hours} h au plus",
-)
-REVOKE_LOGIN = Text(en="Take that login back on {host}", fr="Reprendre cet accès sur {host}")
-REMOVE_HOST_KEYS = Text(
-    en="Take the host keys of {host} out of {node}'s own list",
-    fr="Retirer les clés d'hôte de {host} de la liste de {node}",
-)
-
-
 def check_preparation(standing: QdeviceState, address: str) -> Iterator[Finding]:
     """Check the qnetd host and the apt dry run of every host that lacks a package."""
     facts, host = standing.facts, standing.qnetd_host
     keys = (facts.host_keys, messages.FACT_HOST_KEYS), (facts.brief, messages.FACT_LOGINS)
-    asked = (facts.qnetd, messages.FACT_QNETD), *keys, (facts.apt, messages.FACT_APT)
-    yield from qnetd_host.check_qnetd_login(standing, address, *asked)
+    queried = (facts.qnetd, messages.FACT_QNETD), *keys, (facts.apt, messages.FACT_APT)
+    yield from qnetd_host.check_qnetd_login(standing, address, *queried)
     yield from common.require_fact(standing, facts.apt, messages.FACT_APT)
     if host is not None and host in facts.host_keys.by_node and not facts.host_keys.by_node[host].keys:
         yield blocker(qnetd_host.NO_HOST_KEY.format(host=host), MAKE_HOST_KEYS.format(host=host))
@@ -204,10 +189,7 @@ def check_preparation(standing: QdeviceState, address: str) -> Iterator[Finding]
 def _packages_to_check(standing: QdeviceState) -> Iterator[tuple[NodeName, str]]:
     """Yield the hosts whose package is missing or half installed."""
     wanted = dict(missing_packages(standing))
-    every = {**dict.fromkeys(standing.nodes, NODE_PACKAGE)}
-    if standing.qnetd_host is not None:
-        every[standing.qnetd_host] = QNETD_PACKAGE
-    for host, package in every.items():
+    for host, package in required_packages(standing).items():
         trial = standing.facts.apt.by_node.get(host)
         if host in wanted or (trial and trial.obstacle is AptObstacle.UNFINISHED and package in trial.said):
             yield host, package
@@ -224,11 +206,6 @@ def _check_install(host: NodeName, package: str, trial: AptTrial) -> Iterator[Fi
         )
     if trial.can_proceed and trial.fresh and not trial.renewed:
         yield Finding(Severity.NOTE, WILL_INSTALL.format(host=host, packages=", ".join(trial.fresh)))
-
-
-WILL_INSTALL = Text(
-    code="qdevice.packages-to-install", en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}"
-)
 
 
 def package_findings(before: QdeviceState, now: QdeviceState) -> Iterator[Finding]:
@@ -281,6 +258,27 @@ def _half_installed_findings(host: NodeName, package: str, now: QdeviceState) ->
             Severity.BAD, HALF_INSTALLED.format(host=host, package=package), messages.REPAIR_DPKG.format(host=host)
         )
 
+
+INSTALL = Text(en="Install {package} on {host}", fr="Installer {package} sur {host}")
+START = Text(
+    en="Start qnetd on {host}, now and at each boot", fr="Démarrer qnetd sur {host}, maintenant et à chaque démarrage"
+)
+ADD_HOST_KEYS = Text(
+    en="Let {node} know the host keys of {host}", fr="Faire connaître à {node} les clés d'hôte de {host}"
+)
+GRANT_LOGIN = Text(
+    en="Let root of {node} log in to {host} for {hours} h at most",
+    fr="Laisser root de {node} se connecter à {host}, {hours} h au plus",
+)
+REVOKE_LOGIN = Text(en="Take that login back on {host}", fr="Reprendre cet accès sur {host}")
+REMOVE_HOST_KEYS = Text(
+    en="Take the host keys of {host} out of {node}'s own list",
+    fr="Retirer les clés d'hôte de {host} de la liste de {node}",
+)
+
+WILL_INSTALL = Text(
+    code="qdevice.packages-to-install", en="On {host} apt installs {packages}", fr="Sur {host}, apt installe {packages}"
+)
 
 INSTALL_UNKNOWN = Text(
     code="qdevice.install-unknown",

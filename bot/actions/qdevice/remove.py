@@ -21,30 +21,6 @@ from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocke
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
 
-NOTHING_TO_REMOVE = Text(
-    code="qdevice.nothing-to-remove",
-    en="No QDevice is configured, and nothing is left of one on any node",
-    fr="Aucun QDevice n'est configuré, et il n'en reste rien sur aucun nœud",
-)
-
-
-OTHERS_CONNECTED = Text(
-    code="qdevice.qnetd-other-clients",
-    en="qnetd on {host} serves others than the cluster that leaves it: {clusters}",
-    fr="qnetd sur {host} sert d'autres que le cluster qui le quitte : {clusters}",
-)
-OTHERS_SIGNED = Text(
-    code="qdevice.qnetd-other-certs",
-    en="qnetd on {host} has signed certificates of other clusters, connected now or not: {clusters}",
-    fr="qnetd sur {host} a signé des certificats d'autres clusters, connectés maintenant ou non : {clusters}",
-)
-ALSO_REMOVES = Text(
-    code="qdevice.apt-removes-others",
-    en="With {package}, apt on {host} would take away more: {others}",
-    fr="Avec {package}, apt sur {host} enlèverait aussi : {others}",
-)
-
-
 PACKAGE = "corosync-qnetd"
 STOP_TIMEOUT_S, REMOVE_TIMEOUT_S = 150, 600
 # qnetd notices disconnected nodes after a short delay. A stopped qnetd has no clients; any other failure to list
@@ -65,6 +41,9 @@ is "clusters that are connected" "$(listed)" "" """.rstrip()
 _NO_OTHER_CERTIFICATES = f"""signed=""
 [ ! -e {STORE} ] || signed=$(find {STORE} -maxdepth 1 -name 'cluster-*.crt' ! -name @OWN@)
 is "certificates of other clusters" "$signed" "" """.rstrip()
+
+BASE_TIMEOUT_S, PER_NODE_TIMEOUT_S = 60, 100  # systemd waits 90 s for a daemon that does not stop (observed)
+SETTLE_S = 40
 
 
 def server_steps(standing: QdeviceState) -> tuple[Step, ...]:
@@ -97,19 +76,15 @@ def _escape_glob(name: str) -> str:
     return re.sub(r"[\\*?\[]", r"\\\g<0>", name)
 
 
-STOP_QNETD = Text(en="Stop qnetd on {host}, for good", fr="Arrêter qnetd sur {host}, pour de bon")
-REMOVE_QNETD = Text(en="Remove {package} from {host}", fr="Enlever {package} de {host}")
-
-
 def check_server(standing: QdeviceState) -> Iterator[Finding]:
     """Refuse `--server` on the wrong host, if other clusters use qnetd, or if apt would remove more."""
     facts, host, device = standing.facts, standing.qnetd_host, standing.device
-    asked = (
+    queried = (
         (facts.qnetd, messages.FACT_QNETD),
         (facts.certificates, messages.FACT_CERTIFICATES),
         (facts.apt, messages.FACT_APT),
     )
-    yield from qnetd_host.check_qnetd_login(standing, device.host if device else "", *asked)
+    yield from qnetd_host.check_qnetd_login(standing, device.host if device else "", *queried)
     if host is None:
         return
     yield from _check_other_clusters(standing, host)
@@ -136,13 +111,6 @@ def _check_other_clusters(standing: QdeviceState, host: NodeName) -> Iterator[Fi
         yield blocker(
             OTHERS_SIGNED.format(host=host, clusters=", ".join(signed)), messages.DROP_SIGNED.format(host=host)
         )
-
-
-QNETD_NOT_INSTALLED = Text(
-    code="qdevice.qnetd-not-installed",
-    en="No qnetd is installed on {host}: nothing is removed there",
-    fr="Aucun qnetd n'est installé sur {host} : rien n'y est enlevé",
-)
 
 
 def check(args: RemoveArgs, facts: Facts) -> list[Finding]:
@@ -180,32 +148,6 @@ def _has_qnetd(standing: QdeviceState) -> bool:
 def _check_margin(standing: QdeviceState) -> Iterator[Finding]:
     if standing.votes_with(0).survives == 0:
         yield Finding(Severity.WARNING, NO_MARGIN.format(nodes=len(standing.nodes)))
-
-
-NOT_WORKING = Text(
-    code="qdevice.remove-not-working",
-    en="The QDevice on {host} does not work on {nodes}, and its vote is expected all the same",
-    fr="Le QDevice sur {host} ne marche pas sur {nodes}, et sa voix est attendue quand même",
-)
-SLOW = Text(
-    code="qdevice.remove-slow",
-    en="The output may stand still for 90 s a node, while systemd waits for corosync-qdevice to stop (seen)",
-    fr="La sortie peut s'arrêter 90 s par nœud, pendant que systemd attend l'arrêt de corosync-qdevice (observé)",
-)
-LEFTOVERS = Text(
-    code="qdevice.remove-leftovers",
-    en="No QDevice is configured; of a setup that broke off {node} still has {paths}: that is taken away",
-    fr="Aucun QDevice n'est configuré ; d'une installation interrompue {node} a encore {paths} : c'est enlevé",
-)
-NO_MARGIN = Text(
-    code="qdevice.remove-no-margin",
-    en="Without it the cluster survives no failure: with {nodes} nodes each of them is then needed",
-    fr="Sans lui le cluster ne supporte aucune panne : avec {nodes} nœuds, chacun est alors nécessaire",
-)
-
-
-BASE_TIMEOUT_S, PER_NODE_TIMEOUT_S = 60, 100  # systemd waits 90 s for a daemon that does not stop (observed)
-SETTLE_S = 40
 
 
 def summarize(args: RemoveArgs, facts: Facts) -> Text:
@@ -265,32 +207,6 @@ def describe_undo(args: RemoveArgs, facts: Facts) -> Text:
     return UNDO.format(host=device.host, prepare=prepare) if device else NOT_UNDONE
 
 
-SUMMARY = Text(
-    en="Remove the QDevice (qnetd on {host}) from the cluster {cluster} (on {executor})",
-    fr="Retirer le QDevice (qnetd sur {host}) du cluster {cluster} (sur {executor})",
-)
-SUMMARY_CLEANUP = Text(
-    en="Take away what a setup of a QDevice that broke off left on the nodes of {cluster}",
-    fr="Enlever ce qu'une installation interrompue d'un QDevice a laissé sur les nœuds de {cluster}",
-)
-AND_SERVER = Text(
-    en="{what}; then stop and remove qnetd on {host}", fr="{what} ; puis arrêter et enlever qnetd sur {host}"
-)
-SERVER = Text(en="Stop and remove qnetd on {host}", fr="Arrêter et enlever qnetd sur {host}")
-REMOVE = Text(
-    en="Take the QDevice out of corosync.conf, and its certificates off every node",
-    fr="Ôter le QDevice de corosync.conf, et ses certificats de chaque nœud",
-)
-UNDO = Text(
-    en="/pve-cluster qdevice setup {host}{prepare}, which makes new certificates",
-    fr="/pve-cluster qdevice setup {host}{prepare}, qui fait de nouveaux certificats",
-)
-NOT_UNDONE = Text(
-    en="It is not undone: nothing used what is taken away",
-    fr="Cela ne s'annule pas : rien n'employait ce qui est enlevé",
-)
-
-
 def server_findings(now: QdeviceState) -> Iterator[Finding]:
     """Report the state of qnetd after `--server`: a single note if it was removed."""
     host = now.qnetd_host
@@ -337,48 +253,14 @@ def _explain_qnetd_kept(now: QdeviceState) -> Iterator[Finding]:
         )
 
 
-QNETD_UNKNOWN = Text(
-    code="qdevice.qnetd-unknown",
-    en="Nobody can tell whether {host} still has qnetd",
-    fr="Personne ne peut dire si {host} a encore qnetd",
-)
-QNETD_REMOVED = Text(
-    code="qdevice.qnetd-removed",
-    en="{host} has no corosync-qnetd any more; /etc/corosync/qnetd with its own authority stays",
-    fr="{host} n'a plus corosync-qnetd ; /etc/corosync/qnetd, avec sa propre autorité, reste",
-)
-QNETD_RUNNING = Text(
-    code="qdevice.qnetd-still-running", en="qnetd still runs on {host}", fr="qnetd tourne encore sur {host}"
-)
-QNETD_STOPPED = Text(
-    code="qdevice.qnetd-still-installed",
-    en="qnetd on {host} is stopped and its package is still there",
-    fr="qnetd sur {host} est arrêté, son paquet y est encore",
-)
-START = Text(
-    en="To have it again, on {host}: systemctl enable --now corosync-qnetd",
-    fr="Pour le retrouver, sur {host} : systemctl enable --now corosync-qnetd",
-)
-QNETD_IN_USE = Text(
-    code="qdevice.qnetd-in-use",
-    en="Others need it by now, or may: {clusters}",
-    fr="D'autres en ont maintenant besoin, ou peut-être : {clusters}",
-)
-QNETD_DPKG_INTERRUPTED = Text(
-    code="qdevice.qnetd-dpkg-interrupted",
-    en="dpkg on {host} has something to finish: {said}",
-    fr="dpkg sur {host} a quelque chose à finir : {said}",
-)
-
-
 def report(args: RemoveArgs, before: Facts, after: Facts) -> Report:
     now = QdeviceState(after)
     if not now.ring or now.views.file is None:
         return Report(Severity.UNKNOWN, STATE_UNKNOWN, next=(verbatim("/pve-cluster status"),), data={"removed": None})
     found = (*_leftover_findings(now), *_unanswered_findings(now))
     there = tuple(server_findings(now)) if args.server else ()
-    is_whole = not found and (not args.server or is_qnetd_removed(now))
-    level = Severity.BAD if now.device else Severity.GOOD if is_whole else Severity.WARNING
+    is_complete = not found and (not args.server or is_qnetd_removed(now))
+    level = Severity.BAD if now.device else Severity.GOOD if is_complete else Severity.WARNING
     text = STILL_CONFIGURED if now.device else REMOVED_WITH_LEFTOVERS if found else REMOVED
     stays = () if now.device else tuple(_qnetd_host_note(QdeviceState(before)))
     return Report(
@@ -398,15 +280,15 @@ def failure_report(args: RemoveArgs, _before: Facts, after: Facts, number: int) 
     found = (*_leftover_findings(now), *_unanswered_findings(now))
     level = Severity.BAD if now.device or found else Severity.WARNING
     text = STILL_CONFIGURED if now.device else PARTLY_REMOVED if found else REMOVED
-    same_again = f"qdevice remove{' --server' if args.server else ''}"
+    retry = f"qdevice remove{' --server' if args.server else ''}"
     there = tuple(server_findings(now)) if args.server else ()
     is_left = now.device or found or (args.server and not is_qnetd_removed(now))
-    again = ("qdevice status", same_again) if is_left else ("status",)
+    commands = ("qdevice status", retry) if is_left else ("status",)
     return Report(
         level,
         _headline(text, now),
         findings=(*found, *there, Finding(Severity.NOTE, LOCK)),
-        next=tuple(verbatim(f"/pve-cluster {each}") for each in again),
+        next=tuple(verbatim(f"/pve-cluster {each}") for each in commands),
         data={**_data(now, done=not found), "step": number + 1},
     )
 
@@ -446,6 +328,116 @@ def _headline(text: Text, now: QdeviceState) -> Text:
 def _data(now: QdeviceState, *, done: bool) -> dict[str, Json]:
     return {"removed": now.device is None, "clean": done and now.device is None, "traces": [*now.leftovers]}
 
+
+NOTHING_TO_REMOVE = Text(
+    code="qdevice.nothing-to-remove",
+    en="No QDevice is configured, and nothing is left of one on any node",
+    fr="Aucun QDevice n'est configuré, et il n'en reste rien sur aucun nœud",
+)
+
+OTHERS_CONNECTED = Text(
+    code="qdevice.qnetd-other-clients",
+    en="qnetd on {host} serves others than the cluster that leaves it: {clusters}",
+    fr="qnetd sur {host} sert d'autres que le cluster qui le quitte : {clusters}",
+)
+OTHERS_SIGNED = Text(
+    code="qdevice.qnetd-other-certs",
+    en="qnetd on {host} has signed certificates of other clusters, connected now or not: {clusters}",
+    fr="qnetd sur {host} a signé des certificats d'autres clusters, connectés maintenant ou non : {clusters}",
+)
+ALSO_REMOVES = Text(
+    code="qdevice.apt-removes-others",
+    en="With {package}, apt on {host} would take away more: {others}",
+    fr="Avec {package}, apt sur {host} enlèverait aussi : {others}",
+)
+
+STOP_QNETD = Text(en="Stop qnetd on {host}, for good", fr="Arrêter qnetd sur {host}, pour de bon")
+REMOVE_QNETD = Text(en="Remove {package} from {host}", fr="Enlever {package} de {host}")
+
+QNETD_NOT_INSTALLED = Text(
+    code="qdevice.qnetd-not-installed",
+    en="No qnetd is installed on {host}: nothing is removed there",
+    fr="Aucun qnetd n'est installé sur {host} : rien n'y est enlevé",
+)
+
+NOT_WORKING = Text(
+    code="qdevice.remove-not-working",
+    en="The QDevice on {host} does not work on {nodes}, and its vote is expected all the same",
+    fr="Le QDevice sur {host} ne marche pas sur {nodes}, et sa voix est attendue quand même",
+)
+SLOW = Text(
+    code="qdevice.remove-slow",
+    en="The output may stand still for 90 s a node, while systemd waits for corosync-qdevice to stop (seen)",
+    fr="La sortie peut s'arrêter 90 s par nœud, pendant que systemd attend l'arrêt de corosync-qdevice (observé)",
+)
+LEFTOVERS = Text(
+    code="qdevice.remove-leftovers",
+    en="No QDevice is configured; of a setup that broke off {node} still has {paths}: that is taken away",
+    fr="Aucun QDevice n'est configuré ; d'une installation interrompue {node} a encore {paths} : c'est enlevé",
+)
+NO_MARGIN = Text(
+    code="qdevice.remove-no-margin",
+    en="Without it the cluster survives no failure: with {nodes} nodes each of them is then needed",
+    fr="Sans lui le cluster ne supporte aucune panne : avec {nodes} nœuds, chacun est alors nécessaire",
+)
+
+SUMMARY = Text(
+    en="Remove the QDevice (qnetd on {host}) from the cluster {cluster} (on {executor})",
+    fr="Retirer le QDevice (qnetd sur {host}) du cluster {cluster} (sur {executor})",
+)
+SUMMARY_CLEANUP = Text(
+    en="Take away what a setup of a QDevice that broke off left on the nodes of {cluster}",
+    fr="Enlever ce qu'une installation interrompue d'un QDevice a laissé sur les nœuds de {cluster}",
+)
+AND_SERVER = Text(
+    en="{what}; then stop and remove qnetd on {host}", fr="{what} ; puis arrêter et enlever qnetd sur {host}"
+)
+SERVER = Text(en="Stop and remove qnetd on {host}", fr="Arrêter et enlever qnetd sur {host}")
+REMOVE = Text(
+    en="Take the QDevice out of corosync.conf, and its certificates off every node",
+    fr="Ôter le QDevice de corosync.conf, et ses certificats de chaque nœud",
+)
+UNDO = Text(
+    en="/pve-cluster qdevice setup {host}{prepare}, which makes new certificates",
+    fr="/pve-cluster qdevice setup {host}{prepare}, qui fait de nouveaux certificats",
+)
+NOT_UNDONE = Text(
+    en="It is not undone: nothing used what is taken away",
+    fr="Cela ne s'annule pas : rien n'employait ce qui est enlevé",
+)
+
+QNETD_UNKNOWN = Text(
+    code="qdevice.qnetd-unknown",
+    en="Nobody can tell whether {host} still has qnetd",
+    fr="Personne ne peut dire si {host} a encore qnetd",
+)
+QNETD_REMOVED = Text(
+    code="qdevice.qnetd-removed",
+    en="{host} has no corosync-qnetd any more; /etc/corosync/qnetd with its own authority stays",
+    fr="{host} n'a plus corosync-qnetd ; /etc/corosync/qnetd, avec sa propre autorité, reste",
+)
+QNETD_RUNNING = Text(
+    code="qdevice.qnetd-still-running", en="qnetd still runs on {host}", fr="qnetd tourne encore sur {host}"
+)
+QNETD_STOPPED = Text(
+    code="qdevice.qnetd-still-installed",
+    en="qnetd on {host} is stopped and its package is still there",
+    fr="qnetd sur {host} est arrêté, son paquet y est encore",
+)
+START = Text(
+    en="To have it again, on {host}: systemctl enable --now corosync-qnetd",
+    fr="Pour le retrouver, sur {host} : systemctl enable --now corosync-qnetd",
+)
+QNETD_IN_USE = Text(
+    code="qdevice.qnetd-in-use",
+    en="Others need it by now, or may: {clusters}",
+    fr="D'autres en ont maintenant besoin, ou peut-être : {clusters}",
+)
+QNETD_DPKG_INTERRUPTED = Text(
+    code="qdevice.qnetd-dpkg-interrupted",
+    en="dpkg on {host} has something to finish: {said}",
+    fr="dpkg sur {host} a quelque chose à finir : {said}",
+)
 
 STATE_UNKNOWN = Text(
     en="No node can say whether the QDevice is removed", fr="Aucun nœud ne peut dire si le QDevice est retiré"

@@ -16,6 +16,223 @@ from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, Json, Severity, Step, blocker
 from bot.core.i18n import Text
 
+TIMEOUT_S = 120
+
+
+@dataclass(frozen=True)
+class NodeLeftovers:
+    """The leftovers that a cleanup can delete. Storages and rules that name only this node are excluded.
+
+    Attributes:
+        folder: The entries of the node's directory, or None if it does not exist.
+        logins: Its lines in authorized_keys.
+        names: The names under which its host key is listed.
+        hosts: Its lines in known_hosts.
+        storages: The storages that name it, each with the nodes that would remain.
+        rules: The HA rules that name it.
+        jobs: The replication jobs to or from it.
+    """
+
+    folder: tuple[str, ...] | None = None
+    logins: tuple[str, ...] = ()
+    names: tuple[str, ...] = ()
+    hosts: tuple[str, ...] = ()
+    storages: Mapping[str, tuple[str, ...]] | None = None
+    rules: tuple[HaRule, ...] = ()
+    jobs: tuple[ReplicationJob, ...] = ()
+
+    @property
+    def any(self) -> bool:
+        return self.folder is not None or bool(self.logins or self.hosts or self.storages or self.rules or self.jobs)
+
+    @property
+    def data(self) -> dict[str, Json]:
+        """The JSON form, used in reports and preconditions."""
+        return {
+            "folder": None if self.folder is None else [*self.folder],
+            "keys": len(self.logins),
+            "known_hosts": len(self.hosts),
+            "storages": [*(self.storages or {})],
+            "rules": [rule.name for rule in self.rules],
+            "replication": [job.id for job in self.jobs],
+        }
+
+
+def find_leftovers(removal: Removal) -> NodeLeftovers:
+    """Return the node's leftovers, as read on the executor."""
+    facts, executor, node = removal.facts, removal.executor, removal.node
+    folders, lists = facts.folders.by_node.get(executor), facts.keys.by_node.get(executor)
+    names = lists.names_of(node, removal.other_addresses) if lists else ()
+    return NodeLeftovers(
+        folder=folders.by_node.get(node) if folders else None,
+        logins=lists.logins_of(node) if lists else (),
+        names=names,
+        hosts=lists.hosts_of(names) if lists else (),
+        storages={id_: remaining for id_, remaining in resources.referencing_storages(removal).items() if remaining},
+        rules=tuple(rule for rule in resources.referencing_rules(removal) if rule.nodes_without(node)),
+        jobs=resources.replication_jobs(removal),
+    )
+
+
+def plan(removal: Removal) -> tuple[Step, ...]:
+    """Return one step per leftover. The directory comes first, so that a failed archive changes nothing."""
+    found = find_leftovers(removal)
+    return (*_directory_steps(removal, found), *_key_steps(removal, found), *_reference_steps(removal, found))
+
+
+def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
+    if found.folder is not None:
+        title = ARCHIVE_TITLE.format(folder=f"{NODES_DIR}/{removal.node}", executor=removal.executor)
+        yield _step(removal, title, scripts.archive_and_remove(removal.node), scripts.no_guests_guard(removal.node))
+
+
+def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
+    node = removal.node
+    if found.logins:
+        is_same = guards.require_output("keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins))
+        yield _step(removal, AUTHORIZED_KEYS_TITLE.format(node=node), scripts.remove_authorized_keys(node), is_same)
+    if found.hosts:
+        is_same = guards.require_output(
+            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts)
+        )
+        yield _step(removal, KNOWN_HOSTS_TITLE.format(node=node), scripts.remove_known_hosts(found.names), is_same)
+
+
+def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
+    for id_, remaining in (found.storages or {}).items():
+        yield _step(
+            removal, STORAGE_TITLE.format(node=removal.node, storage=id_), resources.storage_update_argv(id_, remaining)
+        )
+    for rule in found.rules:
+        yield _step(
+            removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
+        )
+    for job in found.jobs:
+        yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
+
+
+def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str) -> Step:
+    lines = guards.build_guard(*scripts.cluster_guards(removal), scripts.not_listed_guard(removal.node), *more)
+    return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S)
+
+
+def _digest(lines: tuple[str, ...]) -> str:
+    return sha256("".join(f"{line}\n" for line in lines).encode(errors="surrogateescape")).hexdigest()
+
+
+def check(removal: Removal) -> list[Finding]:
+    if not removal.ring:
+        return [blocker(QUORUM_UNKNOWN)]
+    blockers = [
+        *_check_writable(removal),
+        *_check_single_cluster(removal),
+        *_check_removed(removal),
+        *_check_members_answer(removal),
+        *_check_unused(removal),
+        *_require_facts(removal),
+    ]
+    if not blockers and not find_leftovers(removal).any:
+        blockers = [blocker(NOTHING_TO_DO.format(node=removal.node))]
+    return [*blockers, *_notes(removal)]
+
+
+def _check_writable(removal: Removal) -> list[Finding]:
+    view = removal.view
+    if not view.quorate:
+        return [blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), quorum.RESTORE_QUORUM)]
+    if not quorum.can_write(removal):
+        return [blocker(READ_ONLY.format(executor=removal.executor), quorum.WAIT)]
+    return []
+
+
+def _check_single_cluster(removal: Removal) -> list[Finding]:
+    """Refuse if the configured nodes belong to several clusters, which makes the target ambiguous."""
+    names = {name: conf.name for name, conf in removal.views.conf.by_node.items()}
+    if len(set(names.values())) < 2:
+        return []
+    return [blocker(TWO_CLUSTERS.format(views=format_by_value(names)), CHECK_CONFIG)]
+
+
+def _check_removed(removal: Removal) -> list[Finding]:
+    node, facts = removal.node, removal.facts
+    remove_first = (REMOVE_FIRST if _looks_removable(removal) else PREPARE_REMOVAL).format(node=node)
+    listed = [name for name, conf in facts.conf.by_node.items() if node in conf.nodes and name != node]
+    known = [name for name, members in facts.members.by_node.items() if node in members.nodes and name != node]
+    own = facts.members.by_node.get(node)
+    found = [blocker(STILL_LISTED.format(node=node, nodes=", ".join(listed)), remove_first)] if listed else []
+    if known:
+        found.append(blocker(STILL_A_MEMBER.format(node=node, nodes=", ".join(known)), remove_first))
+    if own is not None and own.cluster == removal.views.name and not (listed or known):
+        found.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
+    return found
+
+
+def _looks_removable(removal: Removal) -> bool:
+    is_off = removal.is_listed and not removal.is_online and not offline.is_reachable(removal)
+    return is_off and not quorum.check(removal) and not resources.check(removal)
+
+
+def _check_members_answer(removal: Removal) -> list[Finding]:
+    fix = quorum.REPAIR_ACCESS
+    text = MEMBER_UNREACHABLE.format(node=removal.node)
+    return [
+        blocker(text.format(member=m, why=reason), fix.format(member=m))
+        for m, reason in quorum.member_errors(removal).items()
+    ]
+
+
+def _check_unused(removal: Removal) -> list[Finding]:
+    """Refuse during a corosync.conf change, or if guests, HA services or the bot's key would be affected."""
+    node, lists = removal.node, removal.facts.keys.by_node.get(removal.executor)
+    found = [
+        *quorum.check_conf_idle(removal, CHANGING),
+        *resources.check_guests(removal, GUESTS),
+        *resources.check_ha_services(removal, SERVICES),
+    ]
+    if lists and lists.bot in lists.logins_of(node):
+        found.append(blocker(BOT_KEY.format(node=node, name=lists.bot.split()[-1]), RENAME))
+    return found
+
+
+def _require_facts(removal: Removal) -> list[Finding]:
+    facts = removal.facts
+    more = ((facts.storages, FACT_STORAGES), (facts.folders, FACT_FOLDERS), (facts.keys, FACT_KEYS))
+    return resources.require_facts(removal, READ_FAILED, (*resources.required_facts(facts), *more))
+
+
+def _notes(removal: Removal) -> list[Finding]:
+    """Describe what the cleanup leaves in place."""
+    exclusive_storages = [id_ for id_, remaining in resources.referencing_storages(removal).items() if not remaining]
+    exclusive_rules = [
+        rule
+        for rule in resources.referencing_rules(removal)
+        if not rule.negative and not rule.nodes_without(removal.node)
+    ]
+    found = [
+        Finding(
+            Severity.NOTE,
+            resources.ONLY_IN_STORAGE.format(node=removal.node, storage=id_),
+            resources.REMOVE_STORAGE.format(storage=id_),
+        )
+        for id_ in exclusive_storages
+    ]
+    return [
+        *found,
+        *resources.obsolete_rules(removal),
+        *(
+            Finding(Severity.WARNING, RULE_KEPT.format(node=removal.node, rule=r.name), resources.suggest_rule_fix(r))
+            for r in exclusive_rules
+        ),
+        *([Finding(Severity.NOTE, HA_FORGETS.format(node=removal.node))] if _is_in_ha(removal) else []),
+        *([Finding(Severity.NOTE, IN_MAINTENANCE.format(node=removal.node))] if removal.in_maintenance else []),
+    ]
+
+
+def _is_in_ha(removal: Removal) -> bool:
+    own = removal.facts.ha.by_node.get(removal.executor)
+    return own is not None and removal.node in own.nodes
+
+
 QUORUM_UNKNOWN = Text(
     code="remove.cleanup-quorum-unknown",
     en="No node says how the votes stand: nobody can write /etc/pve",
@@ -87,111 +304,6 @@ NOTHING_TO_DO = Text(
     fr="Il n'y a rien de {node} à nettoyer",
 )
 
-
-TIMEOUT_S = 120
-
-
-@dataclass(frozen=True)
-class NodeLeftovers:
-    """The leftovers that a cleanup can delete. Storages and rules that name only this node are excluded.
-
-    Attributes:
-        folder: The entries of the node's directory, or None if it does not exist.
-        logins: Its lines in authorized_keys.
-        names: The names under which its host key is listed.
-        hosts: Its lines in known_hosts.
-        storages: The storages that name it, each with the nodes that would remain.
-        rules: The HA rules that name it.
-        jobs: The replication jobs to or from it.
-    """
-
-    folder: tuple[str, ...] | None = None
-    logins: tuple[str, ...] = ()
-    names: tuple[str, ...] = ()
-    hosts: tuple[str, ...] = ()
-    storages: Mapping[str, tuple[str, ...]] | None = None
-    rules: tuple[HaRule, ...] = ()
-    jobs: tuple[ReplicationJob, ...] = ()
-
-    @property
-    def any(self) -> bool:
-        return self.folder is not None or bool(self.logins or self.hosts or self.storages or self.rules or self.jobs)
-
-    @property
-    def data(self) -> dict[str, Json]:
-        """The JSON form, used in reports and preconditions."""
-        return {
-            "folder": None if self.folder is None else [*self.folder],
-            "keys": len(self.logins),
-            "known_hosts": len(self.hosts),
-            "storages": [*(self.storages or {})],
-            "rules": [rule.name for rule in self.rules],
-            "replication": [job.id for job in self.jobs],
-        }
-
-
-def find_leftovers(removal: Removal) -> NodeLeftovers:
-    """Return the node's leftovers, as read on the executor."""
-    facts, me, node = removal.facts, removal.executor, removal.node
-    folders, lists = facts.folders.by_node.get(me), facts.keys.by_node.get(me)
-    names = lists.names_of(node, removal.other_addresses) if lists else ()
-    return NodeLeftovers(
-        folder=folders.by_node.get(node) if folders else None,
-        logins=lists.logins_of(node) if lists else (),
-        names=names,
-        hosts=lists.hosts_of(names) if lists else (),
-        storages={id_: left for id_, left in resources.referencing_storages(removal).items() if left},
-        rules=tuple(rule for rule in resources.referencing_rules(removal) if rule.nodes_without(node)),
-        jobs=resources.replication_jobs(removal),
-    )
-
-
-def plan(removal: Removal) -> tuple[Step, ...]:
-    """Return one step per leftover. The directory comes first, so that a failed archive changes nothing."""
-    found = find_leftovers(removal)
-    return (*_directory_steps(removal, found), *_key_steps(removal, found), *_reference_steps(removal, found))
-
-
-def _directory_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
-    if found.folder is not None:
-        title = ARCHIVE_TITLE.format(folder=f"{NODES_DIR}/{removal.node}", executor=removal.executor)
-        yield _step(removal, title, scripts.archive_and_remove(removal.node), scripts.no_guests_guard(removal.node))
-
-
-def _key_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
-    node = removal.node
-    if found.logins:
-        is_same = guards.require_output("keys of the node", scripts.authorized_keys_digest(node), _digest(found.logins))
-        yield _step(removal, AUTHORIZED_KEYS_TITLE.format(node=node), scripts.remove_authorized_keys(node), is_same)
-    if found.hosts:
-        is_same = guards.require_output(
-            "host keys of the node", scripts.known_hosts_digest(found.names), _digest(found.hosts)
-        )
-        yield _step(removal, KNOWN_HOSTS_TITLE.format(node=node), scripts.remove_known_hosts(found.names), is_same)
-
-
-def _reference_steps(removal: Removal, found: NodeLeftovers) -> Iterator[Step]:
-    for id_, left in (found.storages or {}).items():
-        yield _step(
-            removal, STORAGE_TITLE.format(node=removal.node, storage=id_), resources.storage_update_argv(id_, left)
-        )
-    for rule in found.rules:
-        yield _step(
-            removal, RULE_TITLE.format(node=removal.node, rule=rule.name), resources.rule_update_argv(rule, removal)
-        )
-    for job in found.jobs:
-        yield _step(removal, JOB_TITLE.format(job=job.id), ("pvesr", "delete", job.id, "--force"))
-
-
-def _step(removal: Removal, title: Text, argv: tuple[str, ...], *more: str) -> Step:
-    lines = guards.build_guard(*scripts.cluster_guards(removal), scripts.not_listed_guard(removal.node), *more)
-    return Step(removal.executor, title, argv, lines, timeout_s=TIMEOUT_S)
-
-
-def _digest(lines: tuple[str, ...]) -> str:
-    return sha256("".join(f"{line}\n" for line in lines).encode(errors="surrogateescape")).hexdigest()
-
-
 ARCHIVE_TITLE = Text(
     en="Archive {folder} on {executor}, compare, then remove it",
     fr="Archiver {folder} sur {executor}, comparer, puis le supprimer",
@@ -203,120 +315,6 @@ KNOWN_HOSTS_TITLE = Text(en="Forget the host key of {node}", fr="Oublier la clé
 STORAGE_TITLE = Text(en="Take {node} out of the storage {storage}", fr="Ôter {node} du stockage {storage}")
 RULE_TITLE = Text(en="Take {node} out of the HA rule {rule}", fr="Ôter {node} de la règle HA {rule}")
 JOB_TITLE = Text(en="Delete the replication job {job}", fr="Supprimer la tâche de réplication {job}")
-
-
-def check(removal: Removal) -> list[Finding]:
-    if not removal.ring:
-        return [blocker(QUORUM_UNKNOWN)]
-    forbids = [
-        *_check_writable(removal),
-        *_check_single_cluster(removal),
-        *_check_removed(removal),
-        *_check_members_answer(removal),
-        *_check_unused(removal),
-        *_require_facts(removal),
-    ]
-    if not forbids and not find_leftovers(removal).any:
-        forbids = [blocker(NOTHING_TO_DO.format(node=removal.node))]
-    return [*forbids, *_notes(removal)]
-
-
-def _check_writable(removal: Removal) -> list[Finding]:
-    view = removal.view
-    if not view.quorate:
-        return [blocker(NO_QUORUM.format(votes=view.total, needed=view.needed), quorum.RESTORE_QUORUM)]
-    if not quorum.can_write(removal):
-        return [blocker(READ_ONLY.format(executor=removal.executor), quorum.WAIT)]
-    return []
-
-
-def _check_single_cluster(removal: Removal) -> list[Finding]:
-    """Refuse if the configured nodes belong to several clusters, which makes the target ambiguous."""
-    names = {name: conf.name for name, conf in removal.views.conf.by_node.items()}
-    if len(set(names.values())) < 2:
-        return []
-    return [blocker(TWO_CLUSTERS.format(views=format_by_value(names)), CHECK_CONFIG)]
-
-
-def _check_removed(removal: Removal) -> list[Finding]:
-    node, facts = removal.node, removal.facts
-    remove_first = (REMOVE_FIRST if _looks_removable(removal) else PREPARE_REMOVAL).format(node=node)
-    listed = [name for name, conf in facts.conf.by_node.items() if node in conf.nodes and name != node]
-    known = [name for name, members in facts.members.by_node.items() if node in members.nodes and name != node]
-    own = facts.members.by_node.get(node)
-    found = [blocker(STILL_LISTED.format(node=node, nodes=", ".join(listed)), remove_first)] if listed else []
-    if known:
-        found.append(blocker(STILL_A_MEMBER.format(node=node, nodes=", ".join(known)), remove_first))
-    if own is not None and own.cluster == removal.views.name and not (listed or known):
-        found.append(blocker(NODE_RETURNED.format(node=node), RESET.format(node=node)))
-    return found
-
-
-def _looks_removable(removal: Removal) -> bool:
-    is_off = removal.is_listed and not removal.is_online and not offline.is_reachable(removal)
-    return is_off and not quorum.check(removal) and not resources.check(removal)
-
-
-def _check_members_answer(removal: Removal) -> list[Finding]:
-    fix = quorum.REPAIR_ACCESS
-    text = MEMBER_UNREACHABLE.format(node=removal.node)
-    return [
-        blocker(text.format(member=m, why=why), fix.format(member=m))
-        for m, why in quorum.member_errors(removal).items()
-    ]
-
-
-def _check_unused(removal: Removal) -> list[Finding]:
-    """Refuse during a corosync.conf change, or if guests, HA services or the bot's key would be affected."""
-    node, lists = removal.node, removal.facts.keys.by_node.get(removal.executor)
-    found = [
-        *quorum.check_conf_idle(removal, CHANGING),
-        *resources.check_guests(removal, GUESTS),
-        *resources.check_ha_services(removal, SERVICES),
-    ]
-    if lists and lists.bot in lists.logins_of(node):
-        found.append(blocker(BOT_KEY.format(node=node, name=lists.bot.split()[-1]), RENAME))
-    return found
-
-
-def _require_facts(removal: Removal) -> list[Finding]:
-    facts = removal.facts
-    more = ((facts.storages, FACT_STORAGES), (facts.folders, FACT_FOLDERS), (facts.keys, FACT_KEYS))
-    return resources.require_facts(removal, READ_FAILED, (*resources.required_facts(facts), *more))
-
-
-def _notes(removal: Removal) -> list[Finding]:
-    """Describe what the cleanup leaves in place."""
-    alone = [id_ for id_, left in resources.referencing_storages(removal).items() if not left]
-    lonely = [
-        rule
-        for rule in resources.referencing_rules(removal)
-        if not rule.negative and not rule.nodes_without(removal.node)
-    ]
-    found = [
-        Finding(
-            Severity.NOTE,
-            resources.ONLY_IN_STORAGE.format(node=removal.node, storage=id_),
-            resources.REMOVE_STORAGE.format(storage=id_),
-        )
-        for id_ in alone
-    ]
-    return [
-        *found,
-        *resources.obsolete_rules(removal),
-        *(
-            Finding(Severity.WARNING, RULE_KEPT.format(node=removal.node, rule=r.name), resources.suggest_rule_fix(r))
-            for r in lonely
-        ),
-        *([Finding(Severity.NOTE, HA_FORGETS.format(node=removal.node))] if _is_in_ha(removal) else []),
-        *([Finding(Severity.NOTE, IN_MAINTENANCE.format(node=removal.node))] if removal.in_maintenance else []),
-    ]
-
-
-def _is_in_ha(removal: Removal) -> bool:
-    own = removal.facts.ha.by_node.get(removal.executor)
-    return own is not None and removal.node in own.nodes
-
 
 CHECK_CONFIG = Text(
     en="The nodes of one table of config.toml are those of one cluster: correct it, or `reset` the one that strayed",

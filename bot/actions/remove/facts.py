@@ -150,5 +150,5 @@ class Removal:
     def answers_over_ssh(self, node: NodeName) -> bool:
         """Return whether any SSH read succeeded on the given node."""
         facts = self.facts
-        asked = (facts.quorum, facts.members, facts.conf, facts.files, facts.ha, facts.storages, facts.folders)
-        return any(node in each.by_node for each in asked)
+        queried = (facts.quorum, facts.members, facts.conf, facts.files, facts.ha, facts.storages, facts.folders)
+        return any(node in each.by_node for each in queried)

@@ -21,10 +21,10 @@ def probe_warnings(removal: Removal) -> list[Finding]:
     if removal.answers_over_ssh(node) or node in facts.api.by_node or node not in facts.quorum.silent:
         return []
     addresses = ", ".join(removal.addresses) or "—"
-    told = UNREACHABLE.format(
+    message = UNREACHABLE.format(
         node=node, why=facts.quorum.silent[node], addresses=addresses, members=", ".join(removal.ring)
     )
-    return [Finding(Severity.WARNING, told), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
+    return [Finding(Severity.WARNING, message), Finding(Severity.WARNING, MUST_STAY_OFF.format(node=node))]
 
 
 def _check_membership(removal: Removal) -> list[Finding]:
@@ -41,30 +41,30 @@ def _check_membership(removal: Removal) -> list[Finding]:
 
 def _check_bot_probes(removal: Removal) -> list[Finding]:
     node, facts = removal.node, removal.facts
-    asked = {*facts.quorum.by_node, *facts.quorum.silent}
-    untold = [
-        blocker(refusals.NOT_CONFIGURED.format(node=one), CONFIGURE.format(node=one))
-        for one in quorum.required_offline(removal)
-        if one not in asked
+    queried = {*facts.quorum.by_node, *facts.quorum.silent}
+    unconfigured = [
+        blocker(refusals.NOT_CONFIGURED.format(node=name), CONFIGURE.format(node=name))
+        for name in quorum.required_offline(removal)
+        if name not in queried
     ]
     over_ssh = (
         [blocker(refusals.ANSWERS_SSH.format(node=node), _power_off(node))] if removal.answers_over_ssh(node) else []
     )
     by_api = [blocker(refusals.ANSWERS_API.format(node=node), _power_off(node))] if node in facts.api.by_node else []
-    return [*untold, *over_ssh, *by_api]
+    return [*unconfigured, *over_ssh, *by_api]
 
 
 def _check_member_probes(removal: Removal) -> list[Finding]:
     node = removal.node
-    heard = [
+    responses = [
         blocker(
             refusals.ANSWERS_MEMBER.format(node=node, address=at, ways=", ".join(ways), member=by), _power_off(node)
         )
         for at, (by, ways) in _responding_addresses(removal).items()
     ]
-    mute = {member: why for member in removal.ring if (why := _probe_error(removal, member))}
+    probe_errors = {member: reason for member in removal.ring if (reason := _probe_error(removal, member))}
     text = refusals.PROBE_FAILED.format(node=node)
-    return [*heard, *(blocker(text.format(member=member, why=why)) for member, why in mute.items())]
+    return [*responses, *(blocker(text.format(member=member, why=reason)) for member, reason in probe_errors.items())]
 
 
 def _probe_error(removal: Removal, member: NodeName) -> Text | None:
@@ -93,10 +93,12 @@ def _responding_addresses(removal: Removal) -> dict[str, tuple[NodeName, tuple[s
 
 def _answered_probes(paths: Paths, address: str) -> tuple[str, ...]:
     pings = ["ping" for ping, echo in paths.echoes.items() if ping.address == address and echo.received]
-    doors = [
-        (port, door) for port, door in paths.ports.items() if port.address == address and door is not PortState.SILENT
+    ports = [
+        (port, port_state)
+        for port, port_state in paths.ports.items()
+        if port.address == address and port_state is not PortState.SILENT
     ]
-    return (*pings, *(f"TCP {port.number} {door}" for port, door in doors))
+    return (*pings, *(f"TCP {port.number} {port_state}" for port, port_state in ports))
 
 
 def is_reachable(removal: Removal) -> bool:

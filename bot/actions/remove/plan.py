@@ -31,8 +31,8 @@ def watch_followup_facts(args: Args, facts: Facts, rests_on: Mapping[str, Json])
 
 def _address_probes(removal: Removal, addresses: Sequence[str]) -> FollowupReads:
     pings = [Ping(address) for address in addresses]
-    doors = [Port(address, number) for address in addresses for number in PORTS]
-    return {"paths": dict.fromkeys(removal.ring, Paths.argv(pings, doors))} if pings else {}
+    ports = [Port(address, number) for address in addresses for number in PORTS]
+    return {"paths": dict.fromkeys(removal.ring, Paths.argv(pings, ports))} if pings else {}
 
 
 def summarize(args: Args, facts: Facts) -> Text:
@@ -88,12 +88,12 @@ def _delnode_step(removal: Removal) -> Step:
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
     removal = facts.for_node(args.node)
-    of_all: dict[str, Json] = {
+    common: dict[str, Json] = {
         "cluster": removal.views.name,
         "config_version": removal.conf.version if removal.conf else None,
         "node": args.node,
     }
-    return of_all | (cleanup.find_leftovers(removal).data if args.cleanup else _membership_preconditions(removal))
+    return common | (cleanup.find_leftovers(removal).data if args.cleanup else _membership_preconditions(removal))
 
 
 def _membership_preconditions(removal: Removal) -> dict[str, Json]:

@@ -25,6 +25,48 @@ from bot.core.action import Finding, Severity, Votes, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
+SCRIPT_NAME = "delnode-and-expect"
+QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"
+_WAIT_S = 30
+LOWERING_TIMEOUT_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
+
+# The script is shown on the request card, so its comments are kept here:
+# while     waits for the reload, which would discard expected votes set earlier
+# sleep 1   every member recalculates the expected votes, and the last update wins
+# own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
+#           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
+#           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
+# rmdir     is retried: pmxcfs rejected writes for 4 s after quorum returned (recorded on Proxmox VE 9.2)
+_SCRIPT = f"""set -eu
+conf=/etc/pve/corosync.conf lock={LOCK}
+version() {{ awk '$1 == "config_version:" {{ print $2 }}' "$conf"; }}
+own_lock() {{
+  taken=$(stat -c %Y "$lock" 2>/dev/null) && [ "$taken" -ge "$started" ] &&
+    [ "$taken" -le "$(stat -c %Y "$conf")" ] && [ "$(version)" = "$next_version" ]
+}}
+started=$(date +%s) next_version=$(($(version) + 1))
+pvecm delnode "$1"
+deadline=$(($(date +%s) + {_WAIT_S}))
+while corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
+  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
+  sleep 1
+done
+sleep 1
+pvecm expected "$2"
+deadline=$(($(date +%s) + {_WAIT_S}))
+while own_lock; do
+  if rmdir "$lock" 2>/dev/null; then
+    echo "pve-cluster-bot: released the lock left by pvecm delnode"
+    break
+  fi
+  if [ "$(date +%s)" -ge "$deadline" ]; then
+    echo "pve-cluster-bot: could not release $lock in {_WAIT_S} s; it blocks changes for up to {HELD_S} s" >&2
+    break
+  fi
+  sleep 1
+done
+"""
+
 
 def votes_before(removal: Removal) -> Votes:
     return as_votes(removal.view)
@@ -34,8 +76,8 @@ def votes_after(removal: Removal) -> Votes:
     view, n = _view_before_lowering(removal), lowered_votes(removal)
     if n is None:
         return as_votes(view)
-    then = predict_expected(view, n)
-    return Votes(view.total, max(n, min_expected_votes(view)), then.needed, then.quorate, then.survives)
+    predicted = predict_expected(view, n)
+    return Votes(view.total, max(n, min_expected_votes(view)), predicted.needed, predicted.quorate, predicted.survives)
 
 
 def view_after_reload(removal: Removal) -> QuorumView:
@@ -82,17 +124,17 @@ def check(removal: Removal) -> list[Finding]:
         *_check_members_answer(removal),
         *_check_agreement(removal),
         *_check_partitioned(removal),
-        *_check_conf_idle(removal),
+        *check_conf_idle(removal, refusals.CHANGING),
     ]
 
 
 def _check_writable(removal: Removal) -> list[Finding]:
-    view, then = removal.view, votes_after(removal)
+    view, predicted = removal.view, votes_after(removal)
     if not view.quorate:
         return [blocker(refusals.NO_QUORUM.format(votes=view.total, needed=view.needed), RESTORE_QUORUM)]
     found = [blocker(refusals.READ_ONLY.format(executor=removal.executor), WAIT)] if not can_write(removal) else []
-    if not then.quorate:
-        lost = {"needed": then.needed, "expected": then.expected, "votes": then.present}
+    if not predicted.quorate:
+        lost = {"needed": predicted.needed, "expected": predicted.expected, "votes": predicted.present}
         fix = qdevice_votes.BRING_BACK if qdevice_votes.blocks_quorum(view_after_reload(removal)) else BRING_BACK
         found.append(blocker(refusals.LOSES_QUORUM.format(node=removal.node, **lost), fix))
     return found
@@ -107,18 +149,18 @@ def _check_members_answer(removal: Removal) -> list[Finding]:
     """Refuse if a member's quorum state, member list or corosync.conf could not be read."""
     return [
         blocker(
-            refusals.MEMBER_UNREACHABLE.format(member=member, node=removal.node, why=why),
+            refusals.MEMBER_UNREACHABLE.format(member=member, node=removal.node, why=reason),
             REPAIR_ACCESS.format(member=member),
         )
-        for member, why in member_errors(removal).items()
+        for member, reason in member_errors(removal).items()
     ]
 
 
 def member_errors(removal: Removal) -> dict[NodeName, Text]:
     facts = removal.facts
-    of_ring = {member: facts.quorum.silent.get(member, UNCONFIGURED) for member in removal.unreachable_members}
-    asked = (facts.members, facts.conf)
-    return of_ring | {name: each.silent[name] for name in removal.ring for each in asked if name in each.silent}
+    quorum_errors = {member: facts.quorum.silent.get(member, UNCONFIGURED) for member in removal.unreachable_members}
+    queried = (facts.members, facts.conf)
+    return quorum_errors | {name: each.silent[name] for name in removal.ring for each in queried if name in each.silent}
 
 
 def _check_agreement(removal: Removal) -> list[Finding]:
@@ -131,9 +173,9 @@ def _check_agreement(removal: Removal) -> list[Finding]:
         (VERSION, {name: conf.version for name, conf in confs.items() if name in ring}),
     )
     return [
-        blocker(refusals.MEMBERS_DISAGREE.format(what=what, views=format_by_value(said)), RETRY)
-        for what, said in compared
-        if len(set(said.values())) > 1
+        blocker(refusals.MEMBERS_DISAGREE.format(what=what, views=format_by_value(values)), RETRY)
+        for what, values in compared
+        if len(set(values.values())) > 1
     ]
 
 
@@ -153,10 +195,6 @@ def _partitioned_nodes(removal: Removal) -> list[NodeName]:
     return [other for other in removal.absent if removal.answers_over_ssh(other) or other in removal.facts.api.by_node]
 
 
-def _check_conf_idle(removal: Removal) -> list[Finding]:
-    return check_conf_idle(removal, refusals.CHANGING)
-
-
 def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:
     found = removal.facts.change.by_node.get(removal.executor)
     if found is None:
@@ -170,8 +208,8 @@ def check_conf_idle(removal: Removal, text: Text) -> list[Finding]:
 
 def describe_impact(removal: Removal) -> list[Finding]:
     """Describe the effect on the failure margin, the QDevice and other offline nodes."""
-    then, conf = votes_after(removal), removal.conf
-    found = [Finding(Severity.WARNING, NO_MARGIN)] if then.quorate and then.survives == 0 else []
+    predicted, conf = votes_after(removal), removal.conf
+    found = [Finding(Severity.WARNING, NO_MARGIN)] if predicted.quorate and predicted.survives == 0 else []
     if conf and conf.device:
         parity = ODD if (len(conf.nodes) - 1) % 2 else EVEN
         found.append(Finding(Severity.NOTE, DEVICE.format(host=conf.device.host), parity))
@@ -185,6 +223,38 @@ def describe_impact(removal: Removal) -> list[Finding]:
         *found,
         *(Finding(Severity.WARNING, OFFLINE_NODE_OUTDATED.format(other=other, version=version)) for other in off),
     ]
+
+
+def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
+    """Return the script that removes the node and then sets the expected votes to `n`."""
+    if suspend_qdevice:
+        script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")
+        return ("sh", "-c", script, QDEVICE_SCRIPT_NAME, node, str(n))
+    return ("sh", "-c", _SCRIPT, SCRIPT_NAME, node, str(n))
+
+
+def recovery_command(removal: Removal) -> str:
+    """Return the shell line that restores quorum after the reload."""
+    suspend = SUSPEND_LINES.splitlines() if suspends_qdevice(removal) else []
+    return "; ".join([*suspend, f"pvecm expected {lowered_votes(removal)}"])
+
+
+def lowering_warnings(removal: Removal) -> list[Finding]:
+    """Warn approvers if the step briefly loses quorum."""
+    n = lowered_votes(removal)
+    if n is None:
+        return []
+    manual_fix = MANUAL_FIX.format(executor=removal.executor, command=recovery_command(removal))
+    armed = sorted(
+        watchdog.armed_nodes(removal.facts.ha, removal.facts.lrm, removal.facts.clocks) & removal.ring.keys()
+    )
+    reset = (
+        [Finding(Severity.WARNING, WATCHDOG_ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S))]
+        if armed
+        else []
+    )
+    device = [Finding(Severity.WARNING, SUSPENDS_QDEVICE)] if suspends_qdevice(removal) else []
+    return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), manual_fix), *device, *reset]
 
 
 RESTORE_QUORUM = Text(en="Restore it first: /pve-cluster expected", fr="Rétablissez-le d'abord : /pve-cluster expected")
@@ -240,82 +310,6 @@ EVEN = Text(
     en="An even number of nodes is left; the QDevice was set up for an odd one: `qdevice remove`, then `qdevice setup` again",
     fr="Il reste un nombre pair de nœuds ; le QDevice était réglé pour un impair : `qdevice remove`, puis `qdevice setup`",
 )
-
-
-SCRIPT_NAME = "delnode-and-expect"
-QDEVICE_SCRIPT_NAME = "delnode-suspend-and-expect"
-_WAIT_S = 30
-LOWERING_TIMEOUT_S = 2 * _WAIT_S  # beyond `pvecm delnode`: the reload, then the lock
-
-# The script is shown on the request card, so its comments are kept here:
-# while     waits for the reload, which would discard expected votes set earlier
-# sleep 1   every member recalculates the expected votes, and the last update wins
-# own_lock  quorum goes before pvecm can release its lock. The lock is ours only if it was taken after this step began
-#           and no later than our write, which must still be the latest. pmxcfs blocks that write for 1 s, so the next
-#           holder's lock is newer (pve-cluster 9.1.6: Cluster.pm, cfs_lock; dcdb.c, dcdb_sync_corosync_conf)
-# rmdir     is retried: pmxcfs rejected writes for 4 s after quorum returned (recorded on Proxmox VE 9.2)
-_SCRIPT = f"""set -eu
-conf=/etc/pve/corosync.conf lock={LOCK}
-version() {{ awk '$1 == "config_version:" {{ print $2 }}' "$conf"; }}
-own_lock() {{
-  taken=$(stat -c %Y "$lock" 2>/dev/null) && [ "$taken" -ge "$started" ] &&
-    [ "$taken" -le "$(stat -c %Y "$conf")" ] && [ "$(version)" = "$next_version" ]
-}}
-started=$(date +%s) next_version=$(($(version) + 1))
-pvecm delnode "$1"
-deadline=$(($(date +%s) + {_WAIT_S}))
-while corosync-quorumtool -s | grep -q '^Quorate: *Yes'; do
-  [ "$(date +%s)" -lt "$deadline" ] || {{ echo "pve-cluster-bot: after {_WAIT_S} s corosync has not taken the new list" >&2; exit 1; }}
-  sleep 1
-done
-sleep 1
-pvecm expected "$2"
-deadline=$(($(date +%s) + {_WAIT_S}))
-while own_lock; do
-  if rmdir "$lock" 2>/dev/null; then
-    echo "pve-cluster-bot: released the lock left by pvecm delnode"
-    break
-  fi
-  if [ "$(date +%s)" -ge "$deadline" ]; then
-    echo "pve-cluster-bot: could not release $lock in {_WAIT_S} s; it blocks changes for up to {HELD_S} s" >&2
-    break
-  fi
-  sleep 1
-done
-"""
-
-
-def lowering_argv(node: NodeName, n: int, *, suspend_qdevice: bool = False) -> tuple[str, ...]:
-    """Return the script that removes the node and then sets the expected votes to `n`."""
-    if suspend_qdevice:
-        script = _SCRIPT.replace("pvecm expected", f"{SUSPEND_LINES}pvecm expected")
-        return ("sh", "-c", script, QDEVICE_SCRIPT_NAME, node, str(n))
-    return ("sh", "-c", _SCRIPT, SCRIPT_NAME, node, str(n))
-
-
-def recovery_command(removal: Removal) -> str:
-    """Return the shell line that restores quorum after the reload."""
-    suspend = SUSPEND_LINES.splitlines() if suspends_qdevice(removal) else []
-    return "; ".join([*suspend, f"pvecm expected {lowered_votes(removal)}"])
-
-
-def lowering_warnings(removal: Removal) -> list[Finding]:
-    """Warn approvers if the step briefly loses quorum."""
-    n = lowered_votes(removal)
-    if n is None:
-        return []
-    by_hand = MANUAL_FIX.format(executor=removal.executor, command=recovery_command(removal))
-    armed = sorted(
-        watchdog.armed_nodes(removal.facts.ha, removal.facts.lrm, removal.facts.clocks) & removal.ring.keys()
-    )
-    reset = (
-        [Finding(Severity.WARNING, WATCHDOG_ARMED.format(nodes=", ".join(armed), seconds=Ha.WATCHDOG_S))]
-        if armed
-        else []
-    )
-    device = [Finding(Severity.WARNING, SUSPENDS_QDEVICE)] if suspends_qdevice(removal) else []
-    return [Finding(Severity.WARNING, WITHOUT_QUORUM.format(node=removal.node, n=n), by_hand), *device, *reset]
-
 
 WITHOUT_QUORUM = Text(
     code="remove.quorum-interrupted",

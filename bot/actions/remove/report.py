@@ -14,6 +14,12 @@ from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Table
 from bot.core.i18n import Text, pluralize, verbatim
 from bot.core.names import NodeName
 
+RELOAD = "corosync-cfgtool -R"
+SETTLE_S = 20  # membership settles only after the token and consensus timeouts
+WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
+
+STATUS = "/pve-cluster status"
+
 
 def leftover_findings(removal: Removal) -> tuple[Finding, ...]:
     """List the node's leftovers, each with the command that deletes it."""
@@ -30,12 +36,12 @@ def _directory_findings(removal: Removal) -> Iterator[Finding]:
     if folder is not None:
         own = removal.facts.files.by_node.get(removal.executor)
         guests = len(own.on(removal.node)) if own else 0
-        told = LEFTOVER_DIRECTORY.format(
+        message = LEFTOVER_DIRECTORY.format(
             folder=f"{NODES_DIR}/{removal.node}", guests=_format_guest_files(guests), entries=", ".join(folder) or "—"
         )
         yield Finding(
             Severity.WARNING if guests else Severity.NOTE,
-            told,
+            message,
             DROP_DIRECTORY.format(folder=f"{NODES_DIR}/{removal.node}"),
         )
 
@@ -63,36 +69,6 @@ def _job_findings(removal: Removal) -> Iterator[Finding]:
 
 def _format_guest_files(count: int) -> Text:
     return pluralize(count, en=("guest's file", "guests' files"), fr=("fichier de machine", "fichiers de machines"))
-
-
-LEFTOVER_DIRECTORY = Text(
-    code="remove.leftover-directory",
-    en="{folder} is still there, with {guests}: {entries}",
-    fr="{folder} est encore là, avec {guests} : {entries}",
-)
-DROP_DIRECTORY = Text(
-    en="With --cleanup it is archived first. By hand, when no guest is left in it: rm -r {folder}",
-    fr="Avec --cleanup, il est d'abord archivé. À la main, quand il ne contient plus de machine : rm -r {folder}",
-)
-LEFTOVER_KEY = Text(
-    code="remove.leftover-key",
-    en="{file} still has the key of {node} (lines: {count})",
-    fr="{file} a encore la clé de {node} (lignes : {count})",
-)
-DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
-# `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
-DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
-LEFTOVER_JOB = Text(
-    code="remove.leftover-replication-job",
-    en="The replication job {job} still goes to or from {node}",
-    fr="La tâche de réplication {job} va encore vers {node} ou en vient",
-)
-DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr delete {job} --force")
-
-
-RELOAD = "corosync-cfgtool -R"
-SETTLE_S = 20  # membership settles only after the token and consensus timeouts
-WATCH_S = 30 * 24 * 3600  # a retired host may be powered on much later
 
 
 def report(args: Args, before: Facts, after: Facts) -> Report:
@@ -191,9 +167,9 @@ def _cleanup_report(after: Removal) -> Report:
     """Report a cleanup. Storages and rules that name only this node are kept and do not count as failures."""
     left = cleanup.find_leftovers(after)
     level, text = (Severity.WARNING, LEFTOVERS_REMAIN) if left.any else (Severity.GOOD, CLEAN)
-    told = leftover_findings(after)
+    findings = leftover_findings(after)
     return Report(
-        level, text.format(node=after.node), findings=told, next=_next_commands(after), data={"left": left.data}
+        level, text.format(node=after.node), findings=findings, next=_next_commands(after), data={"left": left.data}
     )
 
 
@@ -212,6 +188,96 @@ def watch(args: Args, facts: Facts) -> Report | None:
         next=(verbatim(f"/pve-cluster reset {args.node}"),),
     )
 
+
+def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
+    removal = after.for_node(args.node)
+    if not removal.ring:
+        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(verbatim(STATUS),))
+    if args.cleanup:
+        return _cleanup_failure(removal, number)
+    report = _removal_failure(before.for_node(args.node), removal)
+    if number == 0:
+        return report
+    ended = Finding(Severity.NOTE, MAINTENANCE_ENDED.format(node=args.node))
+    return replace(report, findings=(*report.findings, ended))
+
+
+def _removal_failure(before: Removal, after: Removal) -> Report:
+    if not after.is_listed:
+        return _failure_after_write(before, after)
+    if _count_still_listing(after) != len(after.ring):
+        return _build_failure(Severity.BAD, DIFFERENT_FILES.format(node=after.node), after, STATUS)
+    return _failure_before_write(after)
+
+
+def _count_still_listing(after: Removal) -> int:
+    return sum(after.node in conf.nodes for name, conf in after.facts.conf.by_node.items() if name in after.ring)
+
+
+def _failure_after_write(before: Removal, after: Removal) -> Report:
+    """Report a failure after corosync.conf was written. corosync may still run with the old one."""
+    if not after.view.quorate:
+        return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+    behind = lagging_members(before, after)
+    if not behind:
+        return _build_failure(Severity.WARNING, REMOVED_DESPITE_ERROR.format(node=after.node), after, STATUS)
+    result = _build_failure(Severity.BAD, NOT_RELOADED.format(node=after.node, nodes=", ".join(behind)), after, STATUS)
+    return replace(result, code=(reload_command(before, after),))
+
+
+def _failure_before_write(after: Removal) -> Report:
+    change = after.facts.change.by_node.get(after.executor)
+    if not after.view.quorate:
+        return _build_failure(Severity.BAD, LOST_QUORUM.format(node=after.node), after, "/pve-cluster expected")
+    if change is not None and (change.locked or change.prepared):
+        return _build_failure(
+            Severity.WARNING, LOCKED.format(node=after.node, seconds=HELD_S), after, _retry_command(after)
+        )
+    if not quorum.can_write(after):
+        return _build_failure(Severity.WARNING, READ_ONLY.format(node=after.node), after, _retry_command(after))
+    return _build_failure(Severity.WARNING, UNCHANGED.format(node=after.node), after, _retry_command(after))
+
+
+def _retry_command(after: Removal) -> str:
+    return f"/pve-cluster remove {after.node}"
+
+
+def _build_failure(level: Severity, headline: Text, after: Removal, command: str) -> Report:
+    found = quorum.check(after) if after.is_listed else []
+    seen = tuple(Finding(each.level, each.text, each.fix) for each in found)
+    return Report(level, headline, findings=seen, next=(verbatim(command),))
+
+
+def _cleanup_failure(after: Removal, number: int) -> Report:
+    is_left = cleanup.find_leftovers(after).any
+    text = (STOPPED_AT if is_left else NOTHING_LEFT).format(number=number + 1, node=after.node)
+    again = verbatim(f"/pve-cluster remove {after.node} --cleanup" if is_left else STATUS)
+    return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
+
+
+LEFTOVER_DIRECTORY = Text(
+    code="remove.leftover-directory",
+    en="{folder} is still there, with {guests}: {entries}",
+    fr="{folder} est encore là, avec {guests} : {entries}",
+)
+DROP_DIRECTORY = Text(
+    en="With --cleanup it is archived first. By hand, when no guest is left in it: rm -r {folder}",
+    fr="Avec --cleanup, il est d'abord archivé. À la main, quand il ne contient plus de machine : rm -r {folder}",
+)
+LEFTOVER_KEY = Text(
+    code="remove.leftover-key",
+    en="{file} still has the key of {node} (lines: {count})",
+    fr="{file} a encore la clé de {node} (lignes : {count})",
+)
+DROP_KEY = Text(en="By hand: sed -i '/ root@{node}$/d' {file}", fr="À la main : sed -i '/ root@{node}$/d' {file}")
+# `ssh-keygen -R` needs a hard link, which pmxcfs does not implement (pve-cluster 9.1.6, pmxcfs.c).
+DROP_HOST = Text(en="`remove {node} --cleanup` deletes this key", fr="`remove {node} --cleanup` supprime cette clé")
+LEFTOVER_JOB = Text(
+    code="remove.leftover-replication-job",
+    en="The replication job {job} still goes to or from {node}",
+    fr="La tâche de réplication {job} va encore vers {node} ou en vient",
+)
+DROP_JOB = Text(en="By hand: pvesr delete {job} --force", fr="À la main : pvesr delete {job} --force")
 
 STATE_UNKNOWN = Text(
     en="No node says how the cluster stands now, without {node}",
@@ -253,76 +319,6 @@ DISCONNECT = Text(
     en="Power {node} off, or pull its network; then reset or reinstall it",
     fr="Éteignez {node} ou débranchez son réseau ; puis séparez-le ou réinstallez-le",
 )
-
-
-STATUS = "/pve-cluster status"
-
-
-def failure_report(args: Args, before: Facts, after: Facts, number: int) -> Report:
-    removal = after.for_node(args.node)
-    if not removal.ring:
-        return Report(Severity.UNKNOWN, STATE_UNKNOWN.format(node=args.node), next=(verbatim(STATUS),))
-    if args.cleanup:
-        return _cleanup_failure(removal, number)
-    report = _removal_failure(before.for_node(args.node), removal)
-    if number == 0:
-        return report
-    ended = Finding(Severity.NOTE, MAINTENANCE_ENDED.format(node=args.node))
-    return replace(report, findings=(*report.findings, ended))
-
-
-def _removal_failure(before: Removal, after: Removal) -> Report:
-    if not after.is_listed:
-        return _failure_after_write(before, after)
-    if _count_still_listing(after) != len(after.ring):
-        return _build_failure(Severity.BAD, DIFFERENT_FILES.format(node=after.node), after, STATUS)
-    return _failure_before_write(after)
-
-
-def _count_still_listing(after: Removal) -> int:
-    return sum(after.node in conf.nodes for name, conf in after.facts.conf.by_node.items() if name in after.ring)
-
-
-def _failure_after_write(before: Removal, after: Removal) -> Report:
-    """Report a failure after corosync.conf was written. corosync may still run with the old one."""
-    if not after.view.quorate:
-        return _build_failure(Severity.BAD, OUT_WITHOUT_QUORUM.format(node=after.node), after, "/pve-cluster expected")
-    behind = lagging_members(before, after)
-    if not behind:
-        return _build_failure(Severity.WARNING, REMOVED_DESPITE_ERROR.format(node=after.node), after, STATUS)
-    told = _build_failure(Severity.BAD, NOT_RELOADED.format(node=after.node, nodes=", ".join(behind)), after, STATUS)
-    return replace(told, code=(reload_command(before, after),))
-
-
-def _failure_before_write(after: Removal) -> Report:
-    change = after.facts.change.by_node.get(after.executor)
-    if not after.view.quorate:
-        return _build_failure(Severity.BAD, LOST_QUORUM.format(node=after.node), after, "/pve-cluster expected")
-    if change is not None and (change.locked or change.prepared):
-        return _build_failure(
-            Severity.WARNING, LOCKED.format(node=after.node, seconds=HELD_S), after, _retry_command(after)
-        )
-    if not quorum.can_write(after):
-        return _build_failure(Severity.WARNING, READ_ONLY.format(node=after.node), after, _retry_command(after))
-    return _build_failure(Severity.WARNING, UNCHANGED.format(node=after.node), after, _retry_command(after))
-
-
-def _retry_command(after: Removal) -> str:
-    return f"/pve-cluster remove {after.node}"
-
-
-def _build_failure(level: Severity, headline: Text, after: Removal, command: str) -> Report:
-    found = quorum.check(after) if after.is_listed else []
-    seen = tuple(Finding(each.level, each.text, each.fix) for each in found)
-    return Report(level, headline, findings=seen, next=(verbatim(command),))
-
-
-def _cleanup_failure(after: Removal, number: int) -> Report:
-    is_left = cleanup.find_leftovers(after).any
-    text = (STOPPED_AT if is_left else NOTHING_LEFT).format(number=number + 1, node=after.node)
-    again = verbatim(f"/pve-cluster remove {after.node} --cleanup" if is_left else STATUS)
-    return Report(Severity.WARNING, text, findings=leftover_findings(after), next=(again,))
-
 
 REMOVED_DESPITE_ERROR = Text(
     en="{node} is out of the cluster all the same: every member sees it so",

@@ -63,10 +63,10 @@ def referencing_rules(removal: Removal) -> tuple[HaRule, ...]:
 
 def _check_rules(removal: Removal) -> list[Finding]:
     own = removal.facts.rules.by_node.get(removal.executor)
-    lonely = [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
+    exclusive = [rule for rule in own.rules if _selected_nodes(rule, removal) == {removal.node}] if own else []
     return [
         blocker(refusals.ONLY_NODE_OF_RULE.format(node=removal.node, rule=rule.name), suggest_rule_fix(rule))
-        for rule in lonely
+        for rule in exclusive
     ]
 
 
@@ -101,9 +101,9 @@ def replication_jobs(removal: Removal) -> tuple[ReplicationJob, ...]:
     """
     own = removal.facts.replication.by_node.get(removal.executor)
     files = removal.facts.files.by_node.get(removal.executor)
-    homes = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
+    owners = {id_: node for node, ids in files.by_node.items() for id_ in ids} if files else {}
     found = own.jobs if own else ()
-    return tuple(job for job in found if removal.node in {job.target, homes.get(job.guest, job.source)})
+    return tuple(job for job in found if removal.node in {job.target, owners.get(job.guest, job.source)})
 
 
 def _check_replication(removal: Removal) -> list[Finding]:
@@ -135,9 +135,11 @@ def required_facts(facts: Facts) -> tuple[RequiredFact, ...]:
 
 def require_facts(removal: Removal, text: Text, asked: tuple[RequiredFact, ...]) -> list[Finding]:
     """Refuse if any of the facts could not be read on the executor."""
-    me = removal.executor
+    executor = removal.executor
     return [
-        blocker(text.format(executor=me, what=what, why=each.silent[me])) for each, what in asked if me in each.silent
+        blocker(text.format(executor=executor, what=what, why=each.silent[executor]))
+        for each, what in asked
+        if executor in each.silent
     ]
 
 
@@ -152,7 +154,7 @@ def reference_notes(removal: Removal) -> list[Finding]:
         for rule in referencing_rules(removal)
         if rule.nodes_without(removal.node)
     ]
-    in_storages = (_storage_note(removal, id_, left) for id_, left in referencing_storages(removal).items())
+    in_storages = (_storage_note(removal, id_, remaining) for id_, remaining in referencing_storages(removal).items())
     return [*in_rules, *obsolete_rules(removal), *in_storages]
 
 
@@ -162,13 +164,13 @@ def referencing_storages(removal: Removal) -> dict[str, tuple[str, ...]]:
     return dict(own.remaining_nodes(removal.node)) if own else {}
 
 
-def _storage_note(removal: Removal, id_: str, left: tuple[str, ...]) -> Finding:
-    told = IN_STORAGE.format(node=removal.node, storage=id_)
-    if not left:
+def _storage_note(removal: Removal, id_: str, remaining: tuple[str, ...]) -> Finding:
+    message = IN_STORAGE.format(node=removal.node, storage=id_)
+    if not remaining:
         return Finding(
             Severity.NOTE, ONLY_IN_STORAGE.format(node=removal.node, storage=id_), REMOVE_STORAGE.format(storage=id_)
         )
-    return Finding(Severity.NOTE, told, RUN_ON_MEMBER.format(command=" ".join(storage_update_argv(id_, left))))
+    return Finding(Severity.NOTE, message, RUN_ON_MEMBER.format(command=" ".join(storage_update_argv(id_, remaining))))
 
 
 def storage_update_argv(id_: str, left: tuple[str, ...]) -> tuple[str, ...]:

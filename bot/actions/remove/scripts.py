@@ -17,44 +17,6 @@ _PING = "ping -n -q -c 2 -i 0.3 -W 1"
 _LISTED = "cat {file} | grep -Eq '^[[:space:]]*name:[[:space:]]*{node}[[:space:]]*$'"
 _ABORT = "{{ echo {why} >&2; exit 1; }}"
 
-
-def cluster_guards(removal: Removal) -> tuple[str, ...]:
-    version = removal.conf.version if removal.conf else 0
-    return guards.require_hostname(removal.executor), *guards.require_conf(removal.views.name, version)
-
-
-def listed_guard(node: NodeName) -> str:
-    return f"{_listed_test(node)} || {_abort(f'{node} is not in corosync.conf')}"
-
-
-def not_listed_guard(node: NodeName) -> str:
-    return f"! {_listed_test(node)} || {_abort(f'{node} is in corosync.conf')}"
-
-
-def no_guests_guard(node: NodeName) -> str:
-    """Require that the node owns no guests. If /etc/pve is not mounted, `find` fails and so does the guard."""
-    find = " ".join(map(quote, LocalGuests.ARGV))
-    return (
-        f"files=$({find})\n"
-        f"found=$(printf '%s\\n' \"$files\" | grep -E '^/etc/pve/nodes/{node}/(qemu-server|lxc)/' | tr '\\n' ' ')\n"
-        '[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }'
-    )
-
-
-def no_ping_guard(addresses: tuple[str, ...]) -> str:
-    """Require that none of the addresses answers a ping. The guard also fails if ping is not installed."""
-    lines = (f"! {_PING} {quote(one)} >/dev/null 2>&1 || {_abort(f'{one} answers')}" for one in addresses)
-    return "\n".join((f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines))
-
-
-def _listed_test(node: NodeName) -> str:
-    return _LISTED.format(file=CorosyncConf.ARGV[1], node=node)
-
-
-def _abort(why: str) -> str:
-    return _ABORT.format(why=quote(why))
-
-
 ARCHIVES = f"{NODE_STATE_DIR}/nodes-"
 
 # Same matching as KeyLists. want=1 prints the node's lines; want=0 prints the rest, including the other names of a
@@ -108,6 +70,43 @@ awk -v want=0 @OF@ "$file" >"$file.new"
 mv "$file.new" "$file"
 echo "pve-cluster-bot: taken out of $file"
 """
+
+
+def cluster_guards(removal: Removal) -> tuple[str, ...]:
+    version = removal.conf.version if removal.conf else 0
+    return guards.require_hostname(removal.executor), *guards.require_conf(removal.views.name, version)
+
+
+def listed_guard(node: NodeName) -> str:
+    return f"{_listed_test(node)} || {_abort(f'{node} is not in corosync.conf')}"
+
+
+def not_listed_guard(node: NodeName) -> str:
+    return f"! {_listed_test(node)} || {_abort(f'{node} is in corosync.conf')}"
+
+
+def no_guests_guard(node: NodeName) -> str:
+    """Require that the node owns no guests. If /etc/pve is not mounted, `find` fails and so does the guard."""
+    find = " ".join(map(quote, LocalGuests.ARGV))
+    return (
+        f"files=$({find})\n"
+        f"found=$(printf '%s\\n' \"$files\" | grep -E '^/etc/pve/nodes/{node}/(qemu-server|lxc)/' | tr '\\n' ' ')\n"
+        '[ -z "$found" ] || { echo "guests: $found" >&2; exit 1; }'
+    )
+
+
+def no_ping_guard(addresses: tuple[str, ...]) -> str:
+    """Require that none of the addresses answers a ping. The guard also fails if ping is not installed."""
+    lines = (f"! {_PING} {quote(address)} >/dev/null 2>&1 || {_abort(f'{address} answers')}" for address in addresses)
+    return "\n".join((f"command -v ping >/dev/null || {_abort('there is no ping here')}", *lines))
+
+
+def _listed_test(node: NodeName) -> str:
+    return _LISTED.format(file=CorosyncConf.ARGV[1], node=node)
+
+
+def _abort(reason: str) -> str:
+    return _ABORT.format(why=quote(reason))
 
 
 def archive_and_remove(node: NodeName) -> tuple[str, ...]:

@@ -126,9 +126,11 @@ def _is_only_node(node: NodeName, facts: Facts) -> bool:
     return conf is not None and set(conf.nodes) == {node} and not facts.other_views(node).ids
 
 
-def _require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
+def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> list[Finding]:
     """Refuse if the fact could not be read on the node."""
-    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]))] if node in asked.silent else []
+    return (
+        [blocker(READ_FAILED.format(node=node, what=what, why=queried.silent[node]))] if node in queried.silent else []
+    )
 
 
 def _kept_storages(node: NodeName, facts: Facts) -> Finding:

@@ -11,7 +11,7 @@ from bot.actions.reset.scripts import BACKUPS, separation_argv
 from bot.cluster.changes import guards
 from bot.cluster.host.identity import CONF
 from bot.cluster.host.mounts import SHARED
-from bot.cluster.quorum.votes import failure_tolerance
+from bot.cluster.quorum.votes import as_votes
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
@@ -107,7 +107,7 @@ def predict_votes(args: Args, facts: Facts) -> tuple[Votes | None, Votes | None]
     best = facts.other_views(args.node).best
     if best is None:
         return None, None
-    now = Votes(best.total, best.expected, best.needed, best.quorate, failure_tolerance(best))
+    now = as_votes(best)
     return now, now
 
 

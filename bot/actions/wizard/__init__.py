@@ -30,16 +30,18 @@ class Facts:
 def report(_args: NoArgs, facts: Facts, _after: Facts) -> Report:
     """List the shared networks. The report's `data` holds the choices for the form."""
     found = shared_networks(facts.addresses, facts.own_name)
-    mute = tuple(no_answer_finding(node, why) for node, why in sorted(facts.identity.silent.items()))
+    unreachable = tuple(no_answer_finding(node, reason) for node, reason in sorted(facts.identity.silent.items()))
     data: dict[str, Json] = {HOSTS: _host_clusters(facts), NETWORKS: [_network_data(each) for each in found]}
     data[UNREACHABLE] = [*sorted(facts.identity.silent)]
     if not found:
         level = Severity.BAD if facts.addresses.by_node else Severity.UNKNOWN
-        return Report(level, NO_NETWORK if facts.addresses.by_node else NO_NODE_ANSWERED, findings=mute, data=data)
+        return Report(
+            level, NO_NETWORK if facts.addresses.by_node else NO_NODE_ANSWERED, findings=unreachable, data=data
+        )
     return Report(
         Severity.NOTE,
         OPENS,
-        findings=mute,
+        findings=unreachable,
         tables=(_table(found),),
         next=(_build_command(found[:DEFAULT_LINK_COUNT]),),
         data=data,
@@ -75,8 +77,8 @@ def _format_addresses(each: SharedNetwork) -> str:
 def _build_command(best: tuple[SharedNetwork, ...]) -> Text:
     """Suggest a `build` command for the hosts that have an address in all the given networks."""
     hosts = [node for node in best[0].addresses if all(node in each.addresses for each in best)]
-    typed = " ".join(f"{node}={','.join(each.addresses[node] for each in best)}" for node in hosts)
-    return BUILD_COMMAND.format(hosts=typed)
+    arguments = " ".join(f"{node}={','.join(each.addresses[node] for each in best)}" for node in hosts)
+    return BUILD_COMMAND.format(hosts=arguments)
 
 
 OPENS = Text(

@@ -34,13 +34,15 @@ def shared_networks(addresses: PerNode[Addresses], names: PerNode[OwnName]) -> t
 
 
 def _all_networks(addresses: PerNode[Addresses]) -> set[Network]:
-    every = (address for own in addresses.by_node.values() for one in own.interfaces for address in one.addresses)
+    every = (
+        address for own in addresses.by_node.values() for interface in own.interfaces for address in interface.addresses
+    )
     return {address.network for address in every if not (address.ip.is_loopback or address.ip.is_link_local)}
 
 
 def _describe_network(network: Network, addresses: PerNode[Addresses], names: PerNode[OwnName]) -> SharedNetwork:
-    here = {node: ip for node, own in sorted(addresses.by_node.items()) if (ip := own.address_in(network)) is not None}
-    cards = {node: addresses.by_node[node].interface_of(ip) for node, ip in here.items()}
+    ips = {node: ip for node, own in sorted(addresses.by_node.items()) if (ip := own.address_in(network)) is not None}
+    interfaces = {node: addresses.by_node[node].interface_of(ip) for node, ip in ips.items()}
     contacts = {node: own.address for node, own in names.by_node.items()}
-    is_management = any(contacts.get(node) == ip for node, ip in here.items())
-    return SharedNetwork(network, here, {node: card.name for node, card in cards.items() if card}, is_management)
+    is_management = any(contacts.get(node) == ip for node, ip in ips.items())
+    return SharedNetwork(network, ips, {node: card.name for node, card in interfaces.items() if card}, is_management)

@@ -22,8 +22,8 @@ from bot.core.action import CommandResult, NodeUnreachableError, RemoteCommand
 from bot.core.i18n import Text, verbatim
 from bot.core.names import ClusterName, NodeName
 from bot.core.plan import Plan
-from tests.actions.create import helpers as lone
-from tests.actions.join import helpers
+from tests.actions.create import helpers as create_helpers
+from tests.actions.join import helpers as join_helpers
 
 HOSTS = {f"pve0{n}": f"pve0{n}=10.0.1.1{n},10.0.2.1{n}" for n in (1, 2, 3)}
 LINE = " ".join(["build pve-prod", *HOSTS.values()])
@@ -39,14 +39,14 @@ def standalone_answers(node: str) -> dict[tuple[str, str], Answer]:
     number = node[-1]
     own: dict[str, Answer] = {
         CONF: CommandResult(NodeName(node), 1, "", NO_CONF),
-        helpers.COROSYNC: "Corosync Cluster Engine, version '3.1.10'\n",
-        helpers.TFA: CommandResult(NodeName(node), 2, "", f"grep: {Tfa.ARGV[-1]}: No such file or directory"),
-        helpers.OWN: f"{helpers.key(node)}\n",
-        helpers.HOST: f"==> {HOST_KEY_FILES[0]} <==\nssh-ed25519 AAAAhost{number} root@{node}\n",
-        helpers.LOGINS: helpers.logins(f"{helpers.BOT} bot", helpers.key(node)),
-        helpers.CERTIFICATES: f"==> /etc/pve/local/pve-ssl.pem <==\n{helpers.PEM}",
+        join_helpers.COROSYNC: "Corosync Cluster Engine, version '3.1.10'\n",
+        join_helpers.TFA: CommandResult(NodeName(node), 2, "", f"grep: {Tfa.ARGV[-1]}: No such file or directory"),
+        join_helpers.OWN: f"{join_helpers.key(node)}\n",
+        join_helpers.HOST: f"==> {HOST_KEY_FILES[0]} <==\nssh-ed25519 AAAAhost{number} root@{node}\n",
+        join_helpers.LOGINS: join_helpers.logins(f"{join_helpers.BOT} bot", join_helpers.key(node)),
+        join_helpers.CERTIFICATES: f"==> /etc/pve/local/pve-ssl.pem <==\n{join_helpers.PEM}",
     }
-    return {**lone.standalone_answers(node), **{(node, command): answer for command, answer in own.items()}}
+    return {**create_helpers.standalone_answers(node), **{(node, command): answer for command, answer in own.items()}}
 
 
 @dataclass
@@ -72,10 +72,10 @@ def followup_answers(call: RemoteCommand) -> dict[tuple[str, str], Answer]:
     """Return successful answers to probes, name lookups and the read of the served certificate."""
     node, command = call.node, " ".join(call.argv)
     if call.argv[0] == "bash":
-        return {(node, "bash"): lone.successful_probes(call.argv[4:])}
+        return {(node, "bash"): create_helpers.successful_probes(call.argv[4:])}
     if call.argv[:2] == ("getent", "hosts"):
         return {(node, command): "".join(f"10.0.0.1{name[-1]} {name}\n" for name in call.argv[2:])}
-    return {(node, command): f"CONNECTED(00000003)\n{helpers.PEM}"} if command == SERVED else {}
+    return {(node, command): f"CONNECTED(00000003)\n{join_helpers.PEM}"} if command == SERVED else {}
 
 
 SERVED = " ".join(ServedCertificate.argv("10.0.0.11"))
@@ -112,10 +112,12 @@ def cluster_answers(*nodes: str, name: str = "pve-prod") -> dict[tuple[str, str]
     said: dict[tuple[str, str], Answer] = {}
     for number, node in enumerate(nodes, 1):
         said[node, CONF] = file
-        said[node, lone.IDENTITY] = lone.identity(node, file)
-        said[node, lone.MEMBERS] = _members(name, node, nodes)
-        said[node, lone.QUORUM] = _ring(number, nodes)
-        said[node, lone.LEFTOVERS] = lone.leftovers(lone.KEY, lone.CONF, lone.SHARED_CONF)
+        said[node, create_helpers.IDENTITY] = create_helpers.identity(node, file)
+        said[node, create_helpers.MEMBERS] = _members(name, node, nodes)
+        said[node, create_helpers.QUORUM] = _ring(number, nodes)
+        said[node, create_helpers.LEFTOVERS] = create_helpers.leftovers(
+            create_helpers.KEY, create_helpers.CONF, create_helpers.SHARED_CONF
+        )
     return said
 
 

@@ -36,14 +36,14 @@ AGAIN = f"/pve-cluster {LINE}"
 
 
 def steps(line: str = LINE, more: Answers | None = None) -> list[str]:
-    """`NODE: the first three words`, of each step."""
+    """Return `NODE: first three words` for each step."""
     return [
         f"{step.on}: {' '.join(step.argv[:3]) if step.argv[0] != 'sh' else step.argv[3]}"
         for step in make_plan(line, more).steps
     ]
 
 
-# What is typed
+# Arguments
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_addresses_are_links_in_their_order() -> None:
     assert (typed.node, typed.links) == ("pve01", {0: "10.0.1.11", 1: "2001:db8::b"})
 
 
-# What forbids it
+# Refusals
 
 
 def test_three_empty_hosts_with_nothing_in_the_way() -> None:
@@ -123,7 +123,7 @@ def test_an_even_count_is_told_with_what_a_qdevice_would_add() -> None:
     )
 
 
-# What is approved
+# Plan
 
 
 def test_the_plan_is_create_then_each_join_as_soon_as_the_cluster_stands() -> None:
@@ -163,7 +163,7 @@ def test_a_cluster_that_is_whole_or_has_other_addresses_is_not_built_again() -> 
 
 
 def alone_of(*nodes: str) -> Answers:
-    """pve01 alone is there of these, which the cluster lists, and `expected 1` was set."""
+    """Return answers in which only pve01 is online, after `expected 1`."""
     return {
         **cluster_answers(*nodes),
         ("pve01", create_helpers.QUORUM): cluster_answers("pve01")["pve01", create_helpers.QUORUM],
@@ -177,14 +177,14 @@ def test_lowered_votes_count_again_with_the_first_that_joins() -> None:
 
 @pytest.mark.parametrize("expected", [1, 2])
 def test_each_join_waits_for_the_votes_of_those_that_are_there(expected: int) -> None:
-    """Not for that of pve09, which is off, whatever is expected."""
+    """The wait excludes the vote of pve09, which is off, whatever the expected votes are."""
     ring = str(cluster_answers("pve01")["pve01", create_helpers.QUORUM]).replace("votes:   1", f"votes:   {expected}")
     there = {**cluster_answers("pve01", "pve09"), ("pve01", create_helpers.QUORUM): ring}
     waits = [step for step in make_plan(more=there).steps if step.argv[0] == "sh"]
     assert [step.argv[-1] for step in waits] == ["1", "2"]
 
 
-# What the guards on the nodes prove, for nobody could know it before
+# Guards that verify the predicted state
 
 
 @pytest.mark.parametrize(
@@ -205,7 +205,7 @@ def test_nobody_joins_a_cluster_that_is_not_as_the_steps_before_were_to_leave_it
     assert (ran.returncode, ran.stderr.strip()) == (int(bool(why)), why)
 
 
-# What is told afterwards
+# Reports
 
 
 def reported(more: Answers) -> Report:
@@ -213,7 +213,7 @@ def reported(more: Answers) -> Report:
 
 
 def test_it_stands_when_every_node_is_in_it() -> None:
-    # corosync's own numbers of the links are asked too, and an end that says nothing says nothing against it
+    # Link statistics are read too, but missing ones do not count as a failure.
     whole = reported(with_all_keys(cluster_answers(*HOSTS)))
     assert whole.level is Severity.GOOD, whole
     assert whole.headline.render("en").startswith(
@@ -245,7 +245,7 @@ def test_one_that_is_missing_is_named() -> None:
     assert "pve-prod does not list pve03" in [one.text.render("en") for one in found.findings]
 
 
-# What is left where a step did not succeed
+# Failure reports
 
 
 @pytest.mark.parametrize("is_lost", [False, True], ids=["", "the look before was lost"])

@@ -311,7 +311,7 @@ def test_every_finding_is_said_in_both_languages(name: str, more: Answers, line:
         assert found.text.render("en") != found.text.render("fr"), name
 
 
-# What notes have wrong
+# Common misconceptions
 
 
 def test_the_dedicated_network_comes_first() -> None:
@@ -353,7 +353,7 @@ def test_a_udp_port_is_said_to_be_invisible_and_the_api_port_is_tried() -> None:
     assert "nc -zu" in note.fix.render("fr")
 
 
-# Looking
+# Fact gathering
 
 
 def test_the_future_members_are_asked_about_the_way_both_ways() -> None:

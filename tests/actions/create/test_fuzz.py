@@ -95,7 +95,7 @@ def test_the_one_word_that_nobody_typed_is_the_node_s_own_answer(answer: str) ->
 
 
 def assert_known(args: object, typed: str) -> None:
-    """Every word is the action's own, or stands in the line, or is the answer of the node to what its name means."""
+    """Every word comes from the action, the command line or the node's resolved hostname."""
     assert isinstance(args, Args)
     (step,) = plan.plan(args, facts())
     for word in step.argv:

@@ -24,7 +24,7 @@ def planned(line: str = LINE, more: Answers | None = None) -> Plan:
     return planner.build_plan(command, name, line, gather_facts(more, line), requirements_for(command, name, ()))
 
 
-# What is approved
+# Plan
 
 
 def test_the_plan_is_one_command_with_the_links_as_typed() -> None:
@@ -81,17 +81,17 @@ def test_what_is_typed_wrong_is_refused_in_a_sentence(line: str, why: str) -> No
 
 
 def test_the_old_names_of_links_are_taken_as_the_new_ones_and_said_so() -> None:
-    """Row 3 of what notes have wrong: pvecm knows --ring0_addr no longer."""
+    """pvecm no longer accepts --ring0_addr."""
     line = "create pve-prod --node pve01 --ring0_addr 10.0.1.11 --ring1_addr 10.0.2.11"
     assert planned(line).steps[0].argv == planned().steps[0].argv
     assert any(one.text.render("en").startswith("--ring0_addr was taken as --link0") for one in planned(line).findings)
 
 
-# What guards it
+# Guards
 
 
 def judge(tmp_path: Path, changed: Mapping[str, tuple[str, int]]) -> tuple[int, str]:
-    """Exit code and reason of the guard, where the node's tools say what was approved but for *changed*."""
+    """Run the guard on the approved state with `changed` applied; return its exit code and message."""
     said = {
         "hostname": ("pve01\n", 0),
         "ls": ("", 2),

@@ -17,7 +17,7 @@ from tests.actions.create.helpers import LINE, Answers, args, gather_facts
 NEW = NodeName("pve01")
 
 
-# What is told afterwards
+# Reports
 
 
 def reported(more: Answers) -> Report:
@@ -32,7 +32,7 @@ def test_it_is_there_when_it_has_quorum_writes_and_the_links() -> None:
 
 
 def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
-    """pvecm writes it as it was typed, corosync shows it as the library does."""
+    """pvecm stores the address verbatim; corosync shows it normalized."""
     typed = args("create pve-prod --node pve01 --link0 FD00::0:11 --link1 address=10.0.2.11,priority=2")
     seen = gather_facts(
         {**helpers.created("pve-prod", "FD00::0:11", "10.0.2.11"), ("pve01", helpers.QUORUM): helpers.ring("fd00::11")}
@@ -72,7 +72,7 @@ def test_an_address_is_the_wanted_one_however_it_was_typed() -> None:
     ],
 )
 def test_it_is_not_there_before_all_of_that_is_seen(more: Answers, what: str) -> None:
-    """A foreign address ends with exit code 0, the marker and quorum all the same (seen)."""
+    """A non-local address still yields exit code 0, the marker and quorum (observed)."""
     report = reported(more)
     assert report.level is Severity.BAD
     assert report.headline.render("en").startswith(what)
@@ -83,7 +83,7 @@ def test_no_answer_is_not_a_failure() -> None:
     assert reported({("pve01", "*"): verbatim("timed out")}).level is Severity.UNKNOWN
 
 
-# What is left where it failed
+# Failure reports
 
 
 def left_with(more: Answers, line: str = LINE) -> Report:

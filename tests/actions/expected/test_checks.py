@@ -81,7 +81,7 @@ def test_absent_qdevice_is_suspended_and_only_the_useful_number_is_accepted(row:
     assert [n for n in (1, 2, 3) if not finding_texts(n, facts)] == [1]
 
 
-# Where too little is known
+# Incomplete facts
 
 
 def test_a_host_in_no_cluster_has_no_votes() -> None:
@@ -139,7 +139,7 @@ def test_a_file_of_another_cluster_is_no_file_of_this_one() -> None:
     assert "pve01 belongs to the cluster" in finding_texts(2, gather_facts(said))[0]
 
 
-# Who is alive
+# Missing nodes that are running
 
 
 def test_a_node_in_another_partition_forbids_it_with_or_without_quorum_there() -> None:
@@ -201,7 +201,7 @@ def test_the_guests_of_a_node_that_does_not_say_are_unknown_not_none(guests: str
     )
 
 
-# What the approvers must know
+# Warnings and notes
 
 
 def test_every_silent_node_is_told_with_what_was_tried() -> None:

@@ -22,7 +22,7 @@ from bot.core.names import ClusterName, Number
 from tests.actions.expected.helpers import CONF, GONE, IDS, UNREACHABLE, VIEW, gather_facts, make_plan
 from tests.support.recorded_nodes import RecordedNodes, members, stopped
 
-# What is approved
+# Plan
 
 
 CONF_LINE = "cat /etc/pve/corosync.conf | sed -n 's/[[:space:]]*$//; s/^[[:space:]]*%s:[[:space:]]*//p' | tail -n 1"
@@ -105,7 +105,7 @@ def test_a_dry_run_shows_the_plan_and_what_it_would_need_and_asks_nobody() -> No
 
 
 def judge(facts: Facts, tmp_path: Path, **files: Any) -> tuple[int, str]:
-    """Exit code and reason of the guard where `hostname`, `cat` and `corosync-quorumtool` say *files*."""
+    """Run the guard with the tool output in `files`; return its exit code and message."""
     said: dict[str, tuple[str, int]] = {
         "hostname": ("pve01.lab.test\n", 0),
         "cat": (CONF, 0),

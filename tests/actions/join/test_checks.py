@@ -22,7 +22,7 @@ from tests.support.recorded_nodes import members
 FINGERPRINT = make_plan(gather_facts()).steps[1].argv[4]
 
 
-# What is typed
+# Arguments
 
 
 @pytest.mark.parametrize(("word", "kept"), [("10.0.1.11", "10.0.1.11"), ("FD00::0:1", "fd00::1"), ("pve01", "pve01")])
@@ -57,7 +57,7 @@ def test_the_old_word_of_pvecm_is_understood() -> None:
     assert parse("pvecm add 10.0.1.11 --node pve04", load_actions()).action.name == "join"
 
 
-# What is derived
+# Derived values
 
 
 @pytest.mark.parametrize("member", ["pve01", "10.0.1.11", "10.0.2.11", "10.0.0.11"])
@@ -93,7 +93,7 @@ def test_addresses_of_ipv6_are_derived_alike() -> None:
 
 
 def test_a_custom_certificate_of_pveproxy_comes_before_the_nodes_own() -> None:
-    """What is needed is the one that port 8006 shows, never the CA's."""
+    """The fingerprint is that of the certificate on port 8006, never the CA's."""
     custom = SimulatedCa(Layout(), 1_790_000_000).custom("pve01")
     files = f"==> /etc/pve/local/pve-ssl.pem <==\n{helpers.PEM}\n==> /etc/pve/local/pveproxy-ssl.pem <==\n{custom}"
     more = {("pve01", helpers.CERTIFICATES): files, (NEW, helpers.SERVED): custom}
@@ -101,7 +101,7 @@ def test_a_custom_certificate_of_pveproxy_comes_before_the_nodes_own() -> None:
     assert make_plan(gather_facts(more)).steps[1].argv[4] not in {FINGERPRINT, ""}
 
 
-# What forbids it, beyond the one case of each in the lab
+# Refusals
 
 
 def test_everything_that_forbids_it_is_said_at_once() -> None:
@@ -183,7 +183,7 @@ def test_a_member_that_answers_as_another_lends_nobody_its_keys(line: str) -> No
 
 
 def test_an_address_is_taken_however_the_cluster_writes_it() -> None:
-    """What is derived is written as the library writes it, what is listed as somebody typed it."""
+    """Derived addresses are normalized; those in corosync.conf may not be."""
     six = CONF.replace("10.0.2.11", "FD00::0:11").replace("10.0.2.1", "FD00::1")
     more = {(f"pve0{n}", "cat /etc/pve/corosync.conf"): six for n in (1, 2, 3)}
     more |= {(f"pve0{n}", helpers.ADDRESSES): interfaces(f"10.0.1.1{n}/24", f"fd00::1{n}/64") for n in (1, 2, 3)}
@@ -218,7 +218,7 @@ def test_a_member_of_which_no_address_is_known_is_not_guessed_at(line: str) -> N
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
 def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> None:
-    """The join puts root's own key into the list as it is; the bot's stands there with `from=`."""
+    """The join authorizes root's key without restrictions, while the bot's key has `from=`."""
     restricted = helpers.logins(f'from="10.9.9.9" {helpers.BOT} bot', *map(helpers.key, helpers.NODES[:3]))
     more: Answers = {("pve01", helpers.LOGINS): restricted, (NEW, helpers.OWN): f"{helpers.BOT} root@pve04\n"}
     assert [text for text in helpers.blocker_texts(more, line) if text.startswith("The bot logs in with the key")]
@@ -238,7 +238,7 @@ def test_the_bots_own_key_is_not_let_in_without_its_restrictions(line: str) -> N
     ],
 )
 def test_only_an_empty_host_in_no_cluster_is_told_to_take_another_name(more: Answers, advice: str) -> None:
-    """Renamed, a node of a cluster leaves its /etc/pve/nodes/OLD to nobody."""
+    """Renaming a cluster member orphans /etc/pve/nodes/OLD."""
     found = check(args(), gather_facts({**listed(), **more}))
     (fix,) = [
         each.fix.render("en") for each in found if each.fix and "lists a node pve04 already" in each.text.render("en")

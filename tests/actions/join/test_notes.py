@@ -42,7 +42,7 @@ def test_whose_keys_go_is_said_by_name() -> None:
 
 
 def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
-    """Of three with one silent it is the same: two of four votes."""
+    """The same applies to three nodes with one offline: two of four votes."""
     gone = {("pve03", "*"): verbatim("off")}
     less = {(f"pve0{n}", helpers.QUORUM): _two_of_three(n) for n in (1, 2)}
     found = advisory_texts({**gone, **less})
@@ -51,7 +51,7 @@ def test_from_one_node_to_two_there_is_no_quorum_meanwhile() -> None:
 
 
 def test_a_member_that_is_off_is_to_be_back_before_the_join_or_to_get_the_new_file_first() -> None:
-    """With the old one its corosync joins the ring and exits, and /etc/pve can hang on all of them."""
+    """With an outdated config its corosync joins and exits, which can hang /etc/pve on all nodes."""
     gone = {("pve03", "*"): verbatim("off")}
     in_the_ring = gather_facts(gone)
     off = gather_facts({**gone, **{(f"pve0{n}", helpers.QUORUM): _two_of_three(n) for n in (1, 2)}})
@@ -92,7 +92,7 @@ def test_nodes_need_not_resolve_each_others_names() -> None:
 
 
 def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> None:
-    """`pvecm add` takes it and leaves it out; 1 is what a link has without one."""
+    """`pvecm add` accepts a priority and ignores it. The default is 1."""
     line = f"{OVER_API} --link0 10.0.1.14,priority=1 --link1 10.0.2.14,priority=20"
     (found,) = (each for each in check(args(line), gather_facts(line=line)) if "priority" in each.text.render("en"))
     assert found.text.render("en").startswith("Link 1 keeps the priority 1 that it has in the cluster")
@@ -104,7 +104,7 @@ def test_a_priority_that_is_not_the_links_own_is_said_to_change_nothing() -> Non
 def test_no_number_of_nodes_is_the_most_but_that_a_failure_is_noticed_late_is_said(
     coefficient: int, *, is_said: bool
 ) -> None:
-    """Each from the third on makes the token longer: for four it is 3 s and twice the coefficient."""
+    """With four nodes, the token timeout is 3 s plus twice the coefficient."""
     conf = CONF.replace("totem {\n", f"totem {{\n  token_coefficient: {coefficient}\n")
     found = advisory_texts({(f"pve0{n}", "cat /etc/pve/corosync.conf"): conf for n in (1, 2, 3)})
     assert any("until a failure is noticed" in text for text in found) is is_said

@@ -59,7 +59,7 @@ def test_an_approval_rests_on_both_sides() -> None:
 
 
 def judge(tmp_path: Path, guard: str, said: Mapping[str, tuple[str, int]]) -> tuple[int, str]:
-    """Exit code and reason of a guard, where the node's tools say what is given."""
+    """Run a guard with the given tool output; return its exit code and message."""
     for name, (text, code) in said.items():
         (tmp_path / f"{name}.txt").write_text(text)
         tool = tmp_path / name
@@ -114,7 +114,7 @@ TAKES_IN = {
 }
 
 
-# The step on the member: the one that lets the key in, or one that does nothing else than ask.
+# The step on the member either authorizes the key or only runs its guard.
 ON_MEMBER = pytest.mark.parametrize(("line", "number"), [(OVER_API, 0), (OVER_SSH, 1)])
 
 
@@ -152,7 +152,7 @@ def test_the_guard_of_the_member_refuses_what_was_not(
     assert said.startswith(why)
 
 
-# Whatever is typed
+# Arbitrary input
 
 WORDS = st.sampled_from(
     ["pve01", "10.0.1.11", "10.0.2.11", "pve04", "fd00::1", "10.0.1.14", "1", "2", FINGERPRINT, "x y", "$(id)"]
@@ -160,7 +160,7 @@ WORDS = st.sampled_from(
 OPTIONS = st.sampled_from(
     ["--node", "--link0", "--link1", "--link7", "--fingerprint", "--use_ssh", "--votes", "--nodeid", "--force"]
 )
-# What is in the plan whatever is typed and answered.
+# The parts of the plan that do not depend on input.
 FIXED = {
     *("pvecm", "add", "--fingerprint", "--use_ssh", "--nodeid", "--votes", "--link0", "--link1"),
     *("true", "know", "forget", "admit", "dismiss", "pve-cluster-bot", "join"),

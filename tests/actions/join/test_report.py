@@ -27,7 +27,7 @@ HEAD = "==> /proc/sys/kernel/hostname <==\npve04\n"
 
 
 def view(node_id: int, ids: range, expected: int = 4) -> str:
-    """What corosync on one node says, of a ring of these."""
+    """Return one node's quorumtool output for the given membership."""
     needed = expected // 2 + 1
     is_quorate = len(ids) >= needed
     text = answers(helpers.SITUATION, helpers.QUORUM)[0].stdout.partition("    Nodeid")[0]
@@ -47,7 +47,7 @@ def view(node_id: int, ids: range, expected: int = 4) -> str:
 
 
 def listed(ring: range = range(1, 4)) -> dict[tuple[str, str], helpers.Answer]:
-    """The three members list the new one."""
+    """Return answers in which the three members list the new node."""
     found: dict[tuple[str, str], helpers.Answer] = {}
     for n in (1, 2, 3):
         name = f"pve0{n}"
@@ -125,7 +125,7 @@ def test_each_half_finished_state_is_recognised(state: JoinProgress) -> None:
 
 
 def _silenced(more: Answers) -> Answers:
-    """Of a node that does not answer, nothing does."""
+    """Every read fails on an unreachable node."""
     silent = (
         {asked: verbatim("no login") for asked in helpers.default_answers() if asked[0] == NEW}
         if (NEW, "*") in more
@@ -145,7 +145,7 @@ def _silenced(more: Answers) -> Answers:
     ],
 )
 def test_the_next_commands_are_named_in_their_order(state: JoinProgress, following: list[str]) -> None:
-    """The last one as it was typed, whatever that was."""
+    """The last command repeats the original command line."""
     next_ = told(STATES[state], AGAIN).next
     assert [each.render("en").removeprefix("/pve-cluster ") for each in next_] == following
 
@@ -157,7 +157,7 @@ def test_the_way_back_to_an_empty_node_is_a_button(state: JoinProgress) -> None:
 
 
 def test_a_node_of_another_cluster_is_left_in_peace() -> None:
-    """Whatever number and name it has there: it is no half of this join, and `reset` would take it out of a cluster that lives."""
+    """The node is not half joined, whatever its ID and name; `reset` would take it out of a working cluster."""
     other = {(NEW, asked): str(said).replace("pve-lab", "other") for (_, asked), said in begun().items()}
     made = told({**listed(), **other})
     assert made.headline.render("en").startswith("pve04 is in the cluster other, and not in pve-lab")
@@ -215,7 +215,7 @@ def test_the_trust_that_is_left_is_told_as_the_member_says_it() -> None:
     assert not any("within the hour" in text for text in texts(told(unseen, OVER_SSH, 0)))
 
 
-# Where it worked
+# Success reports
 
 
 def test_a_member_that_everybody_sees_is_good_news() -> None:
@@ -255,7 +255,7 @@ def test_what_is_missing_is_said(more: Answers, level: Severity, missing: str) -
 
 @pytest.mark.parametrize(("ids", "others"), [((2,), "pve02"), ((2, 3), "pve02, pve03")])
 def test_a_link_that_is_not_connected_is_said_once(ids: tuple[int, ...], others: str) -> None:
-    """Link 1, as the new node sees it to some of the others."""
+    """Link 1 from the new node to some of the members."""
     keys = ("latency_ave", "latency_max", "latency_samples", "mtu", "down_count", "tx_total_errors")
     stats = "".join(
         f"stats.knet.node{id_}.link1.{key} (u32) = {int(key != 'connected')}\n"

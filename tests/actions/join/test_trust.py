@@ -25,7 +25,7 @@ KNOWN = trust.known_hosts_lines("10.0.1.11", [KEY], NEW)
 
 @pytest.fixture
 def ssh(tmp_path: Path) -> Path:
-    """A /root/.ssh whose list is a link, as on a node."""
+    """Create a /root/.ssh whose authorized_keys is a symlink, as on a node."""
     folder, priv = tmp_path / "ssh", tmp_path / "priv"
     folder.mkdir()
     priv.mkdir()
@@ -35,14 +35,14 @@ def ssh(tmp_path: Path) -> Path:
 
 
 def run(argv: tuple[str, ...], ssh: Path, tools: str = "") -> subprocess.CompletedProcess[str]:
-    """*argv* with that folder in place of root's own, and nothing else changed."""
+    """Use the given directory in place of /root/.ssh, leaving `argv` otherwise unchanged."""
     words = [word.replace("/root/.ssh", str(ssh)).replace("seq 60", "seq 2") for word in argv]
     env = {"PATH": f"{tools}:/usr/bin:/bin"}
     return subprocess.run(words, env=env, capture_output=True, text=True, check=False)
 
 
 def merged(text: str, own: str) -> str:
-    """What ssh_merge_keys (PVE::Cluster::Setup) makes of a list: the own key always, of each RSA key the first line only."""
+    """Mimic ssh_merge_keys (PVE::Cluster::Setup): keep the node's own key and the first line of each RSA key."""
     seen: set[str] = set()
     kept = []
     for line in [*text.splitlines(), own]:
@@ -81,7 +81,7 @@ def test_everybody_else_stays_in_the_list_and_the_link_a_link(ssh: Path) -> None
 
 
 def test_proxmoxs_own_merging_keeps_the_lasting_line_beside_ours(ssh: Path) -> None:
-    """With a comment of one word it would not: that is why ours has several."""
+    """A one-word comment would break this, which is why ours has several words."""
     text = admit(ssh)
     assert LINE in merged(text, LINE).splitlines()
     one_word = text.replace(trust.key_comment(NEW), "pve-cluster-bot")
@@ -126,7 +126,7 @@ def test_a_list_that_cannot_be_read_to_its_end_is_not_replaced_by_its_beginning(
 
 
 def test_a_list_that_is_not_on_the_disk_takes_the_place_of_none(ssh: Path, tmp_path: Path) -> None:
-    """Else a host that loses power right then may come back with an empty one."""
+    """Otherwise a power cut could leave the file empty."""
     tools = tmp_path / "tools"
     tools.mkdir()
     (tools / "sync").write_text("#!/bin/sh\nexit 1\n")
@@ -140,7 +140,7 @@ def test_a_list_that_is_not_on_the_disk_takes_the_place_of_none(ssh: Path, tmp_p
 
 @pytest.mark.parametrize("argv", [trust.grant_join_login(KEY, ("10.0.0.14",), NEW), trust.revoke_join_login(KEY, NEW)])
 def test_told_to_end_it_leaves_no_second_list_behind(ssh: Path, tmp_path: Path, argv: tuple[str, ...]) -> None:
-    """As systemd tells all its processes at the time limit."""
+    """At the time limit, systemd signals all of the unit's processes."""
     admit(ssh)
     text = (ssh / "authorized_keys").read_text()
     (tmp_path / "sync").write_text(f"#!/bin/sh\ntouch {tmp_path}/waits\nexec /bin/sleep 20\n")
@@ -174,7 +174,7 @@ def test_known_hosts_gets_lines_of_its_own_and_loses_only_those(ssh: Path, befor
 
 @pytest.mark.parametrize("argv", [trust.add_known_hosts_argv(KNOWN), trust.remove_known_hosts_argv(KNOWN)])
 def test_known_hosts_is_written_whole_or_not_at_all(ssh: Path, argv: tuple[str, ...]) -> None:
-    """A disk on which the first part of it still finds room: half a line would stay for ever, as nobody forgets it."""
+    """A nearly full disk could leave a partial line, which the cleanup would never match."""
     file, text = ssh / "known_hosts", "#".ljust(500, ".") + f"\n{'x' * 100}\n"
     file.write_text(text[: 501 if argv[3] == "know" else None])
     before = file.read_text()

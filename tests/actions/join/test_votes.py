@@ -12,7 +12,7 @@ from tests.actions.join.test_report import view
 
 
 def lowered(ring: range) -> Answers:
-    """Of the three that are listed only these are there, and `expected` was set to their number."""
+    """Return answers in which only these of the three nodes are online, with the expected votes lowered to match."""
     off = {name for n, name in enumerate(helpers.NODES[:3], 1) if n not in ring}
     silent = {
         (name, asked): verbatim("off")
@@ -23,7 +23,7 @@ def lowered(ring: range) -> Answers:
 
 
 def test_a_join_that_would_end_a_quorum_by_lowered_votes_is_refused_with_what_helps() -> None:
-    """The new list is loaded, and with that all of its votes count again: two of four."""
+    """Loading the new node list resets the expected votes, leaving two of four."""
     (found,) = (each for each in check(args(), gather_facts(lowered(range(1, 2)))) if each.blocks)
     assert found.text.render("en").endswith("With pve04 that is 2 of 4, and 3 are needed")
     assert found.fix is not None

@@ -28,7 +28,7 @@ HERE = (f"2: eth0    inet {ADDRESS}/24 scope global eth0\n", 0)
 
 
 def judged(folder: Path, step: Step, **said: tuple[str, int]) -> tuple[int, str]:
-    """By its guard, on a host that serves nobody any more."""
+    """Run the step's guard on a qnetd host without clients."""
     guard = step.guard.replace("/etc/corosync/qnetd/nssdb", str(folder))
     goes = (f"{HEAD}Remv corosync-qnetd [3.0.3-1]\n", 0)
     all_of_it = {"ip": HERE, "corosync-qnetd-tool": ("", 0), "apt-get": goes, "sleep": ("", 0), **said}

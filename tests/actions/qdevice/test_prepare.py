@@ -91,7 +91,7 @@ def test_what_is_there_is_not_made_again() -> None:
 
 
 def test_a_login_that_an_attempt_before_left_is_no_lasting_one_and_goes_at_the_end() -> None:
-    """Nothing but it lets the node in, and it ends within the hour: it is let in anew, and every line of it taken back."""
+    """A leftover temporary login expires within the hour, so it is granted again and then fully revoked."""
     nothing = {(node, f"={NAME}"): NOTHING_TO_DO for node in PAIR.nodes}
     open_ = {**qnetd_answers(brief=TEMPORARY_LOGIN), ("pve01", "=trust"): LOGIN_ACCEPTED, **nothing}
     steps = plan(PREPARE, open_)

@@ -30,7 +30,7 @@ from tests.actions.qdevice.qnetd_helpers import (
 from tests.actions.qdevice.test_prepare import seen
 from tests.cluster.host.test_apt import COMES, HALF, HEAD, HELD, INTERRUPTED
 
-# What is left
+# Failure reports
 
 
 def left(line: str, before: Any, after: Any, number: int) -> Any:

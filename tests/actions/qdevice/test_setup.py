@@ -53,7 +53,7 @@ def traces(now: ClusterState) -> ClusterState:
 
 
 def quorum_says(line: str) -> OverriddenNodes:
-    """All have this line more in the section quorum of their file."""
+    """Add a line to the quorum section of every node's corosync.conf."""
     text = pair().cluster.run("pve01", CorosyncConf.ARGV).stdout.replace("  provider:", f"  {line}\n  provider:")
     assert line in text
     return pair(instead={(node, "=" + CorosyncConf.ARGV[-1]): (0, text, "") for node in PAIR.nodes})
@@ -233,7 +233,7 @@ def test_whatever_is_typed_as_an_address_is_refused_or_reaches_the_plan_as_an_ad
     assert set(str(getattr(command.args, "address", ""))) <= set("0123456789abcdef:.")
 
 
-# What is told
+# Reports
 
 
 def test_it_is_good_when_every_node_is_connected_and_counts_the_vote() -> None:

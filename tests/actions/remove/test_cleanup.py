@@ -160,7 +160,7 @@ def test_where_nothing_is_left_there_is_nothing_to_clean_up_and_what_is_not_touc
 
 
 def test_what_ha_still_lists_without_a_service_is_told_and_keeps_nothing() -> None:
-    """Its manager drops a node that is no member by itself."""
+    """The HA manager drops a removed node by itself."""
     facts = cleanup_facts({("pve01", HA): '{"node_status": {"pve05": "gone"}, "service_status": {}}'})
     assert refused(facts) == []
     assert "HA still lists pve05; it forgets a removed node by itself after a while" in [
@@ -223,7 +223,7 @@ def test_it_takes_the_nodes_name_no_statement_and_costs_no_vote() -> None:
     }
 
 
-# Afterwards, and half-way
+# Reports
 
 
 def told(after: Facts) -> Report:
@@ -252,7 +252,7 @@ def test_a_step_that_broke_is_told_with_what_is_left_and_how_to_go_on() -> None:
     )
 
 
-# Every word that a node can say, down to the words that are sent
+# Arbitrary node output
 
 NODE = st.from_regex(r"[a-zA-Z0-9]([a-zA-Z0-9-]{0,20}[a-zA-Z0-9])?", fullmatch=True).filter(
     lambda name: name not in IDS

@@ -55,7 +55,7 @@ def test_awk_finds_the_lines_of_a_host_key_that_are_shown(text: str, tmp_path_fa
 
 
 def test_a_node_with_capitals_in_its_name_stands_in_the_list_without_them() -> None:
-    """Proxmox VE writes it so, as ssh compares it (ssh_merge_known_hosts, Setup.pm)."""
+    """Proxmox VE writes the name in the form that ssh compares (ssh_merge_known_hosts, Setup.pm)."""
     removal = cleanup_facts().for_node(NodeName("PVE05"))
     found = cleanup.find_leftovers(removal)
     assert found.names == ("10.0.1.15", "pve05")
@@ -65,7 +65,7 @@ def test_a_node_with_capitals_in_its_name_stands_in_the_list_without_them() -> N
 
 @pytest.mark.parametrize("zone", ["';reboot;'", "$(reboot)", "`reboot`", "eth0"])
 def test_an_address_with_a_zone_is_no_name_of_a_node(zone: str) -> None:
-    """Python takes any text for a zone."""
+    """Python accepts any text as an IPv6 zone ID."""
     facts = cleanup_facts({("pve01", KEYS): head_output(KEYS, "", f"pve05,fe80::1%{zone} ssh-rsa H5\n")})
     removal = facts.for_node(PVE05)
     assert (cleanup.find_leftovers(removal).names, removal.addresses) == (("pve05",), ())

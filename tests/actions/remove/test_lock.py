@@ -15,7 +15,7 @@ LOCK = "priv/lock/file-corosync_conf"
 
 
 def run(root: Path, meanwhile: str = ":", writable_at: int = 0) -> subprocess.CompletedProcess[str]:
-    """Run the script on a simulated clock that starts at 1000. *meanwhile* runs when quorum returns."""
+    """Run the script on a simulated clock that starts at 1000. `meanwhile` runs when quorum returns."""
     prelude = f"""now=1000
 date() {{ echo $now; }}
 sleep() {{ now=$((now + $1)); }}

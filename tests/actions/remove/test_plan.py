@@ -96,7 +96,7 @@ def test_the_votes_before_and_after_are_in_the_plan() -> None:
 
 @pytest.mark.parametrize("line", ["remove pve05", "remove pve05 --cleanup"])
 def test_nothing_is_migrated_and_nothing_leaves_ha(line: str) -> None:
-    """As notes have it: `qm migrate … pve01` for all, `ha-manager remove`, `rm -rf` right afterwards."""
+    """Common manual recipes migrate everything to pve01, then run `ha-manager remove` and `rm -rf`."""
     facts = gather_facts(cleanup=True) if "--cleanup" in line else gather_facts()
     sent = "\n".join(" ".join(step.argv) for step in planned(facts, line).steps)
     assert not re.search(r"\b(qm|pct) migrate|ha-manager remove|qdevice|pvecm expected", sent)
@@ -110,7 +110,7 @@ FILES = {"/etc/pve/corosync.conf": CONF}
 
 
 def judge(tmp_path: Path, changed: Mapping[str, tuple[str, int]], conf: str = CONF) -> tuple[int, str]:
-    """Exit code and reason, where the node's tools say what was approved but for *changed*."""
+    """Run the guard on the approved state with `changed` applied; return its exit code and message."""
     said = {
         "hostname": ("pve01\n", 0),
         "cat": (conf, 0),
@@ -161,13 +161,13 @@ def test_the_guard_refuses_what_was_not_approved_and_says_why(
     assert said.startswith(why)
 
 
-# Afterwards
+# Reports
 
 WITHOUT = cleanup_helpers.CONF_WITHOUT_NODE.replace("config_version: 1", "config_version: 2")
 
 
 def gone(more: Answers | None = None) -> Facts:
-    """As all members see it when all is well."""
+    """Return the members' state after a successful removal."""
     views = {
         (name, QUORUM): CommandResult(view.node, 0, view.stdout.replace("Expected votes:   5", "Expected votes:   4"))
         for name, view in zip(ALIVE, answers("one-node-down", QUORUM), strict=True)
@@ -236,7 +236,7 @@ def test_what_is_not_so_everywhere_is_no_good_news(more: Answers, level: Severit
     assert bool(found.code) is says.startswith("but ")
 
 
-# What is left when it broke
+# Failure reports
 
 
 def headline(after: Facts) -> str:

@@ -18,7 +18,7 @@ from tests.actions.remove.helpers import CONF, PVE05
 
 
 def judge(tmp_path: Path, number: int, changed: Mapping[str, tuple[str, int]]) -> tuple[int, str]:
-    """Exit code and reason of a step's guard, where `cat FILE` and the other tools say what was approved but for *changed*."""
+    """Run the guard on the approved state with `changed` applied; return its exit code and message."""
     said = {
         "hostname": ("pve01\n", 0),
         "find": ("/etc/pve/nodes/pve01/qemu-server/100.conf\n", 0),
@@ -97,7 +97,7 @@ def test_without_ping_nobody_can_say_that_nothing_answers(tmp_path: Path) -> Non
 
 
 def run(argv: tuple[str, ...], root: Path, **env: str) -> subprocess.CompletedProcess[str]:
-    """With /etc/pve and the bot's directory below *root*."""
+    """Relocate /etc/pve and the bot's directory below `root`."""
     script = argv[2].replace("/etc/pve", f"{root}/pve").replace("/var/lib/pve-cluster-bot", f"{root}/kept")
     words = [*argv[:2], script, *argv[3:]]
     return subprocess.run(words, capture_output=True, text=True, check=False, env={"PATH": "/usr/bin:/bin", **env})
@@ -137,7 +137,7 @@ def test_what_cannot_be_archived_is_not_removed(root: Path) -> None:
 
 
 def test_an_archive_that_is_not_what_is_there_is_thrown_away(root: Path, tmp_path: Path) -> None:
-    """A tar that packs something else than there is."""
+    """The stub tar writes an archive that differs from the directory."""
     tools = tmp_path / "tools"
     tools.mkdir()
     (tools / "tar").write_text(

@@ -35,7 +35,7 @@ from tests.support.recorded_nodes import lrm_holding
 
 
 def test_beside_a_qdevice_a_node_that_stays_off_makes_room_for_its_vote() -> None:
-    """Of four nodes that are listed afterwards three are there: with the QDevice that is four votes, not five (seen)."""
+    """Three of the four remaining nodes are online: with the QDevice that makes four votes, not five (observed)."""
     made = make_plan(
         "remove pve05",
         gather_facts({**everywhere(CONF_CMD, WITH_DEVICE), **three_members("pve04"), ("pve04", "*"): verbatim("off")}),
@@ -57,7 +57,7 @@ def test_where_the_others_are_dead_for_good_too_one_step_shortens_the_list_and_l
 
 
 def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
-    """Of the nodes that are left: pve01 holds its watchdog without services, and dead pve02 has one still listed."""
+    """pve01 holds its watchdog without services, while the dead pve02 still has a service listed."""
     services = json.dumps({"service_status": {"vm:1": {"node": "pve02", "state": "started"}}})
     held = {("pve01", HA): services, ("pve01", " ".join(Lrms.ARGV)): lrm_holding("pve01")}
     made = make_plan("remove pve05", gather_facts({**lone_survivor(1), **held}))
@@ -65,7 +65,7 @@ def test_the_watchdog_is_told_where_the_quorum_is_lost_for_seconds() -> None:
 
 
 def test_a_reload_to_copy_gives_the_last_ones_their_quorum_back() -> None:
-    """The file is written, and the list of members is still the one before."""
+    """corosync.conf is written, but the member list is still the old one."""
     before, after = (
         gather_facts(lone_survivor(1)),
         gather_facts({**lone_survivor(1), ("pve01", CONF_CMD): CONF_WITHOUT_NODE}),

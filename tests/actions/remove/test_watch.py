@@ -31,7 +31,7 @@ def test_a_removed_node_that_answers_is_told_unless_it_joined_again_or_stands_al
 
 
 def test_its_old_addresses_are_tried_also_where_nobody_lists_them_any_more() -> None:
-    """A host that is up and lets nobody log in is heard so alone."""
+    """Only probes can detect a running host that rejects all logins."""
     approved: dict[str, Json] = {"addresses": ["10.0.1.15", "10.1.0.15", "10.0.1.14"]}
     asked = plan.watch_followup_facts(ARGS, cleanup_facts({("pve01", KEYS): head_output(KEYS, "", "")}), approved)[
         "paths"

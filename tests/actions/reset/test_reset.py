@@ -118,7 +118,7 @@ def test_a_healthy_member_is_to_be_removed_instead() -> None:
 
 
 def test_a_cluster_that_has_no_other_node_ends_with_it() -> None:
-    """The way back from `create`: healthy, and nobody else's."""
+    """Resetting the only node of a healthy cluster undoes `create`."""
     others = {(f"pve0{n}", "*"): verbatim("off") for n in range(1, 5)}
     conf = "nodelist {\n node {\n name: pve05\n nodeid: 5\n ring0_addr: 10.0.1.15\n }\n}\ntotem {\n cluster_name: new\n config_version: 1\n}\n"
     quorate = answers("healthy-3", QUORUM)[0].stdout
@@ -158,7 +158,7 @@ def test_where_nobody_else_answers_that_is_said_and_not_forbidden() -> None:
     assert told[0].startswith("No other node says how the rest of the cluster is")
 
 
-# What is approved
+# Plan
 
 
 def test_the_plan_is_one_script_on_that_node_alone() -> None:
@@ -167,7 +167,7 @@ def test_the_plan_is_one_script_on_that_node_alone() -> None:
 
 
 def test_the_bot_is_let_in_afterwards_whoever_was_in_the_list() -> None:
-    """After a join that broke the list is empty."""
+    """A failed join leaves authorized_keys empty."""
     bot = "ssh-ed25519 AAAAC3NzaBot="
     empty = CommandResult(PVE05, 1, "", f"cat: {KEYS[4:]}: No such file or directory", key=bot)
     (step,) = planned(gather_facts({("pve05", KEYS): empty})).steps
@@ -222,7 +222,7 @@ def test_an_approval_rests_on_who_the_node_is_and_how_the_rest_stands() -> None:
 
 
 def judge(tmp_path: Path, facts: Facts, changed: Mapping[str, tuple[str, int]]) -> tuple[int, str]:
-    """Exit code and reason of the guard, where the node's tools say what was approved but for *changed*."""
+    """Run the guard on the approved state with `changed` applied; return its exit code and message."""
     said = {
         "hostname": ("pve05\n", 0),
         "cat": (CONF, 0),

@@ -14,6 +14,161 @@ from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text, pluralize
 from bot.core.names import NodeName
 
+# corosync does not need accurate clocks, but 1 s is the recommended limit. Above 300 s, Proxmox VE rejects another
+# host's ticket as issued in the future (AccessControl.pm, verify_ticket), so no node could join.
+CLOCK_WARNS_S, CLOCK_BLOCKS_S = 1, 300
+_US = 1_000_000
+
+
+def check(args: Args, facts: Facts) -> list[Finding]:
+    node = args.node
+    if node not in facts.nodes:
+        return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)), CHECK_CONFIG)]
+    if node not in facts.identity.by_node:
+        reason = facts.identity.silent[node]
+        return [blocker(UNREACHABLE.format(node=node, why=reason), REPAIR_ACCESS.format(node=node))]
+    return [
+        *_check_identity(node, facts),
+        *_check_standalone(node, facts),
+        *_check_hostname(node, facts),
+        *_check_cluster_name(args, facts),
+        *_check_peers(args, facts),
+        *_check_links(args, facts),
+        *_check_clocks(node, facts),
+        *_check_versions(node, facts),
+        *_notes(args, facts),
+    ]
+
+
+def _require_fact(node: NodeName, queried: PerNode[Any], what: Text) -> Iterator[Finding]:
+    """Refuse if the fact could not be read on the node."""
+    if node in queried.silent:
+        yield blocker(READ_FAILED.format(node=node, what=what, why=queried.silent[node]), RETRY)
+
+
+def _check_identity(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    host = facts.identity.by_node[node].host
+    if host != node:
+        yield blocker(HOSTNAME_MISMATCH.format(node=node, host=host), CHECK_CONFIG)
+
+
+def _check_standalone(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    cluster, members = facts.cluster_of(node), facts.members.by_node.get(node)
+    if cluster:
+        yield blocker(ALREADY_MEMBER.format(node=node, cluster=cluster), JOIN_OR_RESET.format(node=node))
+        return
+    yield from _check_leftovers(node, facts)
+    if facts.view(node):
+        yield blocker(RUNNING.format(node=node), STOP_COROSYNC.format(node=node))
+    if members is not None and not members.mounted:
+        yield blocker(NOT_MOUNTED.format(node=node), START_PMXCFS.format(node=node))
+    elif node in facts.writable.by_node and not facts.writable.by_node[node].writable:
+        yield blocker(READ_ONLY.format(node=node), SEE_PMXCFS.format(node=node))
+    yield from _require_fact(node, facts.members, FACT_MEMBERSHIP)
+    yield from _require_fact(node, facts.leftovers, FACT_LEFTOVERS)
+    yield from _require_fact(node, facts.quorum, FACT_RING)
+    yield from _require_fact(node, facts.writable, FACT_WRITES)
+
+
+def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Refuse files of an earlier cluster. A lone authkey needs a manual fix: `reset` sees a standalone node."""
+    files = facts.leftovers.by_node[node].files if node in facts.leftovers.by_node else ()
+    fix = MOVE_KEY.format(node=node, key=KEY) if files == (KEY,) else RESET_FIRST.format(node=node)
+    if files:
+        yield blocker(LEFTOVERS.format(node=node, files=", ".join(files)), fix)
+
+
+def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    """Require a hostname that resolves to a local address. pvecm (Cluster.pm) and the certificates need it."""
+    own, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
+    fix = HOSTS.format(node=node, address=ADDRESS_PLACEHOLDER)
+    if own is not None and not own.addresses:
+        yield blocker(UNRESOLVED.format(node=node), fix)
+    elif own is not None and (own.address is None or (addresses is not None and not addresses.has(own.address))):
+        yield blocker(HOSTNAME_NOT_LOCAL.format(node=node, addresses=", ".join(own.addresses)), fix)
+    yield from _require_fact(node, facts.own_name, FACT_HOST_NAME)
+
+
+def _check_cluster_name(args: Args, facts: Facts) -> Iterator[Finding]:
+    """Require a unique name: pvecm.adoc demands it within a network, and users identify clusters by it."""
+    if args.name in facts.elsewhere:
+        yield blocker(NAME_CONFIGURED.format(name=args.name), ANOTHER_NAME)
+
+
+def _check_peers(args: Args, facts: Facts) -> Iterator[Finding]:
+    for other in facts.others(args.node):
+        cluster = facts.cluster_of(other)
+        fix = JOIN_INSTEAD.format(node=args.node, address=facts.hostname_address(other) or other)
+        if cluster and cluster == args.name:
+            yield blocker(NAME_TAKEN.format(cluster=cluster, other=other), fix)
+        elif cluster:
+            yield blocker(PEER_IN_CLUSTER.format(cluster=cluster, other=other, node=args.node), fix)
+        elif other in facts.identity.silent:
+            reason = facts.identity.silent[other]
+            yield Finding(Severity.WARNING, PEER_UNREACHABLE.format(node=other, why=reason))
+
+
+def _check_links(args: Args, facts: Facts) -> Iterator[Finding]:
+    yield from _require_fact(args.node, facts.addresses, FACT_ADDRESSES)
+    typed, network = link_addresses(args, facts), planned_links(args, facts)
+    # Without link 0, corosync 3.1.7 exits with "No valid name found for local host" and /etc/pve stays read-only.
+    if typed and 0 not in typed:
+        yield blocker(NO_LINK0.format(links=", ".join(map(str, typed))), BEGIN_WITH_0)
+    bad = preflight.check_link_addresses(network, facts.addresses) if links_from_args(args) else []
+    yield from bad
+    if typed and not bad:
+        yield from preflight.suggest_link_order(network, facts.addresses)
+        yield from preflight.check_planned_links(network, facts.addresses, facts.paths)
+    for link, address in typed.items():
+        if address.priority == 0:
+            yield Finding(Severity.NOTE, PRIORITY_0.format(link=link))
+
+
+def _check_clocks(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    yield from _require_fact(node, facts.clock, FACT_CLOCK)
+    own = facts.clock.by_node.get(node)
+    if own is None:
+        return
+    if own.is_off_by_more_than(CLOCK_BLOCKS_S * _US):
+        fix = SET_CLOCK.format(limit=CLOCK_BLOCKS_S, node=node)
+        yield blocker(CLOCK.format(node=node, seconds=abs(own.offset_us) / _US), fix)
+    elif own.is_off_by_more_than(CLOCK_WARNS_S * _US):
+        yield _clock_warning(node, BOT, own.offset_us)
+    for other, clock in sorted(facts.clock.by_node.items()):
+        apart = clock.offset_us - own.offset_us
+        if abs(apart) - clock.error_us - own.error_us > CLOCK_WARNS_S * _US:
+            yield _clock_warning(other, node, apart)
+
+
+def _clock_warning(node: NodeName, other: object, offset_us: int) -> Finding:
+    text = CLOCK_OFF.format(node=node, other=other, seconds=abs(offset_us) / _US)
+    return Finding(Severity.WARNING, text, SET_CLOCKS)
+
+
+def _check_versions(node: NodeName, facts: Facts) -> Iterator[Finding]:
+    pve = {each: own.version for each, own in sorted(facts.pve.by_node.items())}
+    corosync = {each: own.version for each, own in sorted(facts.corosync.by_node.items())}
+    yield from _version_warning(pve, PVE_DIFFERS)
+    yield from _version_warning(corosync, COROSYNC_DIFFERS)
+    own = facts.corosync.by_node.get(node)
+    if own is not None and own.has_stale_rejoin_bug:
+        yield Finding(Severity.NOTE, OLD_COROSYNC.format(node=node, version=own.version), UPDATE)
+
+
+def _version_warning(versions: Mapping[NodeName, str], text: Text) -> Iterator[Finding]:
+    if len(set(versions.values())) > 1:
+        yield Finding(Severity.WARNING, text.format(versions=format_by_value(versions)), UPDATE)
+
+
+def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
+    own = facts.guests.by_node.get(args.node)
+    ids = own.on(args.node) if own else ()
+    if ids:
+        guests = pluralize(len(ids), en=("guest", "guests"), fr=("machine", "machines"))
+        yield Finding(Severity.NOTE, GUESTS.format(node=args.node, guests=guests))
+    yield Finding(Severity.NOTE, NAME_PERMANENT.format(name=args.name))
+
+
 NO_SUCH_NODE = Text(
     code="create.unknown-node",
     en="This cluster has no node “{node}” in config.toml: it has {known}",
@@ -90,6 +245,7 @@ NAME_TAKEN = Text(
     fr="Il y a déjà un cluster {cluster} : {other} en fait partie",
 )
 
+# Suggested fixes
 
 CHECK_CONFIG = Text(en="Check the nodes in config.toml", fr="Vérifiez les nœuds dans config.toml")
 REPAIR_ACCESS = Text(
@@ -198,158 +354,3 @@ PRIORITY_0 = Text(
     en="pvecm drops the priority 0 of link {link}: it gets corosync's own, 1",
     fr="pvecm ignore la priorité 0 du lien {link} : il a celle de corosync, 1",
 )
-
-
-# corosync does not need accurate clocks, but 1 s is the recommended limit. Above 300 s, Proxmox VE rejects another
-# host's ticket as issued in the future (AccessControl.pm, verify_ticket), so no node could join.
-CLOCK_WARNS_S, CLOCK_BLOCKS_S = 1, 300
-_US = 1_000_000
-
-
-def check(args: Args, facts: Facts) -> list[Finding]:
-    node = args.node
-    if node not in facts.nodes:
-        return [blocker(NO_SUCH_NODE.format(node=node, known=", ".join(facts.nodes)), CHECK_CONFIG)]
-    if node not in facts.identity.by_node:
-        why = facts.identity.silent[node]
-        return [blocker(UNREACHABLE.format(node=node, why=why), REPAIR_ACCESS.format(node=node))]
-    return [
-        *_check_identity(node, facts),
-        *_check_standalone(node, facts),
-        *_check_hostname(node, facts),
-        *_check_cluster_name(args, facts),
-        *_check_peers(args, facts),
-        *_check_links(args, facts),
-        *_check_clocks(node, facts),
-        *_check_versions(node, facts),
-        *_notes(args, facts),
-    ]
-
-
-def _require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> Iterator[Finding]:
-    """Refuse if the fact could not be read on the node."""
-    if node in asked.silent:
-        yield blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), RETRY)
-
-
-def _check_identity(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    host = facts.identity.by_node[node].host
-    if host != node:
-        yield blocker(HOSTNAME_MISMATCH.format(node=node, host=host), CHECK_CONFIG)
-
-
-def _check_standalone(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    cluster, members = facts.cluster_of(node), facts.members.by_node.get(node)
-    if cluster:
-        yield blocker(ALREADY_MEMBER.format(node=node, cluster=cluster), JOIN_OR_RESET.format(node=node))
-        return
-    yield from _check_leftovers(node, facts)
-    if facts.view(node):
-        yield blocker(RUNNING.format(node=node), STOP_COROSYNC.format(node=node))
-    if members is not None and not members.mounted:
-        yield blocker(NOT_MOUNTED.format(node=node), START_PMXCFS.format(node=node))
-    elif node in facts.writable.by_node and not facts.writable.by_node[node].writable:
-        yield blocker(READ_ONLY.format(node=node), SEE_PMXCFS.format(node=node))
-    yield from _require_fact(node, facts.members, FACT_MEMBERSHIP)
-    yield from _require_fact(node, facts.leftovers, FACT_LEFTOVERS)
-    yield from _require_fact(node, facts.quorum, FACT_RING)
-    yield from _require_fact(node, facts.writable, FACT_WRITES)
-
-
-def _check_leftovers(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Refuse files of an earlier cluster. A lone authkey needs a manual fix: `reset` sees a standalone node."""
-    files = facts.leftovers.by_node[node].files if node in facts.leftovers.by_node else ()
-    fix = MOVE_KEY.format(node=node, key=KEY) if files == (KEY,) else RESET_FIRST.format(node=node)
-    if files:
-        yield blocker(LEFTOVERS.format(node=node, files=", ".join(files)), fix)
-
-
-def _check_hostname(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    """Require a hostname that resolves to a local address. pvecm (Cluster.pm) and the certificates need it."""
-    own, addresses = facts.own_name.by_node.get(node), facts.addresses.by_node.get(node)
-    fix = HOSTS.format(node=node, address=ADDRESS_PLACEHOLDER)
-    if own is not None and not own.addresses:
-        yield blocker(UNRESOLVED.format(node=node), fix)
-    elif own is not None and (own.address is None or (addresses is not None and not addresses.has(own.address))):
-        yield blocker(HOSTNAME_NOT_LOCAL.format(node=node, addresses=", ".join(own.addresses)), fix)
-    yield from _require_fact(node, facts.own_name, FACT_HOST_NAME)
-
-
-def _check_cluster_name(args: Args, facts: Facts) -> Iterator[Finding]:
-    """Require a unique name: pvecm.adoc demands it within a network, and users identify clusters by it."""
-    if args.name in facts.elsewhere:
-        yield blocker(NAME_CONFIGURED.format(name=args.name), ANOTHER_NAME)
-
-
-def _check_peers(args: Args, facts: Facts) -> Iterator[Finding]:
-    for other in facts.others(args.node):
-        cluster = facts.cluster_of(other)
-        fix = JOIN_INSTEAD.format(node=args.node, address=facts.hostname_address(other) or other)
-        if cluster and cluster == args.name:
-            yield blocker(NAME_TAKEN.format(cluster=cluster, other=other), fix)
-        elif cluster:
-            yield blocker(PEER_IN_CLUSTER.format(cluster=cluster, other=other, node=args.node), fix)
-        elif other in facts.identity.silent:
-            why = facts.identity.silent[other]
-            yield Finding(Severity.WARNING, PEER_UNREACHABLE.format(node=other, why=why))
-
-
-def _check_links(args: Args, facts: Facts) -> Iterator[Finding]:
-    yield from _require_fact(args.node, facts.addresses, FACT_ADDRESSES)
-    typed, network = link_addresses(args, facts), planned_links(args, facts)
-    # Without link 0, corosync 3.1.7 exits with "No valid name found for local host" and /etc/pve stays read-only.
-    if typed and 0 not in typed:
-        yield blocker(NO_LINK0.format(links=", ".join(map(str, typed))), BEGIN_WITH_0)
-    bad = preflight.check_link_addresses(network, facts.addresses) if links_from_args(args) else []
-    yield from bad
-    if typed and not bad:
-        yield from preflight.suggest_link_order(network, facts.addresses)
-        yield from preflight.check_planned_links(network, facts.addresses, facts.paths)
-    for link, address in typed.items():
-        if address.priority == 0:
-            yield Finding(Severity.NOTE, PRIORITY_0.format(link=link))
-
-
-def _check_clocks(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    yield from _require_fact(node, facts.clock, FACT_CLOCK)
-    own = facts.clock.by_node.get(node)
-    if own is None:
-        return
-    if own.is_off_by_more_than(CLOCK_BLOCKS_S * _US):
-        fix = SET_CLOCK.format(limit=CLOCK_BLOCKS_S, node=node)
-        yield blocker(CLOCK.format(node=node, seconds=abs(own.offset_us) / _US), fix)
-    elif own.is_off_by_more_than(CLOCK_WARNS_S * _US):
-        yield _clock_warning(node, BOT, own.offset_us)
-    for other, clock in sorted(facts.clock.by_node.items()):
-        apart = clock.offset_us - own.offset_us
-        if abs(apart) - clock.error_us - own.error_us > CLOCK_WARNS_S * _US:
-            yield _clock_warning(other, node, apart)
-
-
-def _clock_warning(node: NodeName, other: object, offset_us: int) -> Finding:
-    text = CLOCK_OFF.format(node=node, other=other, seconds=abs(offset_us) / _US)
-    return Finding(Severity.WARNING, text, SET_CLOCKS)
-
-
-def _check_versions(node: NodeName, facts: Facts) -> Iterator[Finding]:
-    pve = {each: own.version for each, own in sorted(facts.pve.by_node.items())}
-    corosync = {each: own.version for each, own in sorted(facts.corosync.by_node.items())}
-    yield from _version_warning(pve, PVE_DIFFERS)
-    yield from _version_warning(corosync, COROSYNC_DIFFERS)
-    own = facts.corosync.by_node.get(node)
-    if own is not None and own.has_stale_rejoin_bug:
-        yield Finding(Severity.NOTE, OLD_COROSYNC.format(node=node, version=own.version), UPDATE)
-
-
-def _version_warning(versions: Mapping[NodeName, str], text: Text) -> Iterator[Finding]:
-    if len(set(versions.values())) > 1:
-        yield Finding(Severity.WARNING, text.format(versions=format_by_value(versions)), UPDATE)
-
-
-def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
-    own = facts.guests.by_node.get(args.node)
-    ids = own.on(args.node) if own else ()
-    if ids:
-        guests = pluralize(len(ids), en=("guest", "guests"), fr=("machine", "machines"))
-        yield Finding(Severity.NOTE, GUESTS.format(node=args.node, guests=guests))
-    yield Finding(Severity.NOTE, NAME_PERMANENT.format(name=args.name))

@@ -9,6 +9,8 @@ from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 from bot.core.names import NodeName
 
+_STATUS = verbatim("/pve-cluster status")
+
 
 def verify_creation(args: Args, after: Facts) -> Text | None:
     """Return the first problem, or None if the cluster is quorate, writable and uses the planned links."""
@@ -38,6 +40,48 @@ def _ring_address(after: Facts, node: NodeName) -> str | None:
     return next((member.address for member in view.members if member.local), None) if view else None
 
 
+def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
+    """Report how far pvecm got, judging by the files on the node. Also used if it only seemed to succeed."""
+    return describe_failure(args, after, verbatim(format_command("create", args)))
+
+
+def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
+    """Describe the node's state and how to recover. `anew` is the command that retries."""
+    node = args.node
+    if node not in after.members.by_node or node not in after.leftovers.by_node:
+        reason = {**after.leftovers.silent, **after.members.silent}.get(node, verbatim("—"))
+        return Report(
+            Severity.UNKNOWN, NO_ANSWER.format(node=node, why=reason), next=(LATER.format(node=node), _STATUS)
+        )
+    files = after.leftovers.by_node[node].files
+    data: dict[str, Json] = {"created": False, "left": list(files)}
+    if not after.members.by_node[node].mounted:
+        text = NOT_MOUNTED.format(node=node, files=", ".join(files) or "—")
+        return Report(
+            Severity.BAD, text, code=_manual_command(args, "systemctl start pve-cluster"), next=(_STATUS,), data=data
+        )
+    if files == (KEY,):
+        code = _manual_command(args, f"mv {KEY} {KEY}.old")
+        return Report(Severity.BAD, ONLY_KEY_LEFT.format(node=node), code=code, next=(anew,), data=data)
+    if not files:
+        return Report(Severity.BAD, UNCHANGED.format(node=node), next=(anew,), data=data)
+    return _failure_with_conf(args, after, anew, data)
+
+
+def _failure_with_conf(args: Args, after: Facts, retry: Text, data: dict[str, Json]) -> Report:
+    cluster, missing = after.cluster_of(args.node), verify_creation(args, after)
+    if cluster and cluster != args.name:
+        return Report(Severity.BAD, OTHER_CLUSTER.format(node=args.node, cluster=cluster), next=(_STATUS,), data=data)
+    if missing is None:
+        return Report(Severity.WARNING, CREATED_DESPITE_ERROR.format(name=args.name), next=(_STATUS,), data=data)
+    next_ = (verbatim(f"/pve-cluster reset {args.node}"), retry)
+    return Report(Severity.BAD, INCOMPLETE.format(seen=missing), next=next_, data=data)
+
+
+def _manual_command(args: Args, command: str) -> tuple[CodeBlock, ...]:
+    return (CodeBlock(RUN_ON.format(node=args.node), command),)
+
+
 NOT_IN_CLUSTER = Text(
     code="create.result-not-in-cluster",
     en="{node} is not in a cluster {name}",
@@ -63,50 +107,6 @@ READ_ONLY = Text(
     en="The cluster {name} has quorum, but /etc/pve of {node} takes no writes",
     fr="Le cluster {name} a le quorum, mais /etc/pve de {node} n'accepte pas d'écriture",
 )
-
-
-_STATUS = verbatim("/pve-cluster status")
-
-
-def failure_report(args: Args, _before: Facts, after: Facts, _number: int) -> Report:
-    """Report how far pvecm got, judging by the files on the node. Also used if it only seemed to succeed."""
-    return describe_failure(args, after, verbatim(format_command("create", args)))
-
-
-def describe_failure(args: Args, after: Facts, anew: Text) -> Report:
-    """Describe the node's state and how to recover. `anew` is the command that retries."""
-    node = args.node
-    if node not in after.members.by_node or node not in after.leftovers.by_node:
-        why = {**after.leftovers.silent, **after.members.silent}.get(node, verbatim("—"))
-        return Report(Severity.UNKNOWN, NO_ANSWER.format(node=node, why=why), next=(LATER.format(node=node), _STATUS))
-    files = after.leftovers.by_node[node].files
-    data: dict[str, Json] = {"created": False, "left": list(files)}
-    if not after.members.by_node[node].mounted:
-        text = NOT_MOUNTED.format(node=node, files=", ".join(files) or "—")
-        return Report(
-            Severity.BAD, text, code=_manual_command(args, "systemctl start pve-cluster"), next=(_STATUS,), data=data
-        )
-    if files == (KEY,):
-        code = _manual_command(args, f"mv {KEY} {KEY}.old")
-        return Report(Severity.BAD, ONLY_KEY_LEFT.format(node=node), code=code, next=(anew,), data=data)
-    if not files:
-        return Report(Severity.BAD, UNCHANGED.format(node=node), next=(anew,), data=data)
-    return _failure_with_conf(args, after, anew, data)
-
-
-def _failure_with_conf(args: Args, after: Facts, anew: Text, data: dict[str, Json]) -> Report:
-    cluster, missing = after.cluster_of(args.node), verify_creation(args, after)
-    if cluster and cluster != args.name:
-        return Report(Severity.BAD, OTHER_CLUSTER.format(node=args.node, cluster=cluster), next=(_STATUS,), data=data)
-    if missing is None:
-        return Report(Severity.WARNING, CREATED_DESPITE_ERROR.format(name=args.name), next=(_STATUS,), data=data)
-    next_ = (verbatim(f"/pve-cluster reset {args.node}"), anew)
-    return Report(Severity.BAD, INCOMPLETE.format(seen=missing), next=next_, data=data)
-
-
-def _manual_command(args: Args, command: str) -> tuple[CodeBlock, ...]:
-    return (CodeBlock(RUN_ON.format(node=args.node), command),)
-
 
 NO_ANSWER = Text(
     en="{node} gives no answer, so whether there is a cluster is unknown: {why}",

@@ -21,6 +21,10 @@ from bot.core.action import Finding, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
+MAX_CLOCK_SKEW_US = 1_000_000
+
+NodeCommands = Mapping[NodeName, tuple[str, ...]]
+
 
 def check_cluster(joining: JoinState) -> Iterator[Finding]:
     """Require a quorate, consistent cluster without a QDevice, in which the name and ID are free."""
@@ -42,20 +46,25 @@ def _check_quorum(joining: JoinState) -> Iterator[Finding]:
     rings = {node: ", ".join(map(str, sorted(view.member_ids))) for node, view in views.by_node.items()}
     # A node of another cluster may differ only in the cluster name.
     names = {node: conf.name for node, conf in views.conf.by_node.items()}
-    for said in (rings, names):
-        if len(set(said.values())) > 1:
-            yield blocker(messages.DISAGREE.format(views=format_by_value(said)), messages.RETRY)
+    for values in (rings, names):
+        if len(set(values.values())) > 1:
+            yield blocker(messages.DISAGREE.format(views=format_by_value(values)), messages.RETRY)
 
 
 def _check_votes(joining: JoinState) -> Iterator[Finding]:
     """Refuse a join that would lose quorum, which is possible only after the expected votes were lowered."""
-    view, then = joining.view, votes_after_join(joining)
-    if then is None or then.quorate or not (view and view.quorate):
+    view, predicted = joining.view, votes_after_join(joining)
+    if predicted is None or predicted.quorate or not (view and view.quorate):
         return
     # Votes that the new node would need for a majority: absent minus present, plus one.
-    alone = then.expected - joining.votes - 2 * view.total + 1
-    values = {"node": joining.new_node, "present": then.present, "expected": then.expected, "needed": then.needed}
-    back = {"votes": then.needed - joining.votes, "nodes": ", ".join(joining.views.missing())}
+    alone = predicted.expected - joining.votes - 2 * view.total + 1
+    values = {
+        "node": joining.new_node,
+        "present": predicted.present,
+        "expected": predicted.expected,
+        "needed": predicted.needed,
+    }
+    back = {"votes": predicted.needed - joining.votes, "nodes": ", ".join(joining.views.missing())}
     yield blocker(
         messages.LOSES_QUORUM.format(**values), messages.BRING_BACK.format(node=joining.new_node, alone=alone, **back)
     )
@@ -120,10 +129,10 @@ def check_reachability(joining: JoinState) -> Iterator[Finding]:
     new, paths = joining.new_node, joining.facts.paths
     yield from require_fact(new, paths, messages.FACT_REACHABILITY)
     port = SSH if joining.args.use_ssh else API
-    door = paths.by_node[new].port_state(joining.address, port) if new in paths.by_node else None
-    if door in {PortState.REFUSED, PortState.SILENT}:
+    port_state = paths.by_node[new].port_state(joining.address, port) if new in paths.by_node else None
+    if port_state in {PortState.REFUSED, PortState.SILENT}:
         values = {"node": new, "member": joining.member, "port": port}
-        how = REFUSED if door is PortState.REFUSED else NO_RESPONSE
+        how = REFUSED if port_state is PortState.REFUSED else NO_RESPONSE
         found = messages.PORT_CLOSED.format(**values, address=joining.address, how=how)
         yield blocker(found, messages.OPEN_PORT.format(**values))
     wanted = joining.planned_links
@@ -131,10 +140,6 @@ def check_reachability(joining: JoinState) -> Iterator[Finding]:
         yield from preflight.check_link_addresses(wanted, joining.facts.addresses)
         yield from preflight.suggest_link_priority(wanted, joining.facts.addresses)
         yield from preflight.check_planned_links(wanted, joining.facts.addresses, paths)
-
-
-REFUSED = Text(en="connection refused", fr="connexion refusée")
-NO_RESPONSE = Text(en="nothing comes back", fr="rien ne revient")
 
 
 def check_links(joining: JoinState) -> Iterator[Finding]:
@@ -174,9 +179,6 @@ def _check_addresses_free(joining: JoinState) -> Iterator[Finding]:
         if link.address in used:
             found = messages.ADDRESS_TAKEN.format(address=link.address, other=used[link.address])
             yield blocker(found, messages.FREE_ADDRESS)
-
-
-MAX_CLOCK_SKEW_US = 1_000_000
 
 
 def check_new_node(joining: JoinState) -> Iterator[Finding]:
@@ -253,8 +255,8 @@ def _check_version(joining: JoinState) -> Iterator[Finding]:
         if mine and member in versions.by_node and _major(versions.by_node[member].version) != _major(mine.version)
     }
     if mine and others:
-        told = ", ".join(f"{member} {version}" for member, version in others.items())
-        yield blocker(messages.OTHER_MAJOR.format(node=node, version=mine.version, others=told), messages.UPGRADE)
+        message = ", ".join(f"{member} {version}" for member, version in others.items())
+        yield blocker(messages.OTHER_MAJOR.format(node=node, version=mine.version, others=message), messages.UPGRADE)
 
 
 def _major(version: str) -> str:
@@ -270,9 +272,9 @@ def _check_clock(joining: JoinState) -> Iterator[Finding]:
         theirs = clocks.by_node.get(member)
         if mine is None or theirs is None:
             continue
-        apart = abs(mine.offset_us - theirs.offset_us)
-        if apart - mine.error_us - theirs.error_us >= MAX_CLOCK_SKEW_US:
-            yield blocker(messages.CLOCK.format(node=node, other=member, seconds=apart / 1e6), messages.SET_CLOCK)
+        skew = abs(mine.offset_us - theirs.offset_us)
+        if skew - mine.error_us - theirs.error_us >= MAX_CLOCK_SKEW_US:
+            yield blocker(messages.CLOCK.format(node=node, other=member, seconds=skew / 1e6), messages.SET_CLOCK)
 
 
 def check_trust(joining: JoinState) -> Iterator[Finding]:
@@ -386,8 +388,8 @@ def check_new_node_answers(joining: JoinState) -> list[Finding]:
             blocker(messages.NOT_LISTED.format(node=node, known=", ".join(nodes)), messages.CONFIGURE.format(node=node))
         ]
     if node not in identity.by_node:
-        why = identity.silent[node]
-        return [blocker(messages.NODE_UNREACHABLE.format(node=node, why=why), messages.REPAIR.format(node=node))]
+        reason = identity.silent[node]
+        return [blocker(messages.NODE_UNREACHABLE.format(node=node, why=reason), messages.REPAIR.format(node=node))]
     return _check_identity(joining, node)
 
 
@@ -424,9 +426,6 @@ def check(args: Args, facts: Facts) -> list[Finding]:
     return check_prerequisites(joining) or [*check_requirements(joining), *describe_impact(joining)]
 
 
-NodeCommands = Mapping[NodeName, tuple[str, ...]]
-
-
 def followup_facts(args: Args, facts: Facts) -> Mapping[str, NodeCommands]:
     """Return the network probes and certificate reads for the chosen member."""
     joining = JoinState(args, facts)
@@ -446,3 +445,7 @@ def _certificate_copy_read(joining: JoinState, member: NodeName) -> NodeCommands
     """Read the member's certificate on one other member. One is enough, since all share the file."""
     other = next((node for node in joining.members if node != member and node in joining.views.members.by_node), None)
     return {other: PeerCertificate.argv(member)} if other else {}
+
+
+REFUSED = Text(en="connection refused", fr="connexion refusée")
+NO_RESPONSE = Text(en="nothing comes back", fr="rien ne revient")

@@ -55,15 +55,6 @@ class Fingerprint(str):
         return super().__new__(cls, word.upper())
 
 
-INVALID_ADDRESS = Text(en="“{word}” is not an IP address", fr="« {word} » n'est pas une adresse IP")
-INVALID_FINGERPRINT = Text(
-    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). It is not the one of SSH, nor that of "
-    "the CA; without --fingerprint the bot takes it from the cluster itself",
-    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). Ce n'est ni celle de SSH, ni celle de "
-    "la CA ; sans --fingerprint le bot la prend dans le cluster même",
-)
-
-
 @dataclass(frozen=True)
 class Args(NodeLinkArgs):
     """Arguments of `join`. `node` is the new node; `member` is the name or address that it joins through."""
@@ -105,3 +96,12 @@ class Facts:
     @property
     def nodes(self) -> tuple[NodeName, ...]:
         return tuple(sorted({*self.identity.by_node, *self.identity.silent}))
+
+
+INVALID_ADDRESS = Text(en="“{word}” is not an IP address", fr="« {word} » n'est pas une adresse IP")
+INVALID_FINGERPRINT = Text(
+    en="“{word}” is not the SHA-256 fingerprint of a TLS certificate (32 bytes, AA:BB:…). It is not the one of SSH, nor that of "
+    "the CA; without --fingerprint the bot takes it from the cluster itself",
+    fr="« {word} » n'est pas l'empreinte SHA-256 d'un certificat TLS (32 octets, AA:BB:…). Ce n'est ni celle de SSH, ni celle de "
+    "la CA ; sans --fingerprint le bot la prend dans le cluster même",
+)

@@ -27,15 +27,17 @@ def describe_impact(joining: JoinState) -> Iterator[Finding]:
 
 def _quorum_findings(joining: JoinState) -> Iterator[Finding]:
     """Describe the effect on quorum. From being listed until it is up, the node's votes are missing."""
-    then = votes_after_join(joining)
-    if then is None or not then.quorate:
+    predicted = votes_after_join(joining)
+    if predicted is None or not predicted.quorate:
         return
-    present = then.present - joining.votes
-    if present < then.needed:
-        values = {"node": joining.new_node, "present": present, "needed": then.needed}
+    present = predicted.present - joining.votes
+    if present < predicted.needed:
+        values = {"node": joining.new_node, "present": present, "needed": predicted.needed}
         yield Finding(Severity.WARNING, QUORUM_GAP.format(**values), QUORUM_GAP_FIX)
-    text = EVEN if then.expected % 2 == 0 else ODD
-    yield Finding(Severity.NOTE, text.format(expected=then.expected, needed=then.needed, survives=then.survives))
+    text = EVEN if predicted.expected % 2 == 0 else ODD
+    yield Finding(
+        Severity.NOTE, text.format(expected=predicted.expected, needed=predicted.needed, survives=predicted.survives)
+    )
 
 
 def _warn_lost_keys(joining: JoinState) -> Iterator[Finding]:
@@ -68,13 +70,13 @@ def _warn_unchecked_members(joining: JoinState) -> Iterator[Finding]:
 def _version_findings(joining: JoinState) -> Iterator[Finding]:
     """Point out version differences. Only a different major version blocks, in a separate check."""
     facts, new = joining.facts, joining.new_node
-    for asked, level, text in (
+    for queried, level, text in (
         (facts.versions, Severity.NOTE, OTHER_MINOR),
         (facts.corosync, Severity.WARNING, OTHER_COROSYNC),
     ):
-        own = asked.by_node.get(new)
+        own = queried.by_node.get(new)
         for node in joining.members:
-            theirs = asked.by_node.get(node)
+            theirs = queried.by_node.get(node)
             if own and theirs and theirs.version != own.version:
                 values = {"node": new, "version": own.version, "other": node, "theirs": theirs.version}
                 yield Finding(level, text.format(**values))

@@ -10,6 +10,14 @@ from bot.core.action import Finding, PerNode, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
 
+
+def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
+    """Refuse if the fact could not be read on the node."""
+    if node not in asked.silent:
+        return []
+    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), CHECK_NODE.format(node=node))]
+
+
 NOT_LISTED = Text(
     code="join.unknown-node",
     en="The configuration of this cluster has no node “{node}”: it has {known}",
@@ -208,14 +216,6 @@ NO_HOST_KEY = Text(
 READ_FAILED = Text(
     code="join.read-failed", en="{node} does not say {what}: {why}", fr="{node} ne dit pas {what} : {why}"
 )
-
-
-def require_fact(node: NodeName, asked: PerNode[Any], what: Text) -> list[Finding]:
-    """Refuse if the fact could not be read on the node."""
-    if node not in asked.silent:
-        return []
-    return [blocker(READ_FAILED.format(node=node, what=what, why=asked.silent[node]), CHECK_NODE.format(node=node))]
-
 
 CONFIGURE = Text(
     en="Add it to the nodes of this cluster in config.toml, with its host key in known_hosts; it need be no member for that",

@@ -27,10 +27,10 @@ _NOT_LISTED = """! cat /etc/pve/corosync.conf | grep -qE '^[[:space:]]*name:[[:s
 
 
 def join_steps(joining: JoinState) -> tuple[Step, ...]:
-    takes_in = _member_guard(joining)
+    member_guard = _member_guard(joining)
     return (
-        *(() if joining.args.use_ssh else (_verify_member_step(joining, takes_in),)),
-        *add_node_steps(joining, takes_in),
+        *(() if joining.args.use_ssh else (_verify_member_step(joining, member_guard),)),
+        *add_node_steps(joining, member_guard),
     )
 
 
@@ -42,10 +42,10 @@ def add_node_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
     return _ssh_steps(joining, takes_in) if joining.args.use_ssh else (_pvecm_add_step(joining),)
 
 
-def _verify_member_step(joining: JoinState, takes_in: str) -> Step:
+def _verify_member_step(joining: JoinState, member_guard: str) -> Step:
     """Return a guard-only step that rechecks the member just before pvecm runs on the new node."""
     member = require_member(joining)
-    return Step(member, VERIFY.format(member=member, node=joining.new_node), ("true",), takes_in, VERIFY_TIMEOUT_S)
+    return Step(member, VERIFY.format(member=member, node=joining.new_node), ("true",), member_guard, VERIFY_TIMEOUT_S)
 
 
 def _pvecm_add_step(joining: JoinState) -> Step:
@@ -70,12 +70,12 @@ def _argv(joining: JoinState) -> tuple[str, ...]:
     return ("pvecm", "add", joining.address, *how, *links, *more)
 
 
-def _ssh_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
+def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
     new, member, key = joining.new_node, require_member(joining), _root_key(joining)
     lines = trust.known_hosts_lines(joining.address, joining.facts.host_keys.by_node[member].keys, new)
     addresses = routable_addresses(joining.facts.addresses.by_node[new])
     names = {"node": new, "member": member}
-    here, there = (guards.build_guard(guards.require_hostname(node)) for node in (new, member))
+    node_host_guard, member_host_guard = (guards.build_guard(guards.require_hostname(node)) for node in (new, member))
     return (
         Step(
             new,
@@ -85,11 +85,23 @@ def _ssh_steps(joining: JoinState, takes_in: str) -> tuple[Step, ...]:
             TRUST_TIMEOUT_S,
         ),
         Step(
-            member, GRANT_LOGIN.format(**names), trust.grant_join_login(key, addresses, new), takes_in, TRUST_TIMEOUT_S
+            member,
+            GRANT_LOGIN.format(**names),
+            trust.grant_join_login(key, addresses, new),
+            member_guard,
+            TRUST_TIMEOUT_S,
         ),
         _pvecm_add_step(joining),
-        Step(member, REVOKE_LOGIN.format(**names), trust.revoke_join_login(key, new), there, TRUST_TIMEOUT_S),
-        Step(new, REMOVE_HOST_KEYS.format(**names), trust.remove_known_hosts_argv(lines), here, TRUST_TIMEOUT_S),
+        Step(
+            member, REVOKE_LOGIN.format(**names), trust.revoke_join_login(key, new), member_host_guard, TRUST_TIMEOUT_S
+        ),
+        Step(
+            new,
+            REMOVE_HOST_KEYS.format(**names),
+            trust.remove_known_hosts_argv(lines),
+            node_host_guard,
+            TRUST_TIMEOUT_S,
+        ),
     )
 
 

@@ -16,6 +16,9 @@ from bot.core.action import CodeBlock, Finding, Json, PerNode, Report, Severity
 from bot.core.i18n import Text, verbatim
 from bot.core.introspect import format_command
 
+# Back up outside /etc/pve, which the join replaces.
+BACKUP_PATHS = {SHARED_CONF: "/root/corosync.conf.old"}
+
 
 class JoinProgress(StrEnum):
     """How far a join got, judging by the current state of both sides."""
@@ -157,17 +160,17 @@ def _manual_commands(now: JoinState, state: JoinProgress) -> Iterator[CodeBlock]
         )
 
 
-def _recovery_commands(now: JoinState, state: JoinProgress, anew: Text) -> tuple[Text, ...]:
+def _recovery_commands(now: JoinState, state: JoinProgress, retry: Text) -> tuple[Text, ...]:
     """Return the recovery commands in order. A listed node must be powered off and removed before a retry."""
     new, rest = now.new_node, now.views.best
     restore = (_slash_command(f"expected {rest.total}"),) if rest and not rest.quorate and rest.total else ()
-    taken_out = (*restore, POWER_OFF.format(node=new), _slash_command(f"remove {new}"), POWER_ON.format(node=new), anew)
+    removal = (*restore, POWER_OFF.format(node=new), _slash_command(f"remove {new}"), POWER_ON.format(node=new), retry)
     return {
-        JoinProgress.NOTHING: (anew,),
-        JoinProgress.KEY: (anew,),
-        JoinProgress.LISTED: taken_out,
-        JoinProgress.WAITING: (_slash_command(f"corosync log {new}"), _slash_command(f"reset {new}"), *taken_out),
-        JoinProgress.STRANGER: (_slash_command(f"reset {new}"), anew),
+        JoinProgress.NOTHING: (retry,),
+        JoinProgress.KEY: (retry,),
+        JoinProgress.LISTED: removal,
+        JoinProgress.WAITING: (_slash_command(f"corosync log {new}"), _slash_command(f"reset {new}"), *removal),
+        JoinProgress.STRANGER: (_slash_command(f"reset {new}"), retry),
         JoinProgress.ELSEWHERE: (_slash_command("status"),),
         JoinProgress.BARE: (_slash_command("status"),),
         JoinProgress.JOINED: (_slash_command("status"),),
@@ -183,8 +186,88 @@ def _data(now: JoinState, state: JoinProgress, number: int) -> dict[str, Json]:
     return {"state": state.value, "step": number + 1, "listed": now.new_node in now.views.ids, "node": now.new_node}
 
 
-# Back up outside /etc/pve, which the join replaces.
-BACKUP_PATHS = {SHARED_CONF: "/root/corosync.conf.old"}
+def report(args: Args, _before: Facts, after: Facts) -> Report:
+    now = JoinState(args, after)
+    if not now.views.by_node:
+        return Report(Severity.UNKNOWN, NO_NODE_ANSWERED.format(node=now.new_node), data={"joined": None})
+    missing = tuple(verify_join(now))
+    level = _level(missing)
+    text = JOINED if level is Severity.GOOD else JOINED_WITH_WARNINGS if level is Severity.WARNING else NOT_JOINED
+    best = now.views.best
+    votes = {"present": best.total, "expected": best.expected} if best else {"present": 0, "expected": 0}
+    return Report(
+        level,
+        text.format(node=now.new_node, cluster=now.views.name, **votes),
+        findings=missing,
+        next=(verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")),
+        data={"joined": level is not Severity.BAD, "missing": [found.text.render("en") for found in missing]},
+    )
+
+
+def _level(missing: tuple[Finding, ...]) -> Severity:
+    """Rate the join. It has failed if any node, including the new one, does not see the new member."""
+    if any(found.level is Severity.BAD for found in missing):
+        return Severity.BAD
+    return Severity.WARNING if missing else Severity.GOOD
+
+
+def verify_join(now: JoinState) -> Iterator[Finding]:
+    """Yield the problems with the new node's membership, links, login and certificate."""
+    yield from _verify_membership(now)
+    yield from _verify_links(now)
+    yield from _verify_usable(now)
+    yield from _warn_unreachable_members(now)
+
+
+def _warn_unreachable_members(now: JoinState) -> Iterator[Finding]:
+    """Warn of unreachable members. One that missed the new corosync.conf stays isolated (observed)."""
+    for node in now.members:
+        if node in now.views.quorum.silent:
+            reason = now.views.quorum.silent[node]
+            fix = COPY_CONF.format(node=node, other=now.member or now.new_node)
+            yield Finding(Severity.WARNING, MAY_BE_BEHIND.format(node=node, why=reason, new=now.new_node), fix)
+
+
+def _verify_membership(now: JoinState) -> Iterator[Finding]:
+    id_ = now.views.ids.get(now.new_node)
+    if id_ is None:
+        yield Finding(Severity.BAD, NOT_LISTED.format(node=now.new_node, cluster=now.views.name))
+        return
+    for node, quorum in now.facts.quorum.by_node.items():
+        view = quorum.view if node in now.views.ids else None
+        if view and (id_ not in view.member_ids or not view.quorate):
+            yield Finding(Severity.BAD, NOT_IN_MEMBERSHIP.format(node=node, new=now.new_node))
+    own = now.facts.quorum.by_node.get(now.new_node)
+    if own is None or own.view is None:
+        yield Finding(Severity.BAD, NOT_RUNNING.format(node=now.new_node))
+
+
+def _verify_links(now: JoinState) -> Iterator[Finding]:
+    """Report the new node's links that are known to be down."""
+    if now.conf is None or now.new_node not in now.conf.nodes:
+        return
+    ends = state.LinkFacts(now.facts.conf, now.facts.stats, PerNode({}, {}))
+    own = [one for one in state.link_pairs(ends, now.conf) if now.new_node in {one.a, one.b} and one.connected is False]
+    for link in sorted({pair.link for pair in own}):
+        others = sorted({name for pair in own if pair.link == link for name in (pair.a, pair.b)} - {now.new_node})
+        yield Finding(Severity.WARNING, LINK_DOWN.format(link=link, node=now.new_node, others=", ".join(others)))
+
+
+def _verify_usable(now: JoinState) -> Iterator[Finding]:
+    facts, new = now.facts, now.new_node
+    members, logins, own = (
+        facts.members.by_node.get(new),
+        facts.logins.by_node.get(new),
+        facts.certificates.by_node.get(new),
+    )
+    if members is None or not members.quorate:
+        yield Finding(Severity.WARNING, READ_ONLY.format(node=new))
+    if logins is None or not logins.has_bot:
+        yield Finding(Severity.WARNING, NO_LOGIN.format(node=new))
+    if own is None or NODE not in own.by_file:
+        yield Finding(Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new))
+
+
 HEADLINES = {
     JoinProgress.NOTHING: Text(
         en="{node} did not join {cluster}, and nothing changed on either side. The output of the step says why",
@@ -296,89 +379,6 @@ HOST_KEYS_LEFT = Text(
     fr="/root/.ssh/known_hosts sur {node} peut garder des lignes de {member} qui finissent par « {tag} » : vraies et sans danger",
 )
 RUN_ON = Text(en="To type on {node}", fr="À taper sur {node}")
-
-
-def report(args: Args, _before: Facts, after: Facts) -> Report:
-    now = JoinState(args, after)
-    if not now.views.by_node:
-        return Report(Severity.UNKNOWN, NO_NODE_ANSWERED.format(node=now.new_node), data={"joined": None})
-    missing = tuple(verify_join(now))
-    level = _level(missing)
-    text = JOINED if level is Severity.GOOD else JOINED_WITH_WARNINGS if level is Severity.WARNING else NOT_JOINED
-    best = now.views.best
-    votes = {"present": best.total, "expected": best.expected} if best else {"present": 0, "expected": 0}
-    return Report(
-        level,
-        text.format(node=now.new_node, cluster=now.views.name, **votes),
-        findings=missing,
-        next=(verbatim("/pve-cluster status"), verbatim("/pve-cluster links status")),
-        data={"joined": level is not Severity.BAD, "missing": [found.text.render("en") for found in missing]},
-    )
-
-
-def _level(missing: tuple[Finding, ...]) -> Severity:
-    """Rate the join. It has failed if any node, including the new one, does not see the new member."""
-    if any(found.level is Severity.BAD for found in missing):
-        return Severity.BAD
-    return Severity.WARNING if missing else Severity.GOOD
-
-
-def verify_join(now: JoinState) -> Iterator[Finding]:
-    """Yield the problems with the new node's membership, links, login and certificate."""
-    yield from _verify_membership(now)
-    yield from _verify_links(now)
-    yield from _verify_usable(now)
-    yield from _warn_unreachable_members(now)
-
-
-def _warn_unreachable_members(now: JoinState) -> Iterator[Finding]:
-    """Warn of unreachable members. One that missed the new corosync.conf stays isolated (observed)."""
-    for node in now.members:
-        if node in now.views.quorum.silent:
-            why = now.views.quorum.silent[node]
-            fix = COPY_CONF.format(node=node, other=now.member or now.new_node)
-            yield Finding(Severity.WARNING, MAY_BE_BEHIND.format(node=node, why=why, new=now.new_node), fix)
-
-
-def _verify_membership(now: JoinState) -> Iterator[Finding]:
-    id_ = now.views.ids.get(now.new_node)
-    if id_ is None:
-        yield Finding(Severity.BAD, NOT_LISTED.format(node=now.new_node, cluster=now.views.name))
-        return
-    for node, quorum in now.facts.quorum.by_node.items():
-        view = quorum.view if node in now.views.ids else None
-        if view and (id_ not in view.member_ids or not view.quorate):
-            yield Finding(Severity.BAD, NOT_IN_MEMBERSHIP.format(node=node, new=now.new_node))
-    own = now.facts.quorum.by_node.get(now.new_node)
-    if own is None or own.view is None:
-        yield Finding(Severity.BAD, NOT_RUNNING.format(node=now.new_node))
-
-
-def _verify_links(now: JoinState) -> Iterator[Finding]:
-    """Report the new node's links that are known to be down."""
-    if now.conf is None or now.new_node not in now.conf.nodes:
-        return
-    ends = state.LinkFacts(now.facts.conf, now.facts.stats, PerNode({}, {}))
-    own = [one for one in state.link_pairs(ends, now.conf) if now.new_node in {one.a, one.b} and one.connected is False]
-    for link in sorted({pair.link for pair in own}):
-        others = sorted({name for pair in own if pair.link == link for name in (pair.a, pair.b)} - {now.new_node})
-        yield Finding(Severity.WARNING, LINK_DOWN.format(link=link, node=now.new_node, others=", ".join(others)))
-
-
-def _verify_usable(now: JoinState) -> Iterator[Finding]:
-    facts, new = now.facts, now.new_node
-    members, logins, own = (
-        facts.members.by_node.get(new),
-        facts.logins.by_node.get(new),
-        facts.certificates.by_node.get(new),
-    )
-    if members is None or not members.quorate:
-        yield Finding(Severity.WARNING, READ_ONLY.format(node=new))
-    if logins is None or not logins.has_bot:
-        yield Finding(Severity.WARNING, NO_LOGIN.format(node=new))
-    if own is None or NODE not in own.by_file:
-        yield Finding(Severity.WARNING, NO_CERTIFICATE.format(node=new), UPDATECERTS.format(node=new))
-
 
 NO_NODE_ANSWERED = Text(
     en="No node can say whether {node} is a member now", fr="Aucun nœud ne peut dire si {node} est membre maintenant"

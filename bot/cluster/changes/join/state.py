@@ -162,7 +162,7 @@ class JoinState:
 
 def routable_addresses(addresses: Addresses) -> tuple[str, ...]:
     """Return the addresses that are neither loopback nor link-local."""
-    every = (each.ip for one in addresses.interfaces for each in one.addresses)
+    every = (each.ip for interface in addresses.interfaces for each in interface.addresses)
     return tuple(str(ip) for ip in every if not ip.is_loopback and not ip.is_link_local)
 
 
