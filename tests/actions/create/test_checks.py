@@ -308,7 +308,7 @@ def test_the_priority_that_pvecm_drops_is_said() -> None:
 @pytest.mark.parametrize(("code", "more", "line", "_why"), FORBIDDEN)
 def test_every_finding_is_said_in_both_languages(code: str, more: Answers, line: str, _why: str) -> None:
     for found in findings(more, line):
-        assert found.text.render("en") != found.text.render("fr"), name
+        assert found.text.render("en") != found.text.render("fr"), code
 
 
 # Common misconceptions
