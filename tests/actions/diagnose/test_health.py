@@ -101,7 +101,7 @@ def test_every_command_and_the_watch_share_the_node_checks(change, codes):
 )
 def test_watch_reports_a_fault_once_until_it_is_fixed(case, about):
     assert [trouble.about for trouble in watched(FieldNodes(case)).troubles] == [about]
-    assert not watched(FieldNodes("0-control")).holds(about)
+    assert not watched(FieldNodes("0-control")).may_still_have(about)
 
 
 def test_watch_does_not_resolve_an_incident_that_it_cannot_check():
