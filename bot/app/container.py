@@ -99,109 +99,129 @@ def build_container(config: Config, ground: SharedResources, last: ExitStack) ->
     threads = _thread_pools(last)
     settings = base.slack_settings(config)
     directory = SlackDirectory(sync_client(settings), settings, now_us)
-    origin = Dependencies(docket=partial(store.SqlRequestRepository, moved=metrics.record_transition))
-    office = build_approval_services(
-        config, engine, clusters, base.build_processor(config, clusters), directory, origin
+    dependencies = Dependencies(docket=partial(store.SqlRequestRepository, moved=metrics.record_transition))
+    services = build_approval_services(
+        config, engine, clusters, base.build_processor(config, clusters), directory, dependencies
     )
-    notary = checkpoints.build_checkpointer(config, engine, office.docket, office.gate.is_open)
-    lookout = monitoring.build_health_monitor(config, engine, clusters, office.docket, directory)
-    beside = BackgroundServices(
-        feeds.build_forwarders(config, engine), lookout, notary, base.oversight_channels(config)
+    checkpointer = checkpoints.build_checkpointer(config, engine, services.docket, services.gate.is_open)
+    monitor = monitoring.build_health_monitor(config, engine, clusters, services.docket, directory)
+    background = BackgroundServices(
+        feeds.build_forwarders(config, engine), monitor, checkpointer, base.oversight_channels(config)
     )
-    return _assemble(config, ground, office, threads, beside, metrics)
+    return _assemble(config, ground, services, threads, background, metrics)
 
 
-def _thread_pools(last: ExitStack) -> ThreadPools:
-    recorders = last.enter_context(ThreadPoolExecutor(RECORDERS, "recorder"))
-    workers = last.enter_context(ThreadPoolExecutor(WORKERS, "worker"))
-    looks = ThreadPoolExecutor(REFRESH_WORKERS, "looks")
-    last.callback(looks.shutdown, cancel_futures=True)
-    return ThreadPools(workers, recorders, looks)
+def _thread_pools(stack: ExitStack) -> ThreadPools:
+    recorders = stack.enter_context(ThreadPoolExecutor(RECORDERS, "recorder"))
+    workers = stack.enter_context(ThreadPoolExecutor(WORKERS, "worker"))
+    refresh_pool = ThreadPoolExecutor(REFRESH_WORKERS, "looks")
+    stack.callback(refresh_pool.shutdown, cancel_futures=True)
+    return ThreadPools(workers, recorders, refresh_pool)
 
 
-def _background_tasks(office: ApprovalServices, beside: BackgroundServices) -> Iterator[Dispatcher]:
-    yield office.dispatcher
-    yield office.watch
-    yield from feeds.build_tasks(beside.feeders)
-    yield from monitoring.build_tasks(beside.lookout)
-    yield checkpoints.build_task(beside.notary)
+def _background_tasks(services: ApprovalServices, background: BackgroundServices) -> Iterator[Dispatcher]:
+    yield services.dispatcher
+    yield services.watch
+    yield from feeds.build_tasks(background.feeders)
+    yield from monitoring.build_tasks(background.lookout)
+    yield checkpoints.build_task(background.notary)
 
 
 def _assemble(
     config: Config,
-    ground: SharedResources,
-    office: ApprovalServices,
+    shared: SharedResources,
+    services: ApprovalServices,
     threads: ThreadPools,
-    beside: BackgroundServices,
+    background: BackgroundServices,
     metrics: Metrics,
 ) -> Container:
-    loop, settings, inbox = asyncio.get_running_loop(), base.slack_settings(config), ground.inbox
+    loop, settings, inbox = asyncio.get_running_loop(), base.slack_settings(config), shared.inbox
     client = async_client(settings)
-    outbox = store.SqlOutbox(ground.engine)
-    delivery = OutboxSender(outbox, client, now_us, office.cards.hung, office.make)
-    hanging = _build_card_sync(config, office, client, settings.language)
-    homes = _build_app_home(ground.engine, office, beside, client, threads.looks)
-    beside.lookout.seen = partial(loop.call_soon_threadsafe, homes.news.set)
+    outbox = store.SqlOutbox(shared.engine)
+    delivery = OutboxSender(outbox, client, now_us, services.cards.hung, services.make)
+    card_sync = _build_card_sync(config, services, client, settings.language)
+    homes = _build_app_home(shared.engine, services, background, client, threads.looks)
+    background.lookout.seen = partial(loop.call_soon_threadsafe, homes.news.set)
 
     def answered(event: Event) -> None:
         metrics.record_command(event)
-        for one in (delivery, hanging, homes):
+        for one in (delivery, card_sync, homes):
             loop.call_soon_threadsafe(one.news.set)
-        office.dispatcher.wake()
-        loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, desk.wake)
+        services.dispatcher.wake()
+        loop.call_soon_threadsafe(loop.run_in_executor, threads.recorders, worker.wake)
 
     def send_progress(interim: Sequence[OutboundMessage]) -> None:
         outbox.put(interim)
         loop.call_soon_threadsafe(delivery.news.set)
 
-    desk = InboxWorker(
-        office.clerk, inbox, build_replies, answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
+    worker = InboxWorker(
+        services.clerk, inbox, build_replies, answered, threads.workers, MAX_CLAIMED, send_progress=send_progress
     )
     app = new_app(settings, client)
     register_home_handler(app, homes)
-    recorder = InboxRecorder(inbox, desk.wake, threads.recorders)
+    recorder = InboxRecorder(inbox, worker.wake, threads.recorders)
     _register_handlers(
         app,
-        office,
-        CommandReceiver(recorder, now_us, settings.language, language_of=office.language_of, told=metrics.record_ack),
+        services,
+        CommandReceiver(recorder, now_us, settings.language, language_of=services.language_of, told=metrics.record_ack),
     )
     slack = SocketConnection(app, settings.app_token) if settings.app_token else None
-    door = (
+    endpoint = (
         SlackEndpoint(app, SignatureGuard(settings.signing_secret, system_time_us)) if settings.signing_secret else None
     )
     health = app_health.build_readiness(
-        ground.inbox, slack, office, beside, TokenProbe(sync_client(settings), now_us).problem
+        shared.inbox, slack, services, background, TokenProbe(sync_client(settings), now_us).problem
     )
-    app_health.register_gauges(metrics, ground.engine, health, beside)
-    web, rounds = build_web_app(metrics, health, door), tuple(_background_tasks(office, beside))
-    return Container(office, desk, delivery, hanging, homes, slack, web, metrics, threads.workers, rounds)
+    app_health.register_gauges(metrics, shared.engine, health, background)
+    web, tasks = build_web_app(metrics, health, endpoint), tuple(_background_tasks(services, background))
+    return Container(services, worker, delivery, card_sync, homes, slack, web, metrics, threads.workers, tasks)
 
 
-def _build_card_sync(config: Config, office: ApprovalServices, client: AsyncWebClient, language: Language) -> CardSync:
-    has_glass, today = config.break_glass is not None, CurrentPolicyView(office.people.who, office.clerk.workflow).of
-    made = (office.cards, office.docket, client, now_us, language, has_glass, office.language_of, ChartRenderer().png)
-    return CardSync(*made, today)
+def _build_card_sync(
+    config: Config, services: ApprovalServices, client: AsyncWebClient, language: Language
+) -> CardSync:
+    has_glass, today = (
+        config.break_glass is not None,
+        CurrentPolicyView(services.people.who, services.clerk.workflow).of,
+    )
+    arguments = (
+        services.cards,
+        services.docket,
+        client,
+        now_us,
+        language,
+        has_glass,
+        services.language_of,
+        ChartRenderer().png,
+    )
+    return CardSync(*arguments, today)
 
 
 def _build_app_home(
-    engine: Engine, office: ApprovalServices, beside: BackgroundServices, client: AsyncWebClient, looks: Executor
+    engine: Engine,
+    services: ApprovalServices,
+    background: BackgroundServices,
+    client: AsyncWebClient,
+    refresh_pool: Executor,
 ) -> HomePublisher:
-    docket, group, clerk = office.docket, office.judge.glass_group, office.clerk
-    glass = lambda: BreakGlassPolicy(group, docket.unreviewed())  # noqa: E731 - one use
-    sights = store.SqlSnapshotRepository(engine, now_us)
-    steward = HomeLoader(clerk.workflow, docket, sights, office.audit, office.people.who, glass)
-    return HomePublisher(client, steward, sights.changed, beside.lookout.refresh, looks, now_us, clerk.language)
+    repository, group, handler = services.docket, services.judge.glass_group, services.clerk
+    glass = lambda: BreakGlassPolicy(group, repository.unreviewed())  # noqa: E731 - one use
+    snapshots = store.SqlSnapshotRepository(engine, now_us)
+    loader = HomeLoader(handler.workflow, repository, snapshots, services.audit, services.people.who, glass)
+    return HomePublisher(
+        client, loader, snapshots.changed, background.lookout.refresh, refresh_pool, now_us, handler.language
+    )
 
 
-def _register_handlers(app: AsyncApp, office: ApprovalServices, reception: CommandReceiver) -> None:
+def _register_handlers(app: AsyncApp, services: ApprovalServices, receiver: CommandReceiver) -> None:
     """Register the Slack handlers for commands, buttons and forms."""
-    flow, who = office.clerk.workflow, office.people.who
-    wizard = Wizard(app, reception, flow.actions, office.ask, office.drafts)
-    editor, filler = ConfEditor(app, reception, flow, who), CommandFormHandler(app, reception, flow, who)
+    flow, who = services.clerk.workflow, services.people.who
+    wizard = Wizard(app, receiver, flow.actions, services.ask, services.drafts)
+    editor, filler = ConfEditor(app, receiver, flow, who), CommandFormHandler(app, receiver, flow, who)
     register_button_handlers(
-        ButtonHandler(app, reception, office.docket, who, office.judge, (wizard.open, editor.open, filler.open))
+        ButtonHandler(app, receiver, services.docket, who, services.judge, (wizard.open, editor.open, filler.open))
     )
     register_editor_handlers(editor)
     register_form_handlers(filler)
     register_wizard_handlers(wizard)
-    register_command_handlers(app, reception, editor.on_command, filler.on_command, wizard.on_command)
+    register_command_handlers(app, receiver, editor.on_command, filler.on_command, wizard.on_command)

@@ -69,19 +69,12 @@ class Readiness:
         return CLOCK_BEHIND.format(seconds=late_us // SECOND_US) if late_us >= CLOCK_OFF_US else None
 
 
-def _run_check(why: HealthCheck) -> str | None:
+def _run_check(check: HealthCheck) -> str | None:
     try:
-        said = why()
+        result = check()
     except UserError as refused:
         return str(refused)
-    return said.render("en") if isinstance(said, Text) else said
-
-
-CLOCK_BEHIND = Text(
-    code="check.clock-behind",
-    en="The machine's clock is {seconds} s behind the last event of the ledger",
-    fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
-)
+    return result.render("en") if isinstance(result, Text) else result
 
 
 @dataclass(frozen=True)
@@ -155,15 +148,20 @@ def _is_unhealthy(ready: Readiness, part: str) -> float:
 def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
     """Wrap a gauge function to return NaN when the database is unavailable."""
 
-    def told() -> float:
+    def read() -> float:
         try:
             return ask()
         except UserError:
             return math.nan
 
-    return told
+    return read
 
 
+CLOCK_BEHIND = Text(
+    code="check.clock-behind",
+    en="The machine's clock is {seconds} s behind the last event of the ledger",
+    fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
+)
 UNDELIVERED = Text(
     en="The last message did not get into {channel}: {why}",
     fr="Le dernier message n'est pas arrivé dans {channel} : {why}",

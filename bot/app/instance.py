@@ -39,9 +39,9 @@ class Instance:
     @classmethod
     def build(cls, config: Config, ground: SharedResources, failed: Callable[[], None]) -> Instance:
         """Build an instance without starting it. Raise `UserError` if a configured resource is missing."""
-        with ExitStack() as last:
-            parts = build_container(config, ground, last)
-            return cls(config, ground, parts, last.pop_all(), failed)
+        with ExitStack() as stack:
+            parts = build_container(config, ground, stack)
+            return cls(config, ground, parts, stack.pop_all(), failed)
 
     def open(self) -> None:
         """Start accepting and answering commands."""
@@ -50,7 +50,7 @@ class Instance:
         work = {"delivery": parts.delivery.run(), "hanging": parts.hanging.run(), "homes": parts.homes.run()}
         work |= {"tick": self._tick()}
         work |= {"slack": parts.slack.run()} if parts.slack else {}
-        self._tasks = {name: asyncio.create_task(one) for name, one in work.items()}
+        self._tasks = {name: asyncio.create_task(job) for name, job in work.items()}
         for task in self._tasks.values():
             task.add_done_callback(self._on_task_done)
 
@@ -69,9 +69,9 @@ class Instance:
         The successor picks up running steps on their nodes. Feeds and monitors may safely overlap with its own.
         """
         self._stop_tasks()
-        dispatcher, *_, notary = self.parts.rounds
+        dispatcher, *_, checkpointer = self.parts.rounds
         # After a key rotation, the old checkpointer would report new checkpoints as forged.
-        await asyncio.gather(asyncio.to_thread(dispatcher.close), asyncio.to_thread(notary.close))
+        await asyncio.gather(asyncio.to_thread(dispatcher.close), asyncio.to_thread(checkpointer.close))
 
     async def shut_down(self) -> None:
         """Stop accepting commands, finish the accepted ones and send their replies. Re-raise any task's error."""
@@ -85,11 +85,11 @@ class Instance:
             await self._flush_messages()
         for task in self._tasks.values():
             task.cancel()
-        ends = await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+        results = await asyncio.gather(*self._tasks.values(), return_exceptions=True)
         await asyncio.to_thread(self.last.close)
-        for end in ends:
-            if isinstance(end, Exception):
-                raise end
+        for result in results:
+            if isinstance(result, Exception):
+                raise result
 
     def _on_task_done(self, _task: asyncio.Task[None]) -> None:
         self.failed()
@@ -124,19 +124,19 @@ class Instance:
 
     def _start_tasks(self) -> None:
         """Start the background tasks, first reporting if an untrusted database blocks changes."""
-        office = self.parts.office
-        if reason := office.gate.reason():
+        services = self.parts.office
+        if reason := services.gate.reason():
             checkpoints.report_untrusted_database(self.config, self.ground.engine, reason)
         else:
-            office.sweep.supersede_on_policy_change()
-        for one in self.parts.rounds:
-            one.start()
-            self._rounds.append(one)
+            services.sweep.supersede_on_policy_change()
+        for job in self.parts.rounds:
+            job.start()
+            self._rounds.append(job)
 
     def _stop_tasks(self) -> None:
         """Signal every task before waiting for any, so that none starts another round meanwhile."""
-        for one in self._rounds:
-            one.end()
+        for job in self._rounds:
+            job.end()
 
     def _join_tasks(self) -> None:
         while self._rounds:

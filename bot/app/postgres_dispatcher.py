@@ -65,29 +65,29 @@ class PostgresDispatcher:
 
     def __post_init__(self) -> None:
         self._pool = ThreadPoolExecutor(self.workers, "runner")
-        self._rounds = PeriodicTask((self.sweep, self._reconcile), self.look_s)
+        self._task = PeriodicTask((self.sweep, self._reconcile), self.look_s)
         self._thread = threading.Thread(target=self._keep_working, name="worker")
         self._ending = threading.Event()
         self._jobs = JobQueue()
         self._stop: Callable[[], object] = lambda: None
 
     def start(self) -> None:
-        self._rounds.start()
+        self._task.start()
         self._thread.start()
 
     def wake(self) -> None:
-        self._rounds.wake()
+        self._task.wake()
 
     def amiss(self) -> Text | None:
-        return self._rounds.amiss()
+        return self._task.amiss()
 
     def end(self) -> None:
-        self._rounds.end()
+        self._task.end()
 
     def close(self) -> None:
         """Stop dispatching. Running steps continue on their nodes, where another worker picks them up."""
         self._ending.set()
-        self._rounds.close()
+        self._task.close()
         self.pause.end()
         with suppress(RuntimeError):  # its loop is closed: it ended by itself
             self._stop()
@@ -147,7 +147,7 @@ class PostgresDispatcher:
         @app.task(name=TASK, queue=QUEUE)
         async def run(id: str) -> None:  # noqa: A002 - as the job calls it
             await asyncio.get_running_loop().run_in_executor(self._pool, self.attempts.attempt, id)
-            self._rounds.wake()
+            self._task.wake()
 
         return app
 
@@ -185,7 +185,7 @@ class PostgresDispatcher:
         with suppress(ConnectorException):  # another process was faster
             await app.job_manager.finish_job_by_id_async(job.id or 0, Status.FAILED, delete_job=True)
             log.warning("a worker died", request=job.task_kwargs.get("id"))
-            self._rounds.wake()
+            self._task.wake()
 
 
 class _JobManager(JobManager):

@@ -43,37 +43,37 @@ async def serve(
     Raises:
         UserError: The port or the database is unavailable.
     """
-    told = ProcessSignals.install()
+    signals = ProcessSignals.install()
     asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(AT_ONCE, "beside"))
-    with ExitStack() as last:
-        last.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
-        listening = last.enter_context(_listen(config))
-        engine = last.enter_context(_open_database(config))
+    with ExitStack() as stack:
+        stack.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
+        listening = stack.enter_context(_listen(config))
+        engine = stack.enter_context(_open_database(config))
         bot = Instance.build(
-            config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), told.stop.set
+            config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
         try:
             await bot.run()
             bot.open()
-            async with _serve_http(bot.ground.front, listening, told):
-                is_said = False
-                while await told.wait_and_continue(*([] if is_said else [bot.connected])):
-                    if not told.consume_reload():
+            async with _serve_http(bot.ground.front, listening, signals):
+                is_announced = False
+                while await signals.wait_and_continue(*([] if is_announced else [bot.connected])):
+                    if not signals.consume_reload():
                         ready(listening.getsockname()[1])
-                        is_said = True
+                        is_announced = True
                     elif new := await _try_reload(bot, again or (lambda: config)):
                         old, bot = bot, new
-                        await _replace(old, new, told.stop)
+                        await _replace(old, new, signals.stop)
         finally:
             await bot.shut_down()
 
 
 @asynccontextmanager
-async def _serve_http(front: ReloadableApp, listening: socket.socket, told: ProcessSignals) -> AsyncIterator[None]:
+async def _serve_http(front: ReloadableApp, listening: socket.socket, signals: ProcessSignals) -> AsyncIterator[None]:
     """Serve HTTP, finishing the pending requests on exit."""
     http = build_server(front)
     serving = asyncio.create_task(http.serve(sockets=[listening]))
-    serving.add_done_callback(lambda _task: told.stop.set())
+    serving.add_done_callback(lambda _task: signals.stop.set())
     try:
         yield
     finally:
@@ -86,14 +86,14 @@ async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | N
     try:
         return await _build_instance(bot, read)
     except ConfigError as bad:
-        why = bad.mistakes
+        reasons = bad.mistakes
     except UserError as refused:
-        why = (refused.text,)
+        reasons = (refused.text,)
     except Exception:
         log.exception("a configuration could not be taken")
-        why = (INTERNAL_ERROR,)
+        reasons = (INTERNAL_ERROR,)
     bot.parts.metrics.config_taken.set(0)
-    await asyncio.to_thread(_record_refused, bot.ground.engine, [one.render("en") for one in why])
+    await asyncio.to_thread(_record_refused, bot.ground.engine, [reason.render("en") for reason in reasons])
     return None
 
 
@@ -179,11 +179,11 @@ def _open_database(config: Config) -> Iterator[Engine]:
 @contextmanager
 def _exclusive_access(engine: Engine) -> Iterator[None]:
     """On SQLite, take the process lock and release the claims of a killed predecessor."""
-    sole = store.ProcessLock.of(engine)
-    if sole is None:
+    lock = store.ProcessLock.of(engine)
+    if lock is None:
         yield
         return
-    with sole.held():
+    with lock.held():
         store.release_claims(engine)
         yield
 

@@ -24,18 +24,18 @@ class ProcessSignals:
 
     @classmethod
     def install(cls, ends_within_s: float = SHUTDOWN_TIMEOUT_S) -> ProcessSignals:
-        told, loop = cls(ends_within_s=ends_within_s), asyncio.get_running_loop()
+        signals, loop = cls(ends_within_s=ends_within_s), asyncio.get_running_loop()
         for number in (signal.SIGINT, signal.SIGTERM):
-            loop.add_signal_handler(number, told.request_stop)
-        loop.add_signal_handler(signal.SIGHUP, told.change.set)
-        return told
+            loop.add_signal_handler(number, signals.request_stop)
+        loop.add_signal_handler(signal.SIGHUP, signals.change.set)
+        return signals
 
     def request_stop(self) -> None:
         """Begin shutdown and force an exit at the deadline. The next start recovers the rest, as after a crash."""
         self.stop.set()
-        late = threading.Timer(self.ends_within_s, _force_exit)
-        late.daemon = True
-        late.start()
+        timer = threading.Timer(self.ends_within_s, _force_exit)
+        timer.daemon = True
+        timer.start()
 
     async def wait_and_continue(self, *news: asyncio.Event) -> bool:
         """Wait for a signal or one of the events. Return False if the bot must stop."""
@@ -44,9 +44,9 @@ class ProcessSignals:
 
     def consume_reload(self) -> bool:
         """Return and clear the reload flag. A later signal triggers another reload."""
-        is_told = self.change.is_set()
+        is_requested = self.change.is_set()
         self.change.clear()
-        return is_told
+        return is_requested
 
 
 def _force_exit() -> None:

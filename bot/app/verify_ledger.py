@@ -27,10 +27,10 @@ class Verification:
 
     @property
     def report(self) -> Report:
-        is_whole = self.code == EXIT_INTACT
-        data: dict[str, Json] = {"is_whole": is_whole, "problem": self.problem or None}
+        is_intact = self.code == EXIT_INTACT
+        data: dict[str, Json] = {"is_whole": is_intact, "problem": self.problem or None}
         return Report(
-            Severity.GOOD if is_whole else Severity.BAD, self.said, next=() if is_whole else (WHAT_TO_DO,), data=data
+            Severity.GOOD if is_intact else Severity.BAD, self.said, next=() if is_intact else (WHAT_TO_DO,), data=data
         )
 
 
@@ -50,14 +50,14 @@ def verify_database(url: str, trust: store.TrustSources, read: store.ProgressCal
     if missing:
         problem = f"guards are missing, altered or not of the bot: {', '.join(missing)}"
         return Verification(EXIT_BROKEN, TRIGGERS_MISSING.format(rows=verdict.rows, guards=", ".join(missing)), problem)
-    said = INTACT.format(rows=verdict.rows, anchors=len(trust.anchors) - len(verdict.excused))
+    summary = INTACT.format(rows=verdict.rows, anchors=len(trust.anchors) - len(verdict.excused))
     if verdict.unread:
-        said = REST_INTACT.format(first=verdict.unread + 1, last=verdict.rows, unread=verdict.unread)
+        summary = REST_INTACT.format(first=verdict.unread + 1, last=verdict.rows, unread=verdict.unread)
     if verdict.excused:
-        said = EXCUSED.format(said=said, anchors=verify_audit.format_ranges(verdict.excused))
+        summary = EXCUSED.format(said=summary, anchors=verify_audit.format_ranges(verdict.excused))
     if verdict.keys:
-        said = COMPARE.format(said=said, keys=", ".join(verdict.keys))
-    return Verification(EXIT_INTACT, said)
+        summary = COMPARE.format(said=summary, keys=", ".join(verdict.keys))
+    return Verification(EXIT_INTACT, summary)
 
 
 @dataclass
@@ -91,8 +91,8 @@ class Verifier:
 def verify_in_subprocess(url: str, trust: store.TrustSources) -> Verification:
     """Run `verify_database` in a new process."""
     try:
-        with ProcessPoolExecutor(1, get_context("spawn")) as one:
-            return one.submit(verify_database, url, trust).result()
+        with ProcessPoolExecutor(1, get_context("spawn")) as pool:
+            return pool.submit(verify_database, url, trust).result()
     except BrokenProcessPool:
         raise UserError(ENDED) from None
 

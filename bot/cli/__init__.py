@@ -72,10 +72,10 @@ def main(argv: list[str] | None = None) -> None:
 
 def _refuse(words: list[str], *reasons: Text, code: int = 1) -> NoReturn:
     """Print the errors and exit. With `--json`, stdout still gets exactly one object."""
-    said = [reason.render(language()) for reason in reasons]
+    message = [reason.render(language()) for reason in reasons]
     if asks_for_json(words):
-        print_json({"ok": False, "said": "\n".join(said)})
-    for line in said:
+        print_json({"ok": False, "said": "\n".join(message)})
+    for line in message:
         print_stderr(line)
     sys.exit(code)
 

@@ -43,11 +43,11 @@ def show(
 ) -> None:
     """Show an event, matching events or a request's history in full. Exit code 1 if any event was altered."""
     asked = " ".join(what)
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        rows, question = _rows(books, what, limit)
-        problems = {row.seq: problem for row in rows if (problem := books.ledger.problem(row))}
-        found = load_outputs(books.ledger.engine, rows) if output else {}
-        books.record_read(shell_account(), f"{question}{' --output' if output else ''}")
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        rows, question = _rows(session, what, limit)
+        problems = {row.seq: problem for row in rows if (problem := session.ledger.problem(row))}
+        found = load_outputs(session.ledger.engine, rows) if output else {}
+        session.record_read(shell_account(), f"{question}{' --output' if output else ''}")
     if output and not problems:
         print_outputs(asked, found, as_json=as_json)
     elif isinstance(what[0], Filter):
@@ -61,25 +61,25 @@ def show(
     sys.exit(int(bool(problems)))
 
 
-def _rows(books: base.LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
+def _rows(session: base.LedgerSession, what: list[str], limit: int) -> tuple[list[LedgerRow], str]:
     """Return the selected rows, oldest first, and the query as it is recorded in the ledger."""
     filters = tuple(one for one in what if isinstance(one, Filter))
     if filters == tuple(what):
-        entries, question = select_events(books, ListArgs(filters), limit, "show")
-        return [row for entry in entries if (row := books.ledger.row(entry.seq))], question
+        entries, question = select_events(session, ListArgs(filters), limit, "show")
+        return [row for entry in entries if (row := session.ledger.row(entry.seq))], question
     if len(what) > 1:
         raise typer.BadParameter(ONE_OR_FILTERS.render(language()))
     if what[0].isdecimal():
-        event = books.ledger.row(int(what[0]))
+        event = session.ledger.row(int(what[0]))
         return [event] if event else [], f"show {what[0]}"
-    return books.ledger.page(request=what[0], limit=MAX_EVENTS), f"show {what[0]}"
+    return session.ledger.page(request=what[0], limit=MAX_EVENTS), f"show {what[0]}"
 
 
 def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem).render(language()) for seq, problem in problems.items()]
     if as_json:
-        said: dict[str, Json] = {"said": [*altered]} if altered else {}
-        print_json({"ok": not altered, **said, "events": [_event_with_hashes(row) for row in rows]})
+        message: dict[str, Json] = {"said": [*altered]} if altered else {}
+        print_json({"ok": not altered, **message, "events": [_event_with_hashes(row) for row in rows]})
         return
     for row in rows:
         typer.echo(_format_json(row))
@@ -90,8 +90,8 @@ def _print_events(rows: list[LedgerRow], problems: Mapping[int, str], *, as_json
 def _print_history(request: str, rows: list[LedgerRow], problems: Mapping[int, str], *, as_json: bool) -> None:
     altered = [ALTERED.format(seq=seq, problem=problem) for seq, problem in problems.items()]
     if as_json:
-        said: dict[str, Json] = {"said": [why.render(language()) for why in altered]} if altered else {}
-        print_json({"ok": not altered, **said, "request": request, "events": [_event(row) for row in rows]})
+        message: dict[str, Json] = {"said": [why.render(language()) for why in altered]} if altered else {}
+        print_json({"ok": not altered, **message, "request": request, "events": [_event(row) for row in rows]})
         return
     findings = tuple(Finding(Severity.BAD, why) for why in altered)
     level = Severity.BAD if altered else Severity.NOTE

@@ -36,21 +36,21 @@ def chart(
 ) -> None:
     """Chart activity by person, action and time."""
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        records = store.SqlRecords(books.ledger.engine)
-        inquiry = build_query(books, records, which)
-        activity = records.activity(inquiry, ALL)
-        books.record_read(shell_account(), format_command(which, None, inquiry, "chart"))
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        records = store.SqlRecords(session.ledger.engine)
+        query = build_query(session, records, which)
+        activity = records.activity(query, ALL)
+        session.record_read(shell_account(), format_command(which, None, query, "chart"))
         reader = DisplayContext(None, records.names({deed.actor for deed in activity.deeds}))
-    drawn = chart_report.chart_activity(activity, inquiry, reader, now_us())
-    told = chart_report.build_report(drawn, activity, reader)
-    if drawn is None:
-        raise UserError(told.headline)
-    _write(to, ChartRenderer().png(chart_report.picture_spec(drawn, language())))
+    data = chart_report.chart_activity(activity, query, reader, now_us())
+    report = chart_report.build_report(data, activity, reader)
+    if data is None:
+        raise UserError(report.headline)
+    _write(to, ChartRenderer().png(chart_report.picture_spec(data, language())))
     if as_json:
-        print_json({"ok": True, "file": str(to), **told.data})
+        print_json({"ok": True, "file": str(to), **report.data})
     else:
-        print_report(told, language())
+        print_report(report, language())
 
 
 def _write(path: Path, png: bytes) -> None:

@@ -17,17 +17,17 @@ def checkpoint(config: ConfigFile, *, as_json: AsJson = False) -> None:
     from bot import store  # deferred for faster startup
     from bot.app.factories import checkpoints  # deferred for faster startup
 
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        made = checkpoints.build_checkpointer(
-            books.config, books.ledger.engine, store.SqlRequestRepository(books.ledger.engine, now_us)
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        checkpointer = checkpoints.build_checkpointer(
+            session.config, session.ledger.engine, store.SqlRequestRepository(session.ledger.engine, now_us)
         )
-        if made is None:
+        if checkpointer is None:
             raise UserError(NO_KEY)
-        signed = made.sign()
+        signed = checkpointer.sign()
         if signed is None:
             raise UserError(NOT_SIGNED)
-        made.write_file()
-    shown: dict[str, Json] = {**signed.document, "public": made.signer.public.hex()}
+        checkpointer.write_file()
+    shown: dict[str, Json] = {**signed.document, "public": checkpointer.signer.public.hex()}
     if as_json:
         print_json({"ok": True, **shown})
         return

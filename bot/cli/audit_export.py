@@ -40,21 +40,26 @@ def export(
     from bot.store.ledger.export import VERIFIER
 
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        inquiry = build_query(books, store.SqlRecords(books.ledger.engine), which)
-        if inquiry.request and not books.ledger.page(request=inquiry.request, limit=1):
-            raise UserError(NO_EVENT.format(request=inquiry.request))
-        what: dict[str, Json] = {"format": as_format.value, "filters": [*which.filters], "mine": mine, "output": output}
-        what["file"] = to.name
-        only = None if inquiry == AuditQuery() else inquiry
-        told = (
-            _export_signed(books, to, only, what)
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        query = build_query(session, store.SqlRecords(session.ledger.engine), which)
+        if query.request and not session.ledger.page(request=query.request, limit=1):
+            raise UserError(NO_EVENT.format(request=query.request))
+        detail: dict[str, Json] = {
+            "format": as_format.value,
+            "filters": [*which.filters],
+            "mine": mine,
+            "output": output,
+        }
+        detail["file"] = to.name
+        only = None if query == AuditQuery() else query
+        result = (
+            _export_signed(session, to, only, detail)
             if as_format is Format.JSONL
-            else _export_unsigned(books, to, as_format, only, what)
+            else _export_unsigned(session, to, as_format, only, detail)
         )
     if as_json:
-        print_json({"ok": True, "file": str(to), **told.as_json})
-    print_stderr(told.said.format(events=told.events, path=to, verifier=to.parent / VERIFIER).render(language()))
+        print_json({"ok": True, "file": str(to), **result.as_json})
+    print_stderr(result.said.format(events=result.events, path=to, verifier=to.parent / VERIFIER).render(language()))
 
 
 @dataclass(frozen=True)
@@ -69,48 +74,48 @@ class _ExportResult:
 
 
 def _export_signed(
-    books: base.LedgerSession, to: Path, only: AuditQuery | None, what: dict[str, Json]
+    session: base.LedgerSession, to: Path, only: AuditQuery | None, detail: dict[str, Json]
 ) -> _ExportResult:
     from bot import store
     from bot.store.ledger.export import write_signed
 
-    engine, notary = books.ledger.engine, _require_checkpointer(books)
-    _record(books, what)
-    signed = notary.sign()
+    engine, checkpointer = session.ledger.engine, _require_checkpointer(session)
+    _record(session, detail)
+    signed = checkpointer.sign()
     if signed is None:
         raise UserError(NOT_SIGNED)
     condition = store.query_condition(only) if only else None
-    exported = store.SignedExport(signed, notary.signer.public, condition, bool(what["output"]))
+    exported = store.SignedExport(signed, checkpointer.signer.public, condition, bool(detail["output"]))
     return _ExportResult(write_signed(engine, to, exported), WRITTEN, signed.document)
 
 
-def _require_checkpointer(books: base.LedgerSession) -> Checkpointer:
+def _require_checkpointer(session: base.LedgerSession) -> Checkpointer:
     from bot import store
     from bot.app.factories import checkpoints
 
-    engine = books.ledger.engine
-    made = checkpoints.build_checkpointer(books.config, engine, store.SqlRequestRepository(engine, now_us))
-    if made is None:
+    engine = session.ledger.engine
+    checkpointer = checkpoints.build_checkpointer(session.config, engine, store.SqlRequestRepository(engine, now_us))
+    if checkpointer is None:
         raise UserError(NO_KEY)
-    return made
+    return checkpointer
 
 
 def _export_unsigned(
-    books: base.LedgerSession, to: Path, form: Format, only: AuditQuery | None, what: dict[str, Json]
+    session: base.LedgerSession, to: Path, form: Format, only: AuditQuery | None, detail: dict[str, Json]
 ) -> _ExportResult:
     from bot import store
     from bot.store.ledger.export import write_plain
 
-    if what["output"]:
+    if detail["output"]:
         raise typer.BadParameter(ONLY_JSONL.render(language()), param_hint="--output")
-    _record(books, what)
+    _record(session, detail)
     return _ExportResult(
-        write_plain(books.ledger.engine, to, form.value, store.query_condition(only or AuditQuery())), PLAIN
+        write_plain(session.ledger.engine, to, form.value, store.query_condition(only or AuditQuery())), PLAIN
     )
 
 
-def _record(books: base.LedgerSession, what: dict[str, Json]) -> None:
-    books.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=what))
+def _record(session: base.LedgerSession, detail: dict[str, Json]) -> None:
+    session.ledger.record(Event(EventType.AUDIT_EXPORTED, str(shell_account()), outcome="exported", detail=detail))
 
 
 WRITTEN = Text(

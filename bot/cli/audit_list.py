@@ -35,10 +35,10 @@ def list_(
 ) -> None:
     """List the most recent events in chronological order."""
     which = ListArgs(tuple(filters or ()), mine=mine)
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        entries, question = select_events(books, which, limit, "list")
-        books.record_read(shell_account(), question)  # afterwards, so that no search finds itself
-        reader = DisplayContext(None, store.SqlRecords(books.ledger.engine).names({entry.actor for entry in entries}))
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        entries, question = select_events(session, which, limit, "list")
+        session.record_read(shell_account(), question)  # afterwards, so that no search finds itself
+        reader = DisplayContext(None, store.SqlRecords(session.ledger.engine).names({entry.actor for entry in entries}))
     _show(entries, reader, as_json=as_json)
 
 
@@ -54,8 +54,8 @@ def _show(entries: list[Entry], reader: DisplayContext, *, as_json: bool) -> Non
 def select_events(books: base.LedgerSession, which: ListArgs, limit: int, verb: str) -> tuple[list[Entry], str]:
     """Return the newest `limit` matches, oldest first, and the query as it is recorded in the ledger."""
     records = store.SqlRecords(books.ledger.engine)
-    inquiry = build_query(books, records, which)
-    return _fetch(records, inquiry, limit), format_command(which, None, inquiry, verb)
+    query = build_query(books, records, which)
+    return _fetch(records, query, limit), format_command(which, None, query, verb)
 
 
 def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArgs) -> AuditQuery:
@@ -64,18 +64,18 @@ def build_query(books: base.LedgerSession, records: LedgerReader, which: ListArg
     setting = base.audit_settings(config, base.build_processor(config, {}))
     person = ShellDirectory(config).who(own).person
     mine = setting.people.get(person, frozenset()) | {str(own)}
-    asker = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
+    caller = Caller(Scope.ALL, mine, FULL_ACCESS, Calendar.at(now_us()))
     return resolve_filters(
-        which, None, asker, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
+        which, None, caller, KnownFilterValues(records, replace(setting, clusters=frozenset(config.clusters)))
     )
 
 
-def _fetch(records: LedgerReader, inquiry: AuditQuery, limit: int) -> list[Entry]:
+def _fetch(records: LedgerReader, query: AuditQuery, limit: int) -> list[Entry]:
     """Return the matches, oldest first. Unlike in Slack, the scan has no limit."""
     found: list[Entry] = []
     before: int | None = None
     while len(found) < limit:
-        page = records.page(inquiry, before=before, limit=limit - len(found))
+        page = records.page(query, before=before, limit=limit - len(found))
         found += page.entries
         before = page.older
         if before is None:
@@ -86,10 +86,10 @@ def _fetch(records: LedgerReader, inquiry: AuditQuery, limit: int) -> list[Entry
 def _event_json(entry: Entry) -> dict[str, Json]:
     """Return the parsed body, or the raw text if it is corrupt."""
     try:
-        told = json.loads(entry.body)
+        payload = json.loads(entry.body)
     except (ValueError, TypeError, RecursionError):
-        told = None
-    return told if isinstance(told, dict) else {"seq": entry.seq, "body": str(entry.body)}
+        payload = None
+    return payload if isinstance(payload, dict) else {"seq": entry.seq, "body": str(entry.body)}
 
 
 def _table(entries: list[Entry], reader: DisplayContext) -> Table:

@@ -25,9 +25,9 @@ def erase(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> Non
     """Permanently erase the output of a request, or of the step that an event ended. The events are kept."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as books:
-        signing.build_restore_gate(conf, books.ledger.engine).require()
-        is_gone = erase_output(books.ledger.engine, what, reason, str(who), now_us)
+    with base.LedgerSession.open(conf) as session:
+        signing.build_restore_gate(conf, session.ledger.engine).require()
+        is_gone = erase_output(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr((ERASED if is_gone else STILL_IN_LOG).format(what=what).render(language()))
 
 
@@ -43,8 +43,8 @@ def print_outputs(what: str, found: dict[LedgerRow, str], *, as_json: bool) -> N
     if not found:
         raise UserError(NOTHING_TO_ERASE.format(what=what))
     if as_json:
-        told: list[Json] = [{"seq": row.seq, "printed": text} for row, text in found.items()]
-        print_json({"ok": True, "outputs": told})
+        payload: list[Json] = [{"seq": row.seq, "printed": text} for row, text in found.items()]
+        print_json({"ok": True, "outputs": payload})
         return
     for row, text in found.items():
         typer.echo(text if what.isdecimal() else f"==> {row.seq} <==\n{text}")  # headers as in tail(1)

@@ -52,8 +52,8 @@ def prune(
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
     signer = _signer(conf)
-    with base.LedgerSession.open(conf) as books:
-        engine = books.ledger.engine
+    with base.LedgerSession.open(conf) as session:
+        engine = session.ledger.engine
         signing.build_restore_gate(conf, engine).require()
         if problem := store.verify_database(engine, signing.load_trust(conf)).problem:
             raise UserError(BROKEN.format(problem=problem))
@@ -75,8 +75,8 @@ def _signer(conf: Config) -> Signer:
 
 def _print_result(segment: Segment, path: Path, digest: str, *, as_json: bool) -> None:
     if as_json:
-        told: dict[str, Json] = {"from": segment.from_seq, "to": segment.to_seq, "events": segment.events}
-        print_json({"ok": True, **told, "file": str(path), "sha256": digest})
+        payload: dict[str, Json] = {"from": segment.from_seq, "to": segment.to_seq, "events": segment.events}
+        print_json({"ok": True, **payload, "file": str(path), "sha256": digest})
     print_stderr(
         PRUNED.format(events=segment.events, first=segment.from_seq, last=segment.to_seq, path=path).render(language())
     )
@@ -86,9 +86,9 @@ def hold(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> None
     """Protect a request or event, and everything after it, from pruning."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as books:
-        signing.build_restore_gate(conf, books.ledger.engine).require()
-        place_hold(books.ledger.engine, what, reason, str(who), now_us)
+    with base.LedgerSession.open(conf) as session:
+        signing.build_restore_gate(conf, session.ledger.engine).require()
+        place_hold(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr(IS_HELD.format(what=what).render(language()))
 
 
@@ -96,9 +96,9 @@ def release(config: ConfigFile, what: EventOrRequest, reason: ReasonOption) -> N
     """Release a hold so that its events can be pruned."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as books:
-        signing.build_restore_gate(conf, books.ledger.engine).require()
-        release_hold(books.ledger.engine, what, reason, str(who), now_us)
+    with base.LedgerSession.open(conf) as session:
+        signing.build_restore_gate(conf, session.ledger.engine).require()
+        release_hold(session.ledger.engine, what, reason, str(who), now_us)
     print_stderr(IS_RELEASED.format(what=what).render(language()))
 
 
@@ -129,9 +129,9 @@ def _write_archive(conf: Config, engine: Engine, segment: Segment, path: Path) -
     wanted = sha256()
     for line in export.lines(engine):
         wanted.update(f"{line}\n".encode())
-    code, said = verify_audit.verify(str(path), [public.hex()])
+    code, message = verify_audit.verify(str(path), [public.hex()])
     if code != verify_audit.INTACT or hash_file(path) != wanted.hexdigest():
-        raise UserError(DIFFERS.format(path=path, why=said))
+        raise UserError(DIFFERS.format(path=path, why=message))
     return wanted.hexdigest()
 
 

@@ -29,16 +29,16 @@ def recover(config: ConfigFile, *, as_json: AsJson = False) -> None:
     signer, file = signing.load_signer(read), signing.file_anchor(read)
     if signer is None or file is None:
         raise UserError(NO_KEY if signer is None else NO_FILE)
-    told: dict[str, Json] = {}
+    payload: dict[str, Json] = {}
     with _engine(read) as engine:
         if signing.build_restore_gate(read, engine).is_open():
-            said = NOTHING.render(language())
+            message = NOTHING.render(language())
         else:
-            said, told = _recover(read, engine, signer, str(who))
+            message, payload = _recover(read, engine, signer, str(who))
     if as_json:
-        print_json({"ok": True, "said": said, **told})
+        print_json({"ok": True, "said": message, **payload})
     else:
-        typer.echo(said)
+        typer.echo(message)
 
 
 def _recover(config: Config, engine: Engine, signer: Signer, who: str) -> tuple[str, dict[str, Json]]:
@@ -52,11 +52,11 @@ def _recover(config: Config, engine: Engine, signer: Signer, who: str) -> tuple[
     anchors = [*file.all()]
     from bot.app.factories.approvals import build_shell_repository  # deferred for faster startup
 
-    made = store.Recovery(engine, now_us, build_shell_repository(config, engine), anchors).recover(who, signer)
-    file.append([made])
-    one, lost = made.checkpoint, anchors[-1].checkpoint
-    text = RECOVERED.format(lost=lost.number, size=lost.size, number=one.number, now=one.size)
-    return text.render(language()), {"checkpoint": made.document}
+    signed = store.Recovery(engine, now_us, build_shell_repository(config, engine), anchors).recover(who, signer)
+    file.append([signed])
+    checkpoint, lost = signed.checkpoint, anchors[-1].checkpoint
+    text = RECOVERED.format(lost=lost.number, size=lost.size, number=checkpoint.number, now=checkpoint.size)
+    return text.render(language()), {"checkpoint": signed.document}
 
 
 @contextmanager

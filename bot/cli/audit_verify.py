@@ -47,9 +47,9 @@ def verify(
     except UserError as refused:
         found = Verification(EXIT_UNKNOWN, CANNOT_TELL.format(why=refused.text))
     if as_json:
-        said = found.said.render(language())
+        message = found.said.render(language())
         print_json(
-            {"ok": found.code == EXIT_INTACT, "code": found.code, "said": said, "problem": found.problem or None}
+            {"ok": found.code == EXIT_INTACT, "code": found.code, "said": message, "problem": found.problem or None}
         )
     else:
         print_stderr(found.said.render(language()))
@@ -77,10 +77,10 @@ def _verify_configured(config: Config, keys: list[bytes], kept: list[SignedCheck
     anchors = [*kept, *(file.all() if file else ())]
     missing = file.missing if file and not kept else None
     found = _verify_database(url, store.TrustSources(Keyring(known) if known else None, anchors, missing))
-    with suppress(UserError), base.LedgerSession.open(config) as books:
+    with suppress(UserError), base.LedgerSession.open(config) as session:
         outcome = "answered" if found.code == EXIT_INTACT else "broken"
         detail = {"what": "verify", "problem": found.problem or None}
-        books.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
+        session.ledger.record(Event(EventType.AUDIT_READ, str(shell_account()), outcome=outcome, detail=detail))
     return found
 
 
@@ -91,8 +91,8 @@ def _verify_database(url: str, trust: store.TrustSources) -> Verification:
 
 def _verify_export(path: Path, pubkeys: list[str], anchors: list[str]) -> Verification:
     with _files(anchors) as files:
-        code, said = verify_audit.verify(str(path), pubkeys, files)
-    return Verification(code, Text(said, said), said if code == EXIT_BROKEN else "")
+        code, message = verify_audit.verify(str(path), pubkeys, files)
+    return Verification(code, Text(message, message), message if code == EXIT_BROKEN else "")
 
 
 @contextmanager

@@ -27,87 +27,6 @@ from bot.store import VerificationResult, clock_lag_us, find_corrupt_requests
 NOT_THERE = 127  # env(1): the program was not found
 
 
-def check_reads(
-    node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
-) -> Iterator[Finding]:
-    """Report the reads that a node refused or answered unparsably. Refusals are grouped by reason."""
-    failed = {one: answer for one, answer in answers.items() if isinstance(answer, NodeUnreachableError)}
-    fatal_reasons = {str(answer) for one, answer in failed.items() if one.is_required}
-    fatal = {one: answer for one, answer in failed.items() if str(answer) in fatal_reasons}
-    yield from _refused_reads(node, login, fatal)
-    if optional := [one for one in failed if one not in fatal]:
-        commands = ", ".join(f"`{' '.join(one.argv)}`" for one in optional)
-        text = NOT_CHECKED.format(node=node, commands=commands, why=failed[optional[0]].text)
-        yield Finding(Severity.WARNING, text, _sudoers(login, optional) if login.sudo else None)
-    for one, answer in answers.items():
-        if isinstance(answer, CommandResult) and (why := one.parse_error(answer)) is not None:
-            yield _unparsable_read(node, login, one, answer.exit, why)
-
-
-def _refused_reads(
-    node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
-) -> Iterator[Finding]:
-    by_reason: dict[str, list[NodeRead]] = {}
-    reasons: dict[str, Text] = {}
-    for one, answer in answers.items():
-        if isinstance(answer, NodeUnreachableError):
-            by_reason.setdefault(str(answer), []).append(one)
-            reasons[str(answer)] = answer.text
-    for reason, all_ in by_reason.items():
-        commands = ", ".join(f"`{' '.join(one.argv)}`" for one in all_)
-        text = NOT_RUN.format(node=node, commands=commands, why=reasons[reason])
-        yield Finding(Severity.BAD, text, _sudoers(login, all_) if login.sudo else None)
-
-
-def _sudoers(login: Login, refused: list[NodeRead]) -> Text:
-    lines = "\n     ".join(sudoers_line(login.user, one.argv) for one in refused)
-    return ALLOW.format(host=login.host, lines=verbatim(lines))
-
-
-def _unparsable_read(node: NodeName, login: Login, one: NodeRead, exit_: int, why: str) -> Finding:
-    said = {"node": node, "command": " ".join(one.argv), "actions": ", ".join(one.actions), "why": why}
-    level = Severity.BAD if one.is_required else Severity.WARNING
-    if exit_ == NOT_THERE:
-        fix = INSTALL.format(program=one.argv[0], host=login.host, user=login.user)
-        return Finding(level, MISSING.format(program=one.argv[0], **said), fix)
-    return Finding(level, NOT_READ.format(**said), TRY.format(host=login.host, user=login.user))
-
-
-NOT_RUN = Text(
-    code="check.read-refused",
-    en="{node}: {commands} cannot be run. {why}",
-    fr="{node} : {commands} ne peut pas tourner. {why}",
-)
-NOT_CHECKED = Text(
-    code="check.optional-read-refused",
-    en="{node}: {commands} cannot be run. The checks that need them are reported as not checked; the rest works. {why}",
-    fr="{node} : impossible d'exécuter {commands}. Les contrôles concernés sont signalés comme non vérifiés ; le reste "
-    "fonctionne. {why}",
-)
-ALLOW = Text(
-    en="If sudo refused, add to sudoers on {host} (visudo):\n     {lines}",
-    fr="Si sudo a refusé, ajoutez à sudoers sur {host} (visudo) :\n     {lines}",
-)
-MISSING = Text(
-    code="check.program-missing",
-    en="{node} has no {program}, which is needed for: {actions}",
-    fr="{node} n'a pas {program}, nécessaire pour : {actions}",
-)
-INSTALL = Text(
-    en="Install the package of {program} on {host}, or put it where {user} finds it (PATH)",
-    fr="Installez le paquet de {program} sur {host}, ou mettez-le là où {user} le trouve (PATH)",
-)
-NOT_READ = Text(
-    code="check.output-unreadable",
-    en="{node}: what `{command}` answered cannot be read ({why}), which is needed for: {actions}",
-    fr="{node} : la réponse de `{command}` est illisible ({why}), nécessaire pour : {actions}",
-)
-TRY = Text(
-    en="Run it on {host} as {user} and mend what it says there",
-    fr="Lancez-la sur {host} en tant que {user} et corrigez ce qu'elle y dit",
-)
-
-
 Section = tuple[str, Finding]
 SHELL_SLOW_US = 100_000
 OVER = frozenset(State) - OPEN
@@ -138,22 +57,22 @@ def check(
 
 
 def _show(lines: list[Section], *, as_json: bool) -> None:
-    spoken = language()
+    lang = language()
     if as_json:
-        told: list[Json] = [
+        payload: list[Json] = [
             {
                 "part": part,
                 "code": f.code,
                 "level": f.level.value,
-                "text": f.text.render(spoken),
-                "fix": f.fix.render(spoken) if f.fix else None,
+                "text": f.text.render(lang),
+                "fix": f.fix.render(lang) if f.fix else None,
             }
             for part, f in lines
         ]
-        print_json({"ok": all(f.level is not Severity.BAD for _, f in lines), "findings": told})
+        print_json({"ok": all(f.level is not Severity.BAD for _, f in lines), "findings": payload})
         return
     for part, finding in lines:
-        typer.echo(f"{part:<10} {format_finding(finding, spoken)}")
+        typer.echo(f"{part:<10} {format_finding(finding, lang)}")
 
 
 def _check_secrets(config: Config) -> Iterator[Section]:
@@ -168,12 +87,14 @@ def _check_secrets(config: Config) -> Iterator[Section]:
 
 def _check_database(config: Config) -> Iterator[Section]:
     try:
-        with base.LedgerSession.open(config) as books:
+        with base.LedgerSession.open(config) as session:
             yield "database", Finding(Severity.GOOD, DATABASE)
-            yield "ledger", _check_ledger(books.ledger.verify())
-            yield from (("requests", _corrupt_request(*one)) for one in find_corrupt_requests(books.ledger.engine))
+            yield "ledger", _check_ledger(session.ledger.verify())
             yield from (
-                ("clock", finding) for finding in _check_clock(clock_lag_us(books.ledger.engine, system_time_us))
+                ("requests", _corrupt_request(*corrupt)) for corrupt in find_corrupt_requests(session.ledger.engine)
+            )
+            yield from (
+                ("clock", finding) for finding in _check_clock(clock_lag_us(session.ledger.engine, system_time_us))
             )
     except UserError as refused:
         yield "database", Finding(Severity.BAD, refused.text.with_code("check.database-unavailable"))
@@ -242,8 +163,8 @@ def _check_login(probe: SshProbe, answers: base.Answers) -> Iterator[Finding]:
     if probe.problem is not None:
         yield Finding(Severity.BAD, NOT_REACHED.format(node=probe.node, why=probe.problem))
         return
-    told = REACHED if answers else REACHED_EXTERNAL
-    yield Finding(Severity.GOOD, told.format(node=probe.node, fingerprint=probe.fingerprint, count=len(answers)))
+    text = REACHED if answers else REACHED_EXTERNAL
+    yield Finding(Severity.GOOD, text.format(node=probe.node, fingerprint=probe.fingerprint, count=len(answers)))
 
 
 def _route(probe: SshProbe, login: Login) -> Iterator[Finding]:
@@ -267,6 +188,85 @@ def _check_can_run_steps(probe: SshProbe) -> Iterator[Finding]:
         yield Finding(Severity.WARNING, NO_CHANGES.format(node=probe.node, why=why))
 
 
+def check_reads(
+    node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
+) -> Iterator[Finding]:
+    """Report the reads that a node refused or answered unparsably. Refusals are grouped by reason."""
+    failed = {read: answer for read, answer in answers.items() if isinstance(answer, NodeUnreachableError)}
+    fatal_reasons = {str(answer) for read, answer in failed.items() if read.is_required}
+    fatal = {read: answer for read, answer in failed.items() if str(answer) in fatal_reasons}
+    yield from _refused_reads(node, login, fatal)
+    if optional := [read for read in failed if read not in fatal]:
+        commands = ", ".join(f"`{' '.join(read.argv)}`" for read in optional)
+        text = NOT_CHECKED.format(node=node, commands=commands, why=failed[optional[0]].text)
+        yield Finding(Severity.WARNING, text, _sudoers(login, optional) if login.sudo else None)
+    for read, answer in answers.items():
+        if isinstance(answer, CommandResult) and (why := read.parse_error(answer)) is not None:
+            yield _unparsable_read(node, login, read, answer.exit, why)
+
+
+def _refused_reads(
+    node: NodeName, login: Login, answers: Mapping[NodeRead, CommandResult | NodeUnreachableError]
+) -> Iterator[Finding]:
+    by_reason: dict[str, list[NodeRead]] = {}
+    reasons: dict[str, Text] = {}
+    for read, answer in answers.items():
+        if isinstance(answer, NodeUnreachableError):
+            by_reason.setdefault(str(answer), []).append(read)
+            reasons[str(answer)] = answer.text
+    for reason, reads in by_reason.items():
+        commands = ", ".join(f"`{' '.join(read.argv)}`" for read in reads)
+        text = NOT_RUN.format(node=node, commands=commands, why=reasons[reason])
+        yield Finding(Severity.BAD, text, _sudoers(login, reads) if login.sudo else None)
+
+
+def _sudoers(login: Login, refused: list[NodeRead]) -> Text:
+    lines = "\n     ".join(sudoers_line(login.user, read.argv) for read in refused)
+    return ALLOW.format(host=login.host, lines=verbatim(lines))
+
+
+def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, why: str) -> Finding:
+    values = {"node": node, "command": " ".join(read.argv), "actions": ", ".join(read.actions), "why": why}
+    level = Severity.BAD if read.is_required else Severity.WARNING
+    if exit_ == NOT_THERE:
+        fix = INSTALL.format(program=read.argv[0], host=login.host, user=login.user)
+        return Finding(level, MISSING.format(program=read.argv[0], **values), fix)
+    return Finding(level, NOT_READ.format(**values), TRY.format(host=login.host, user=login.user))
+
+
+NOT_RUN = Text(
+    code="check.read-refused",
+    en="{node}: {commands} cannot be run. {why}",
+    fr="{node} : {commands} ne peut pas tourner. {why}",
+)
+NOT_CHECKED = Text(
+    code="check.optional-read-refused",
+    en="{node}: {commands} cannot be run. The checks that need them are reported as not checked; the rest works. {why}",
+    fr="{node} : impossible d'exécuter {commands}. Les contrôles concernés sont signalés comme non vérifiés ; le reste "
+    "fonctionne. {why}",
+)
+ALLOW = Text(
+    en="If sudo refused, add to sudoers on {host} (visudo):\n     {lines}",
+    fr="Si sudo a refusé, ajoutez à sudoers sur {host} (visudo) :\n     {lines}",
+)
+MISSING = Text(
+    code="check.program-missing",
+    en="{node} has no {program}, which is needed for: {actions}",
+    fr="{node} n'a pas {program}, nécessaire pour : {actions}",
+)
+INSTALL = Text(
+    en="Install the package of {program} on {host}, or put it where {user} finds it (PATH)",
+    fr="Installez le paquet de {program} sur {host}, ou mettez-le là où {user} le trouve (PATH)",
+)
+NOT_READ = Text(
+    code="check.output-unreadable",
+    en="{node}: what `{command}` answered cannot be read ({why}), which is needed for: {actions}",
+    fr="{node} : la réponse de `{command}` est illisible ({why}), nécessaire pour : {actions}",
+)
+TRY = Text(
+    en="Run it on {host} as {user} and mend what it says there",
+    fr="Lancez-la sur {host} en tant que {user} et corrigez ce qu'elle y dit",
+)
 READ = Text(code="check.config-valid", en="{path} is in order", fr="{path} est en ordre")
 SECRET = Text(code="check.secret-unreadable", en="{key}: {why}", fr="{key} : {why}")
 SECRET_THERE = Text(

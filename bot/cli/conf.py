@@ -31,17 +31,22 @@ SHARED = Path("/etc/pve")
 @app.command()
 def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
     """Report problems in FILE and how to fix them. Exit code 1 if any would harm a node."""
-    flaws = flaws_of(_read(file))
+    issues = flaws_of(_read(file))
     if as_json:
         print_json(
-            {"ok": worst_issue_severity(flaws) is not Severity.BAD, "flaws": [issue_to_json(flaw) for flaw in flaws]}
+            {
+                "ok": worst_issue_severity(issues) is not Severity.BAD,
+                "flaws": [issue_to_json(issue) for issue in issues],
+            }
         )
     else:
         print_report(
-            Report(worst_issue_severity(flaws), summarize_issues(flaws), tables=(issue_table(flaws),) if flaws else ()),
+            Report(
+                worst_issue_severity(issues), summarize_issues(issues), tables=(issue_table(issues),) if issues else ()
+            ),
             language(),
         )
-    sys.exit(int(worst_issue_severity(flaws) is Severity.BAD))
+    sys.exit(int(worst_issue_severity(issues) is Severity.BAD))
 
 
 @app.command("set")
@@ -55,8 +60,8 @@ def set_(file: ConfFile, settings: Settings) -> None:
     except ParseError as bad:
         raise UserError(NOT_ONE.format(file=file, why=bad)) from None
     typer.echo(replace_surrogates(new.diff))
-    for flaw in new.worse:
-        print_stderr(f"{flaw.what.render(language())}: {flaw.fix.render(language())}")
+    for issue in new.worse:
+        print_stderr(f"{issue.what.render(language())}: {issue.fix.render(language())}")
     if not new.may_be_written:
         raise UserError(NOT_WRITTEN.format(file=file))
     _replace(file, new.text)

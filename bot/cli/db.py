@@ -60,11 +60,16 @@ def copy(
         database_url(conf), resolve_database_url(to, conf.folder), str(shell_account()), now_us, trust
     )
     if as_json:
-        told: dict[str, Json] = {"to": copied.to, "events": copied.events, "hash": copied.hash, "rows": {**copied.rows}}
-        print_json({"ok": True, **told, "was_there": copied.was_there})
+        payload: dict[str, Json] = {
+            "to": copied.to,
+            "events": copied.events,
+            "hash": copied.hash,
+            "rows": {**copied.rows},
+        }
+        print_json({"ok": True, **payload, "was_there": copied.was_there})
     rows = sum(copied.rows.values())
-    said = (WAS_THERE if copied.was_there else COPIED).format(to=copied.to, events=copied.events, rows=rows)
-    print_stderr(said.render(language()))
+    message = (WAS_THERE if copied.was_there else COPIED).format(to=copied.to, events=copied.events, rows=rows)
+    print_stderr(message.render(language()))
 
 
 @app.command()
@@ -72,8 +77,8 @@ def reopen(config: ConfigFile) -> None:
     """Reopen the source of a db copy. Do this only if the copy has never been used and never will be."""
     conf, who = base.load_config(config), shell_account()
     require_owner(conf, who)
-    with base.LedgerSession.open(conf) as books:
-        to = store.reopen(books.ledger.engine, str(who), now_us)
+    with base.LedgerSession.open(conf) as session:
+        to = store.reopen(session.ledger.engine, str(who), now_us)
     print_stderr(REOPENED.format(to=to).render(language()))
 
 

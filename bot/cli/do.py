@@ -42,6 +42,64 @@ LINE_MAX = 100
 OPEN = frozenset({State.PENDING, State.APPROVED, State.RUNNING})
 
 
+Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="What follows /pve-cluster.")]
+Follow = Annotated[bool, typer.Option("--follow", help="Wait until what was asked for has ended, and say how it goes.")]
+ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Which cluster.")]
+EXIT_UNKNOWN = 3
+
+
+def do(
+    config: ConfigFile,
+    words: Words = None,
+    cluster: ClusterOption = None,
+    *,
+    as_json: AsJson = False,
+    follow: Follow = False,
+) -> None:
+    """Run a /pve-cluster command from the shell. Policies and audit logging apply."""
+    from bot.app.factories import approvals  # deferred for faster startup
+
+    line = shlex.join([*(words or []), *(("--cluster", cluster) if cluster else ())])
+    # Arguments can contain invalid UTF-8, which must not reach the ledger.
+    asked = InboundCommand(
+        str(uuid4()), truncate_line(os.fsencode(line).decode(errors="replace")), shell_account(), "cli", now_us()
+    )
+    with base.LedgerSession.open(base.load_config(config)) as session:
+        store.require_not_moved(session.ledger.engine)
+        with notice_if_slow(), progress.reporting_to(_print_progress):
+            done = approvals.run_shell_command(session.config, session.ledger.engine, asked, language())
+        if not as_json:
+            _print(done.answer)
+        asked_for = done.filing.request if done.filing else None
+        ended = _follow_with_progress(session.ledger.engine, asked_for) if follow and asked_for else None
+    if as_json:
+        print_json(_json(done) | ({"state": ended.state} if ended else {}))
+    sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
+
+
+def _print_progress(notice: Text) -> None:
+    sys.stderr.write(f"{notice.render(language())}\n")
+
+
+def _print(answer: Response) -> None:
+    if answer.report:
+        print_report(answer.report, language())
+        if answer.report.enclosed:
+            print_stderr(IN_SLACK.render(language()))
+    elif message := answer.refusal or answer.said:
+        print_stderr(message.render(language()))
+
+
+def _follow_with_progress(engine: Engine, asked: Request) -> Request:
+    with status_line() as tell:
+        return follow_request(
+            store.SqlRequestRepository(engine, now_us),
+            asked,
+            lambda now: tell(*describe_stage(now, now_us(), language())),
+            time.sleep,
+        )
+
+
 def follow_request(
     docket: RequestRepository, asked: Request, tell: Callable[[Request], None], sleep: Callable[[float], object]
 ) -> Request:
@@ -75,69 +133,6 @@ def _seconds(since_us: int, now_us: int) -> str:
     return f"{max(0, now_us - since_us) // SECOND_US} s"
 
 
-BECAME = Text(en="Request {id}: {state}{why}", fr="Demande {id} : {state}{why}")
-WHY = Text(en=". {why}", fr=". {why}")
-STEP = Text(en="Step {number} of {all}, on {node}: {title}", fr="Étape {number} sur {all}, sur {node} : {title}")
-
-
-Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="What follows /pve-cluster.")]
-Follow = Annotated[bool, typer.Option("--follow", help="Wait until what was asked for has ended, and say how it goes.")]
-ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Which cluster.")]
-EXIT_UNKNOWN = 3
-
-
-def do(
-    config: ConfigFile,
-    words: Words = None,
-    cluster: ClusterOption = None,
-    *,
-    as_json: AsJson = False,
-    follow: Follow = False,
-) -> None:
-    """Run a /pve-cluster command from the shell. Policies and audit logging apply."""
-    from bot.app.factories import approvals  # deferred for faster startup
-
-    line = shlex.join([*(words or []), *(("--cluster", cluster) if cluster else ())])
-    # Arguments can contain invalid UTF-8, which must not reach the ledger.
-    asked = InboundCommand(
-        str(uuid4()), truncate_line(os.fsencode(line).decode(errors="replace")), shell_account(), "cli", now_us()
-    )
-    with base.LedgerSession.open(base.load_config(config)) as books:
-        store.require_not_moved(books.ledger.engine)
-        with notice_if_slow(), progress.reporting_to(_print_progress):
-            done = approvals.run_shell_command(books.config, books.ledger.engine, asked, language())
-        if not as_json:
-            _print(done.answer)
-        asked_for = done.filing.request if done.filing else None
-        ended = _follow_with_progress(books.ledger.engine, asked_for) if follow and asked_for else None
-    if as_json:
-        print_json(_json(done) | ({"state": ended.state} if ended else {}))
-    sys.exit(_exit_code(done) if ended is None else exit_code_of(ended))
-
-
-def _print_progress(notice: Text) -> None:
-    sys.stderr.write(f"{notice.render(language())}\n")
-
-
-def _print(answer: Response) -> None:
-    if answer.report:
-        print_report(answer.report, language())
-        if answer.report.enclosed:
-            print_stderr(IN_SLACK.render(language()))
-    elif said := answer.refusal or answer.said:
-        print_stderr(said.render(language()))
-
-
-def _follow_with_progress(engine: Engine, asked: Request) -> Request:
-    with status_line() as tell:
-        return follow_request(
-            store.SqlRequestRepository(engine, now_us),
-            asked,
-            lambda now: tell(*describe_stage(now, now_us(), language())),
-            time.sleep,
-        )
-
-
 def shell_account() -> Account:
     """Return the invoking user's account. SUDO_UID is trusted only when running as root."""
     invoker = os.environ.get("SUDO_UID", "") if os.getuid() == os.geteuid() == 0 else ""
@@ -165,9 +160,9 @@ def exit_code_of(ended: Request) -> int:
     return int(ended.state is not State.SUCCEEDED and not ended.did)
 
 
-def _json(done: HandledCommand, spoken: Language = "en") -> dict[str, Json]:
+def _json(done: HandledCommand, lang: Language = "en") -> dict[str, Json]:
     answer = done.answer
-    said = answer.report.headline if answer.report else answer.refusal or answer.said
+    message = answer.report.headline if answer.report else answer.refusal or answer.said
     return {
         "ok": answer.refusal is None and not answer.blocked,
         "request": done.filing.request.id if done.filing else None,
@@ -175,23 +170,26 @@ def _json(done: HandledCommand, spoken: Language = "en") -> dict[str, Json]:
         "verb": answer.verb,
         "cluster": answer.cluster,
         "level": answer.report.level if answer.report else None,
-        "said": said.render(spoken) if said else None,
-        "findings": [_finding(one, spoken) for one in answer.report.findings] if answer.report else [],
+        "said": message.render(lang) if message else None,
+        "findings": [_finding(one, lang) for one in answer.report.findings] if answer.report else [],
         "data": dict(answer.report.data) if answer.report else {},
     }
 
 
-def _finding(finding: Finding, spoken: Language) -> dict[str, Json]:
-    fix = finding.fix.render(spoken) if finding.fix else None
+def _finding(finding: Finding, lang: Language) -> dict[str, Json]:
+    fix = finding.fix.render(lang) if finding.fix else None
     return {
         "code": finding.code,
         "level": finding.level,
-        "text": finding.text.render(spoken),
+        "text": finding.text.render(lang),
         "fix": fix,
         "ask": finding.ask,
     }
 
 
+BECAME = Text(en="Request {id}: {state}{why}", fr="Demande {id} : {state}{why}")
+WHY = Text(en=". {why}", fr=". {why}")
+STEP = Text(en="Step {number} of {all}, on {node}: {title}", fr="Étape {number} sur {all}, sur {node} : {title}")
 IN_SLACK = Text(
     en="What comes with this answer is sent in Slack only",
     fr="Ce qui accompagne cette réponse n'est envoyé que dans Slack",

@@ -25,8 +25,8 @@ LABEL = Text(en="{label}: ", fr="{label} : ")
 
 def language() -> Language:
     """Return the language set in the locale environment variables."""
-    spoken = next((os.environ[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if os.environ.get(name)), "")
-    return "fr" if spoken.startswith("fr") else "en"
+    lang = next((os.environ[name] for name in ("LC_ALL", "LC_MESSAGES", "LANG") if os.environ.get(name)), "")
+    return "fr" if lang.startswith("fr") else "en"
 
 
 def print_stderr(line: str) -> None:
@@ -72,15 +72,15 @@ def render_cell(cell: Cell, spoken: Language) -> str:
     return cell.render(spoken) if isinstance(cell, Text) else replace_surrogates(cell)
 
 
-def _grid(table: Table, spoken: Language) -> Grid:
-    grid = Grid(title=escape(table.title.render(spoken)) if table.title else None, title_justify="left")
+def _grid(table: Table, lang: Language) -> Grid:
+    grid = Grid(title=escape(table.title.render(lang)) if table.title else None, title_justify="left")
     for column in table.columns:
-        grid.add_column(escape(column.render(spoken)), overflow="fold")
+        grid.add_column(escape(column.render(lang)), overflow="fold")
     for row in table.rows:
-        grid.add_row(*(escape(render_cell(cell, spoken)) for cell in row))
+        grid.add_row(*(escape(render_cell(cell, lang)) for cell in row))
     return grid
 
 
-def _print_code(console: Console, code: CodeBlock, spoken: Language) -> None:
-    console.print(f"\n[bold]{escape(code.title.render(spoken))}[/bold]")
-    console.print(escape(render_cell(code.lines, spoken)))
+def _print_code(console: Console, code: CodeBlock, lang: Language) -> None:
+    console.print(f"\n[bold]{escape(code.title.render(lang))}[/bold]")
+    console.print(escape(render_cell(code.lines, lang)))

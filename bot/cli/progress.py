@@ -34,13 +34,13 @@ def notice_if_slow() -> Iterator[None]:
 @contextmanager
 def status_line() -> Iterator[StatusCallback]:
     """Yield a callback that prints stages on stderr and, on a terminal, their live status."""
-    console, told = Console(file=sys.stderr, soft_wrap=True, highlight=False), set[str]()
+    console, printed = Console(file=sys.stderr, soft_wrap=True, highlight=False), set[str]()
     with console.status("") if console.is_terminal else nullcontext() as status:
 
-        def tell(doing: str, now: str) -> None:
-            if doing not in told:
-                told.add(doing)
-                console.print(escape(doing))
+        def tell(stage: str, now: str) -> None:
+            if stage not in printed:
+                printed.add(stage)
+                console.print(escape(stage))
             if status is not None:
                 status.update(escape(now))
 

@@ -32,6 +32,7 @@ from bot.approvals.request import Request, State, Transition, Trigger, Verdict, 
 from bot.approvals.requirements import ANYONE, MEMBER, REQUESTER, ApprovalRequirements, ApproverQuota, can_view
 from bot.commands.planner import POLICY_CHANGED
 from bot.core.action import Json
+from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.core.identity import Account, User, check_membership
@@ -72,7 +73,7 @@ class ChannelDirectory(Protocol):
         """Raise `UserError` if the channel is shared with another organization or the lookup fails."""
 
 
-class UnknownVotersError(Exception):
+class UnknownVotersError(BotError):
     """Some voters must be looked up before the decision can be made."""
 
     def __init__(self, accounts: tuple[Account, ...]) -> None:
@@ -137,100 +138,110 @@ class ApprovalService:
             self._record_refusal(request, act, who.account, refused.text)
             raise
 
-    def _load_request(self, act: Interaction, account: Account) -> Request:
+    def _load_request(self, interaction: Interaction, account: Account) -> Request:
         """Load the request. Record a refusal and raise `UserError` if it is missing or corrupt."""
         try:
-            request = self.docket.get(act.request_id)
+            request = self.docket.get(interaction.request_id)
         except CorruptRequestError as illegible:
-            detail = _refusal(act, illegible.text)
+            detail = _refusal(interaction, illegible.text)
             why = Event(EventType.VOTE_REFUSED, str(account), request_id=illegible.id, outcome="refused", detail=detail)
             self.record(why)
             raise
         if request is None:
-            raise UserError(self._unknown_request(act, account))
+            raise UserError(self._unknown_request(interaction, account))
         return request
 
-    def _record_refusal(self, request: Request, act: Interaction, account: Account, why: Text) -> None:
-        self.record(request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **_refusal(act, why)))
-
-    def _break_glass_policy(self, act: Interaction) -> BreakGlassPolicy:
-        return BreakGlassPolicy(
-            self.glass_group, self.docket.unreviewed() if act.deed is InteractionType.BREAK_GLASS else ""
+    def _record_refusal(self, request: Request, interaction: Interaction, account: Account, why: Text) -> None:
+        self.record(
+            request_event(request, EventType.VOTE_REFUSED, str(account), "refused", **_refusal(interaction, why))
         )
 
-    def _unknown_request(self, act: Interaction, account: Account) -> Text:
+    def _break_glass_policy(self, interaction: Interaction) -> BreakGlassPolicy:
+        return BreakGlassPolicy(
+            self.glass_group, self.docket.unreviewed() if interaction.deed is InteractionType.BREAK_GLASS else ""
+        )
+
+    def _unknown_request(self, interaction: Interaction, account: Account) -> Text:
         """Record and return the refusal for an unknown request, with its ID truncated."""
-        why = NO_SUCH_REQUEST.format(id=truncate(act.request_id))
-        detail = _refusal(act, why) | {"request": truncate(act.request_id)}
+        why = NO_SUCH_REQUEST.format(id=truncate(interaction.request_id))
+        detail = _refusal(interaction, why) | {"request": truncate(interaction.request_id)}
         self.record(Event(EventType.VOTE_REFUSED, str(account), outcome="refused", detail=detail))
         return why
 
-    def _authorize_and_record(self, request: Request, act: Interaction, account: Account, channel: str) -> Text:
-        involved = [request.requester, *(vote.account for vote in request.votes)] if act.deed in COUNTED else []
-        who_now = self._start_lookups(request, act, [account, *involved])
+    def _authorize_and_record(self, request: Request, interaction: Interaction, account: Account, channel: str) -> Text:
+        involved = [request.requester, *(vote.account for vote in request.votes)] if interaction.deed in COUNTED else []
+        who_now = self._start_lookups(request, interaction, [account, *involved])
         who = who_now(account)
-        asker = self._current_requester(request, act, who, channel, who_now)
-        glass = self._break_glass_policy(act)
+        requester = self._current_requester(request, interaction, who, channel, who_now)
+        glass = self._break_glass_policy(interaction)
         voters = {str(who.account): who}
-        said: list[Text] = []
+        replies: list[Text] = []
 
-        def edit(now: Request, at_us: int) -> RequestUpdate:
-            today = self.rules.demand_now(now.plan)
-            if _policy_changed(now, act, who, today):
-                said.append(POLICY_CHANGED)
-                return _supersede_update(now, act, who)
-            now = _under_current_policy(now, asker, today, who)
-            decision = decide(now, act, who, at_us, glass)
+        def edit(current: Request, at_us: int) -> RequestUpdate:
+            requirements = self.rules.demand_now(current.plan)
+            if _policy_changed(current, interaction, who, requirements):
+                replies.append(POLICY_CHANGED)
+                return _supersede_update(current, interaction, who)
+            current = _under_current_policy(current, requester, requirements, who)
+            decision = decide(current, interaction, who, at_us, glass)
             if decision.vote is not None:
-                _require_first_approval(now, act, who)
-                _require_known(now, decision.vote.verdict, voters)
-            said.append(decision.said)
-            return self._build_update(now, act, who, at_us, decision, voters)
+                _require_first_approval(current, interaction, who)
+                _require_known(current, decision.vote.verdict, voters)
+            replies.append(decision.said)
+            return self._build_update(current, interaction, who, at_us, decision, voters)
 
-        while not said:
+        while not replies:
             try:
                 self.docket.change(request.id, edit)
             except RequestNotFoundError:
-                raise UserError(NO_SUCH_REQUEST.format(id=act.request_id)) from None
+                raise UserError(NO_SUCH_REQUEST.format(id=interaction.request_id)) from None
             except UnreviewedBreakGlassError:  # a concurrent break-glass won
                 raise UserError(UNREVIEWED.format(id=self.docket.unreviewed())) from None
             except UnknownVotersError as newcomers:
                 if not {*newcomers.accounts} <= {*involved}:  # they voted after the groups were read
-                    who_now = self._start_lookups(request, act, newcomers.accounts)
+                    who_now = self._start_lookups(request, interaction, newcomers.accounts)
                 voters |= {str(one): who_now(one) for one in newcomers.accounts}
-        return said[-1]
+        return replies[-1]
 
-    def _start_lookups(self, request: Request, act: Interaction, accounts: Sequence[Account]) -> UserLookup:
-        glass_group = self.glass_group if act.deed is InteractionType.BREAK_GLASS else ""
+    def _start_lookups(self, request: Request, interaction: Interaction, accounts: Sequence[Account]) -> UserLookup:
+        glass_group = self.glass_group if interaction.deed is InteractionType.BREAK_GLASS else ""
         return self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
 
     def _current_requester(
-        self, request: Request, act: Interaction, who: User, channel: str, who_now: UserLookup
+        self, request: Request, interaction: Interaction, who: User, channel: str, who_now: UserLookup
     ) -> User | None:
         """Check the channel and the requester, raising `UserError` if the interaction must not count.
 
         Return the freshly looked-up requester for a reconciliation or review, otherwise None.
         """
-        if act.deed not in COUNTED or not who.is_member:  # `decide` refuses non-members
+        if interaction.deed not in COUNTED or not who.is_member:  # `decide` refuses non-members
             return None
         self.channels.require_ours_now(channel)
-        asker = who_now(request.requester)
-        if act.deed not in VOTES:
-            return asker
-        if why := requester_error(request, asker, self.rules):
+        requester = who_now(request.requester)
+        if interaction.deed not in VOTES:
+            return requester
+        if why := requester_error(request, requester, self.rules):
             raise UserError(why)
         return None
 
     def _build_update(
-        self, now: Request, act: Interaction, who: User, at_us: int, decision: Decision, voters: dict[str, User]
+        self,
+        current: Request,
+        interaction: Interaction,
+        who: User,
+        at_us: int,
+        decision: Decision,
+        voters: dict[str, User],
     ) -> RequestUpdate:
         fields = decision.fields or {}
         if decision.vote is None:
-            return RequestUpdate(str(who.account), decision.moved, fields, events=_extra_events(now, act, who))
-        moved = decision.moved or _transition_for(now, decision.vote, voters, at_us)
-        letters = self.alert(now, decision.said) if act.deed is InteractionType.BREAK_GLASS else ()
-        events = _extra_events(now, act, who)
-        return RequestUpdate(str(who.account), moved, fields, decision.vote, events=events, letters=letters)
+            return RequestUpdate(
+                str(who.account), decision.moved, fields, events=_extra_events(current, interaction, who)
+            )
+        transition = decision.moved or _transition_for(current, decision.vote, voters, at_us)
+        messages = self.alert(current, decision.said) if interaction.deed is InteractionType.BREAK_GLASS else ()
+        events = _extra_events(current, interaction, who)
+        return RequestUpdate(str(who.account), transition, fields, decision.vote, events=events, letters=messages)
 
 
 def requester_error(request: Request, asker: User, rules: PolicySource) -> Text | None:
@@ -242,14 +253,16 @@ def requester_error(request: Request, asker: User, rules: PolicySource) -> Text 
     return None if may else REQUESTER_UNAUTHORIZED.format(name=request.name)
 
 
-def _policy_changed(now: Request, act: Interaction, who: User, today: ApprovalRequirements | None) -> bool:
+def _policy_changed(
+    current: Request, interaction: Interaction, who: User, requirements: ApprovalRequirements | None
+) -> bool:
     """Return whether a vote reveals a policy change. A user without access cannot supersede a request this way."""
-    is_vote = act.deed in VOTES and now.state is State.PENDING and who.is_member
-    return is_vote and today != now.demand and (today is None or can_view(who, today))
+    is_vote = interaction.deed in VOTES and current.state is State.PENDING and who.is_member
+    return is_vote and requirements != current.demand and (requirements is None or can_view(who, requirements))
 
 
 def _under_current_policy(
-    now: Request, asker: User | None, demand: ApprovalRequirements | None, who: User | None = None
+    current: Request, requester: User | None, demand: ApprovalRequirements | None, who: User | None = None
 ) -> Request:
     """Apply the current policy to a request's visibility and, if `asker` is given, to its approver quotas.
 
@@ -260,46 +273,52 @@ def _under_current_policy(
 
     The acting user `who` counts as the requester if they were or are the same person: accounts can be relinked.
     """
-    today = demand or now.demand
-    now = replace(now, demand=replace(now.demand, seen_by=today.seen_by))
-    if asker is None:
-        return now
-    instead = ApproverQuota(MEMBER if now.state is State.INDETERMINATE else ANYONE)
-    slots = (instead,) if now.by_glass else tuple(instead if one.group == REQUESTER else one for one in today.slots)
-    person = now.person if who and who.person == now.person else asker.person
-    return replace(now, person=person, demand=now.demand.with_quotas(slots))
+    requirements = demand or current.demand
+    current = replace(current, demand=replace(current.demand, seen_by=requirements.seen_by))
+    if requester is None:
+        return current
+    instead = ApproverQuota(MEMBER if current.state is State.INDETERMINATE else ANYONE)
+    slots = (
+        (instead,)
+        if current.by_glass
+        else tuple(instead if one.group == REQUESTER else one for one in requirements.slots)
+    )
+    person = current.person if who and who.person == current.person else requester.person
+    return replace(current, person=person, demand=current.demand.with_quotas(slots))
 
 
-def _supersede_update(now: Request, act: Interaction, who: User) -> RequestUpdate:
+def _supersede_update(current: Request, interaction: Interaction, who: User) -> RequestUpdate:
     """Supersede the request and record the vote as refused."""
-    refused = request_event(now, EventType.VOTE_REFUSED, str(who.account), "refused", **_refusal(act, POLICY_CHANGED))
-    return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, POLICY_CHANGED), events=(refused,))
+    error = request_event(
+        current, EventType.VOTE_REFUSED, str(who.account), "refused", **_refusal(interaction, POLICY_CHANGED)
+    )
+    return RequestUpdate(BOT, Transition(Trigger.SUPERSEDE, POLICY_CHANGED), events=(error,))
 
 
-def _refusal(act: Interaction, why: Text) -> dict[str, Json]:
-    return {"deed": act.deed, "via": act.via, "why": why.render("en")}
+def _refusal(interaction: Interaction, why: Text) -> dict[str, Json]:
+    return {"deed": interaction.deed, "via": interaction.via, "why": why.render("en")}
 
 
-def _require_first_approval(now: Request, act: Interaction, who: User) -> None:
+def _require_first_approval(current: Request, interaction: Interaction, who: User) -> None:
     """Refuse a Slack user's second approval, even if the first is stored under another workspace or person."""
-    if act.deed is InteractionType.APPROVE and any(
-        vote.account.user == who.account.user for vote in now.votes_for(Verdict.APPROVE)
+    if interaction.deed is InteractionType.APPROVE and any(
+        vote.account.user == who.account.user for vote in current.votes_for(Verdict.APPROVE)
     ):
         raise UserError(ALREADY_VOTED)
 
 
-def _require_known(now: Request, verdict: Verdict, voters: dict[str, User]) -> None:
+def _require_known(current: Request, verdict: Verdict, voters: dict[str, User]) -> None:
     """Raise for voters not yet looked up. Slack is queried outside the lock, so votes can arrive meanwhile."""
-    unknown = tuple(vote.account for vote in now.votes_on_question(verdict) if str(vote.account) not in voters)
+    unknown = tuple(vote.account for vote in current.votes_on_question(verdict) if str(vote.account) not in voters)
     if unknown:
         raise UnknownVotersError(unknown)
 
 
-def _transition_for(now: Request, vote: Vote, voters: dict[str, User], at_us: int) -> Transition | None:
-    votes = [(one, voters[str(one.account)]) for one in (*now.votes_on_question(vote.verdict), vote)]
+def _transition_for(current: Request, vote: Vote, voters: dict[str, User], at_us: int) -> Transition | None:
+    votes = [(one, voters[str(one.account)]) for one in (*current.votes_on_question(vote.verdict), vote)]
     if vote.verdict is not Verdict.APPROVE:
-        return reconcile_transition(now, vote.verdict, _agreeing(vote.verdict, votes))
-    return approval_transition(now, tuple(replace(who, person=one.person) for one, who in votes), at_us)
+        return reconcile_transition(current, vote.verdict, _agreeing(vote.verdict, votes))
+    return approval_transition(current, tuple(replace(who, person=one.person) for one, who in votes), at_us)
 
 
 def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, ...]:
@@ -308,16 +327,27 @@ def _agreeing(verdict: Verdict, votes: list[tuple[Vote, User]]) -> tuple[User, .
     return tuple({who.account: who for one, who in votes if one.verdict is verdict is last[who.person]}.values())
 
 
-def _extra_events(now: Request, act: Interaction, who: User) -> tuple[Event, ...]:
+def _extra_events(current: Request, interaction: Interaction, who: User) -> tuple[Event, ...]:
     kinds = {
         InteractionType.BREAK_GLASS: EventType.BREAKGLASS_OPENED,
         InteractionType.REVIEW: EventType.BREAKGLASS_REVIEWED,
         InteractionType.STOP: EventType.RUN_STOPPING,
         InteractionType.EXPLAIN: EventType.REQUEST_EXPLAINED,
     }
-    if act.deed not in kinds or (act.deed is InteractionType.STOP and now.state is not State.RUNNING):
+    if interaction.deed not in kinds or (
+        interaction.deed is InteractionType.STOP and current.state is not State.RUNNING
+    ):
         return ()
-    return (request_event(now, kinds[act.deed], str(who.account), act.deed, reason=act.reason, via=act.via),)
+    return (
+        request_event(
+            current,
+            kinds[interaction.deed],
+            str(who.account),
+            interaction.deed,
+            reason=interaction.reason,
+            via=interaction.via,
+        ),
+    )
 
 
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})

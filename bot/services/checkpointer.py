@@ -117,7 +117,7 @@ class Checkpointer:
     webhook: CheckpointWebhook | None = None
     is_open: Callable[[], bool] = lambda: True
     why: dict[str, Text] = field(default_factory=dict, init=False, repr=False, compare=False)
-    _told: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
+    _reported: set[str] = field(default_factory=set, init=False, repr=False, compare=False)
     _unposted: set[int] = field(default_factory=set, init=False, repr=False, compare=False)
 
     @property
@@ -216,9 +216,9 @@ class Checkpointer:
             return None
         return request if request and request.plan.risk is Risk.DESTRUCTIVE else None
 
-    def _report_broken(self, broken: LedgerIntegrityError) -> None:
-        if broken.problem in self._told:
+    def _report_broken(self, error: LedgerIntegrityError) -> None:
+        if error.problem in self._reported:
             return
-        event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="broken", detail={"problem": broken.problem})
-        self.record(event, self.words.broken(broken.text))
-        self._told.add(broken.problem)
+        event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="broken", detail={"problem": error.problem})
+        self.record(event, self.words.broken(error.text))
+        self._reported.add(error.problem)

@@ -124,61 +124,65 @@ class CommandHandler:
     can_be_shown: Callable[[Request], bool] = lambda _request: True
 
     def handle(self, asked: InboundCommand, track: CollectorHook | None = None) -> HandledCommand:
-        answer, who, kind, filing = self._handle(asked, track)
+        answer, who, kind, submission = self._handle(asked, track)
         event = _event(kind, asked, answer, who, took_us=self.now_us() - asked.at_us)
-        return HandledCommand(answer, who, event, filing)
+        return HandledCommand(answer, who, event, submission)
 
     def _handle(
-        self, asked: InboundCommand, track: CollectorHook | None
+        self, command: InboundCommand, track: CollectorHook | None
     ) -> tuple[Response, User, EventType, Submission | None]:
-        answer, who, kind = self._respond(asked, track)
+        answer, who, kind = self._respond(command, track)
         if answer.proposal is None:
             return answer, who, kind, None
         try:
-            filing = self._submit(answer.proposal, asked, who)
+            submission = self._submit(answer.proposal, command, who)
         except UserError as refused:
             return replace(answer, proposal=None, refusal=refused.text), who, EventType.REQUEST_REFUSED, None
         except Exception:
-            log.exception("request not filed", **asked.names)
-            return _internal_error(asked), who, EventType.COMMAND_FAILED, None
-        said = SUBMITTED.format(
-            id=filing.request.id, words=filing.request.plan.words, needs=describe_approvers(filing.request.demand)
+            log.exception("request not filed", **command.names)
+            return _internal_error(command), who, EventType.COMMAND_FAILED, None
+        message = SUBMITTED.format(
+            id=submission.request.id,
+            words=submission.request.plan.words,
+            needs=describe_approvers(submission.request.demand),
         )
-        return replace(answer, said=said), who, kind, filing
+        return replace(answer, said=message), who, kind, submission
 
-    def _respond(self, asked: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
-        stranger = User(asked.account, str(asked.account), str(asked.account), MembershipStatus.UNMAPPED, self.language)
+    def _respond(self, command: InboundCommand, track: CollectorHook | None) -> tuple[Response, User, EventType]:
+        stranger = User(
+            command.account, str(command.account), str(command.account), MembershipStatus.UNMAPPED, self.language
+        )
         try:
-            who = self.directory.who(asked.account)
+            who = self.directory.who(command.account)
         except UserError as refused:
-            return Response(asked.line, refusal=refused.text), stranger, EventType.COMMAND_REFUSED
+            return Response(command.line, refusal=refused.text), stranger, EventType.COMMAND_REFUSED
         try:
             answer = (
-                self._handle_interaction(asked)
-                if asked.act
-                else self.workflow.process(asked.line, who, asked.channel, track)
+                self._handle_interaction(command)
+                if command.act
+                else self.workflow.process(command.line, who, command.channel, track)
             )
         except Exception:
-            log.exception("command failed", **asked.names)
-            return _internal_error(asked), who, EventType.COMMAND_FAILED
+            log.exception("command failed", **command.names)
+            return _internal_error(command), who, EventType.COMMAND_FAILED
         return answer, who, _event_type(answer)
 
-    def _handle_interaction(self, asked: InboundCommand) -> Response:
+    def _handle_interaction(self, command: InboundCommand) -> Response:
         try:
-            heard = self.judge.handle(asked.act, asked.account, asked.channel) if asked.act else None
-            return Response(asked.line, said=heard)
+            message = self.judge.handle(command.act, command.account, command.channel) if command.act else None
+            return Response(command.line, said=message)
         except UserError as refused:
-            return Response(asked.line, refusal=refused.text)
+            return Response(command.line, refusal=refused.text)
 
-    def _submit(self, proposal: Proposal, asked: InboundCommand, who: User) -> Submission:
+    def _submit(self, proposal: Proposal, command: InboundCommand, who: User) -> Submission:
         """Build a request. Raise `UserError` if it lacks approvers or a channel, or too many are pending."""
         self.judge.docket.require_open()
         require_pending_capacity(self.judge.docket.find((State.PENDING,), person=who.person), proposal.plan)
         is_own = not proposal.plan.cluster and {slot.group for slot in proposal.demand.slots} == {REQUESTER}
         # Keep a self-approved request about the bot's own records private.
-        channel = asked.account.user if is_own else self.workflow.channel_of(proposal.plan, asked.channel)
+        channel = command.account.user if is_own else self.workflow.channel_of(proposal.plan, command.channel)
         present = [*self.electorate.of(proposal.demand, channel), who]
-        request = build_request(proposal, asked, who, self.new_id(), channel, self.judge.docket.clock_us())
+        request = build_request(proposal, command, who, self.new_id(), channel, self.judge.docket.clock_us())
         if self.judge.glass_group not in who.groups:
             _require_approvable(request, present)
         if not self.can_be_shown(request):
@@ -193,15 +197,15 @@ def _require_approvable(request: Request, present: Sequence[User]) -> None:
     require_approvable_in_time(request)
 
 
-def _internal_error(asked: InboundCommand) -> Response:
+def _internal_error(command: InboundCommand) -> Response:
     """Report a bug with the key under which it was logged."""
-    return Response(asked.line, refusal=FAILED.format(number=asked.key))
+    return Response(command.line, refusal=FAILED.format(number=command.key))
 
 
 def _direct_recipients(request: Request, present: Sequence[User]) -> list[str]:
     """Return the approvers to message directly, or none if there are so many that it would be noise."""
-    able = [who for who in present if can_approve(who, request.demand, request.person)]
-    users = dict.fromkeys(who.account.user for who in able)
+    approvers = [who for who in present if can_approve(who, request.demand, request.person)]
+    users = dict.fromkeys(who.account.user for who in approvers)
     return [*users] if len(users) <= MAX_DIRECT_MESSAGES else []
 
 
@@ -235,53 +239,53 @@ class InboxWorker:
             self._under_way = {future for future in self._under_way if not future.done()}
             room = self.limit - len(self._under_way)
             waiting = self.inbox.take(room, now_us=self.clerk.now_us()) if room > 0 else []
-            self._under_way |= {self._submit(asked) for asked in waiting}
+            self._under_way |= {self._submit(command) for command in waiting}
 
     def close(self) -> None:
         """Stop claiming commands, leaving the rest to the next worker."""
         with self._lock:
             self.limit = 0
 
-    def _submit(self, asked: InboundCommand) -> Future[None]:
+    def _submit(self, command: InboundCommand) -> Future[None]:
         """Queue a command and start its timer, so that it gets a notice even while it waits for a thread."""
-        interim = InterimMessages(asked, self._write_interim, self.send_progress)
-        future = self.pool.submit(self._serve, asked, interim)
+        interim = InterimMessages(command, self._write_interim, self.send_progress)
+        future = self.pool.submit(self._serve, command, interim)
         future.add_done_callback(lambda _future: interim.close())  # also if it is cancelled
-        interim.start((self.clerk.now_us() - asked.at_us) / SECOND_US)
+        interim.start((self.clerk.now_us() - command.at_us) / SECOND_US)
         return future
 
-    def _write_interim(self, answer: Response, asked: InboundCommand) -> Sequence[OutboundMessage]:
-        return self.write(answer, asked, self.clerk.directory.who(asked.account))
+    def _write_interim(self, answer: Response, command: InboundCommand) -> Sequence[OutboundMessage]:
+        return self.write(answer, command, self.clerk.directory.who(command.account))
 
-    def _serve(self, asked: InboundCommand, interim: InterimMessages) -> None:
+    def _serve(self, command: InboundCommand, interim: InterimMessages) -> None:
         """Process a command and store its replies and event atomically. On failure it stays in the inbox."""
         try:
             with closing(interim), progress.reporting_to(progress.throttled(interim.notify, self.clerk.now_us)):
-                done = self.clerk.handle(asked, interim.track)
-            letters = self.write(done.answer, interim.reply_target(done.answer), done.who)
-            self.inbox.finish(asked, done.event, letters, done.filing)
+                handled = self.clerk.handle(command, interim.track)
+            messages = self.write(handled.answer, interim.reply_target(handled.answer), handled.who)
+            self.inbox.finish(command, handled.event, messages, handled.filing)
         except Exception:
-            self.inbox.leave(asked)
-            log.exception("not recorded", **asked.names)
+            self.inbox.leave(command)
+            log.exception("not recorded", **command.names)
         else:
-            self.answered(done.event)
+            self.answered(handled.event)
 
 
-def _event(kind: EventType, asked: InboundCommand, answer: Response, who: User, *, took_us: int) -> Event:
+def _event(kind: EventType, command: InboundCommand, answer: Response, who: User, *, took_us: int) -> Event:
     outcome = answer.report.level if answer.report else kind.partition(".")[2]
-    said = answer.report.headline if answer.report else answer.refusal or answer.said
+    message = answer.report.headline if answer.report else answer.refusal or answer.said
     detail: dict[str, Json] = {
-        "key": asked.key,
-        "line": redact(asked.line),
+        "key": command.key,
+        "line": redact(command.line),
         "name": who.name,
-        "via": asked.via,
-        "channel": asked.channel,
+        "via": command.via,
+        "channel": command.channel,
         "verb": answer.verb,
-        "said": redact(said.render("en")) if said else None,
+        "said": redact(message.render("en")) if message else None,
         "took_us": took_us,
         "outputs": [_output(seen) for seen in answer.outputs],
     }
-    return Event(kind, str(asked.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
+    return Event(kind, str(command.account), answer.cluster, answer.action, outcome=outcome, detail=detail)
 
 
 def _output(seen: OutputDigest) -> dict[str, Json]:

@@ -25,7 +25,7 @@ POLL_S = 0.1
 class InterimMessages:
     """The interim messages of one command. None is queued after `close`."""
 
-    asked: InboundCommand
+    command: InboundCommand
     write: Callable[[Response, InboundCommand], Sequence[OutboundMessage]]
     send: Callable[[Sequence[OutboundMessage]], None]
     _tracker: ReadTracker | None = None
@@ -36,17 +36,17 @@ class InterimMessages:
     def start(self, waited_s: float) -> None:
         """Start the timer for a command that arrived `waited_s` ago."""
         # After a restart a command is old at once, but may still finish quickly.
-        begun = time.monotonic() - min(max(waited_s, 0), PRELIMINARY_AFTER_S / 2)
-        Thread(target=self._run, args=(begun,), name="interim", daemon=True).start()
+        started = time.monotonic() - min(max(waited_s, 0), PRELIMINARY_AFTER_S / 2)
+        Thread(target=self._run, args=(started,), name="interim", daemon=True).start()
 
-    def track(self, look: FactCollector, answer: Callable[[FactCollector], Response]) -> FactCollector:
+    def track(self, collector: FactCollector, answer: Callable[[FactCollector], Response]) -> FactCollector:
         """Return a collector whose reads also feed the preliminary result."""
-        self._tracker = tracker = ReadTracker(look, answer)
-        return replace(look, nodes=tracker)
+        self._tracker = tracker = ReadTracker(collector, answer)
+        return replace(collector, nodes=tracker)
 
     def notify(self, notice: Text) -> None:
         """Send a progress notice. There can be many, so they do not spend the five uses of the response_url."""
-        self._send(Response(self.asked.line, said=notice), reply_url="")
+        self._send(Response(self.command.line, said=notice), reply_url="")
 
     def close(self) -> None:
         with self._lock:
@@ -59,38 +59,38 @@ class InterimMessages:
         though Slack may add a new message instead (docs/adr/0018-interim-messages.md).
         """
         is_public = final.report is not None and final.report.is_public
-        if self._has_sent and self.asked.key.startswith(SLASH_COMMAND) and not is_public:
-            return replace(self.asked, replaces=True)
-        return self.asked
+        if self._has_sent and self.command.key.startswith(SLASH_COMMAND) and not is_public:
+            return replace(self.command, replaces=True)
+        return self.command
 
-    def _run(self, begun: float) -> None:
-        self._closed.wait(begun + PRELIMINARY_AFTER_S - time.monotonic())
+    def _run(self, started: float) -> None:
+        self._closed.wait(started + PRELIMINARY_AFTER_S - time.monotonic())
         try:
             while not self._closed.is_set():
                 if answer := self._preliminary_answer():
-                    self._send(answer, self.asked.reply_url)
+                    self._send(answer, self.command.reply_url)
                     return
-                if not self._has_sent and time.monotonic() - begun >= progress.WORKING_AFTER_S:
-                    self._send(Response(self.asked.line, said=progress.WORKING), self.asked.reply_url)
+                if not self._has_sent and time.monotonic() - started >= progress.WORKING_AFTER_S:
+                    self._send(Response(self.command.line, said=progress.WORKING), self.command.reply_url)
                 self._closed.wait(POLL_S)
         except UserError as refused:
-            log.warning("interim message not sent", **self.asked.names, why=str(refused))
+            log.warning("interim message not sent", **self.command.names, why=str(refused))
         except Exception:
-            log.exception("interim message not sent", **self.asked.names)
+            log.exception("interim message not sent", **self.command.names)
 
     def _preliminary_answer(self) -> Response | None:
         """Return the answer so far. If the action fails on incomplete facts, fall back to the working notice."""
         try:
             return self._tracker.preliminary_answer() if self._tracker else None
         except Exception:
-            log.exception("preliminary result failed", **self.asked.names)
+            log.exception("preliminary result failed", **self.command.names)
             self._tracker = None
             return None
 
     def _send(self, answer: Response, reply_url: str) -> None:
         # Writing can wait for Slack, to learn the user's language. `close` must not wait for that.
-        letters = self.write(replace(answer, is_interim=True), replace(self.asked, reply_url=reply_url))
+        messages = self.write(replace(answer, is_interim=True), replace(self.command, reply_url=reply_url))
         with self._lock:
             if not self._closed.is_set():
-                self.send(letters)
+                self.send(messages)
                 self._has_sent = True

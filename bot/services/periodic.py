@@ -10,10 +10,17 @@ from dataclasses import dataclass, field
 
 import structlog
 
+from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 
+log = structlog.get_logger()
+STUCK_S = 120.0
 
-class ShutdownRequestedError(Exception):
+Job = Callable[[], bool | None]
+"""A job returns True if it has more work. It is then called again at once, except during shutdown."""
+
+
+class ShutdownRequestedError(BotError):
     """Shutdown interrupted a wait. A running step continues on its node, where the next worker finds it."""
 
 
@@ -30,13 +37,6 @@ class InterruptibleSleep:
         self._ending.set()
 
 
-log = structlog.get_logger()
-STUCK_S = 120.0
-
-Job = Callable[[], bool | None]
-"""A job returns True if it has more work. It is then called again at once, except during shutdown."""
-
-
 @dataclass
 class PeriodicTask:
     """A thread that runs its jobs every `every_s` seconds or when woken. One failure does not block the rest."""
@@ -44,10 +44,10 @@ class PeriodicTask:
     calls: tuple[Job, ...]
     every_s: float
     monotonic: Callable[[], float] = time.monotonic
-    _news: threading.Event = field(default_factory=threading.Event, init=False)
+    _wakeup: threading.Event = field(default_factory=threading.Event, init=False)
     _ending: threading.Event = field(default_factory=threading.Event, init=False)
     _thread: threading.Thread | None = field(default=None, init=False)
-    _why: Text | None = field(default=None, init=False)
+    _error: Text | None = field(default=None, init=False)
     _begun_at: float = field(default=0.0, init=False)
 
     def start(self) -> None:
@@ -55,18 +55,18 @@ class PeriodicTask:
         self._thread.start()
 
     def wake(self) -> None:
-        self._news.set()
+        self._wakeup.set()
 
     def amiss(self) -> Text | None:
         """Return why the task is unhealthy, or None."""
         if self._thread is None or not self._thread.is_alive():
             return ENDED
-        return STUCK if self.monotonic() - self._begun_at > STUCK_S + self.every_s else self._why
+        return STUCK if self.monotonic() - self._begun_at > STUCK_S + self.every_s else self._error
 
     def end(self) -> None:
         """Stop starting jobs, without waiting for the current one."""
         self._ending.set()
-        self._news.set()
+        self._wakeup.set()
 
     def close(self) -> None:
         self.end()
@@ -75,13 +75,13 @@ class PeriodicTask:
 
     def _loop(self) -> None:
         while True:
-            self._news.clear()
+            self._wakeup.clear()
             if self._ending.is_set():  # checked after clear(), which could erase the wake-up from end()
                 return
             self._begun_at = self.monotonic()
             reasons = [self._run_job(call) for call in self.calls]
-            self._why = next(filter(None, reasons), None)
-            self._news.wait(self.every_s)
+            self._error = next(filter(None, reasons), None)
+            self._wakeup.wait(self.every_s)
 
     def _run_job(self, call: Job) -> Text | None:
         """Run a job and return its error, if any."""

@@ -20,10 +20,10 @@ QUIET_S = 0.25  # While answers keep arriving, the cluster is large or far away,
 class ReadTracker:
     """A `NodeReader` that wraps a collector's reader and records each node's results as they arrive."""
 
-    def __init__(self, look: FactCollector, answer: Callable[[FactCollector], Response]) -> None:
-        self.names = look.nodes.names
-        self._look = look
-        self._answer = answer
+    def __init__(self, collector: FactCollector, respond: Callable[[FactCollector], Response]) -> None:
+        self.names = collector.nodes.names
+        self._collector = collector
+        self._respond = respond
         self._lock = Lock()
         self._outputs: dict[RemoteCommand, CommandResult | NodeUnreachableError] = {}
         self._pending: set[NodeName] = set()
@@ -52,11 +52,11 @@ class ReadTracker:
             return None
         self._evaluated_count = len(outputs)
         snapshot = _Snapshot(self.names, outputs)
-        answer = self._answer(replace(self._look, nodes=snapshot, api=self._look.api and snapshot, seen=[]))
+        answer = self._respond(replace(self._collector, nodes=snapshot, api=self._collector.api and snapshot, seen=[]))
         return replace(answer, report=preliminary(answer.report, pending)) if answer.report else None
 
     def _ask_node(self, calls: Sequence[RemoteCommand]) -> None:
-        outputs = self._look.nodes.ask(calls)
+        outputs = self._collector.nodes.ask(calls)
         with self._lock:
             self._outputs.update(zip(calls, outputs, strict=True))
             self._pending.discard(calls[0].node)

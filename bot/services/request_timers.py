@@ -80,10 +80,10 @@ class RequestTimers:
         for request in self.docket.find(WAITING, limit=MAX_REQUESTS):
             self._safely(self._on_policy, request)
 
-    def _safely(self, look: Callable[[Request], None], request: Request) -> None:
+    def _safely(self, handle: Callable[[Request], None], request: Request) -> None:
         """Log a bug in handling one request, so that it does not block the others."""
         try:
-            look(request)
+            handle(request)
         except UserError:
             raise
         except Exception:
@@ -103,17 +103,17 @@ class RequestTimers:
         """Escalate to the users who may see the request. Return None to retry an incomplete lookup in a minute."""
         if at_us < self._again_us.get(request.id, 0):
             return None
-        called = self.members(request.demand.escalate_to or "")
-        told = [who for who in called.people if _may_see(who, request)]
-        is_all = called.is_all and len(told) == sum(
-            _may_see(assume_unknown_groups(who), request) for who in called.people
+        group = self.members(request.demand.escalate_to or "")
+        recipients = [who for who in group.people if _may_see(who, request)]
+        is_all = group.is_all and len(recipients) == sum(
+            _may_see(assume_unknown_groups(who), request) for who in group.people
         )
         if not is_all and at_us < (last_us := timers.escalation_deadline_us(request)):
             self._again_us[request.id] = min(at_us + MINUTE_US, last_us)
             return None
         self._again_us.pop(request.id, None)
-        added = tuple(dict.fromkeys(who.account.user for who in told))
-        return Reminder(TimerType.ESCALATE, added=added, left_out=len(told) < len(called.people))
+        added = tuple(dict.fromkeys(who.account.user for who in recipients))
+        return Reminder(TimerType.ESCALATE, added=added, left_out=len(recipients) < len(group.people))
 
     def _on_policy(self, request: Request) -> None:
         if self.workflow.demand_now(request.plan) != request.demand:
@@ -129,8 +129,10 @@ class RequestTimers:
     def _reminder_update(self, request: Request, timer: Timer, reminder: Reminder) -> RequestUpdate:
         kind = EventType.REQUEST_ESCALATED if timer.due is TimerType.ESCALATE else EventType.REQUEST_REMINDED
         events = (request_event(request, kind, "bot", timer.due, number=timer.reminded),)
-        letters = self.remind(request, replace(reminder, due=timer.due))
-        return RequestUpdate(fields={"reminded": timer.reminded}, events=events, letters=letters, places=reminder.added)
+        messages = self.remind(request, replace(reminder, due=timer.due))
+        return RequestUpdate(
+            fields={"reminded": timer.reminded}, events=events, letters=messages, places=reminder.added
+        )
 
 
 def _may_see(who: User, request: Request) -> bool:

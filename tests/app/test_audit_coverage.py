@@ -65,7 +65,7 @@ class Known:
 
 @pytest.mark.parametrize(("action", "verb"), VERBS, ids=lambda one: one.name)
 def test_every_verb_leaves_an_event_that_names_it(action: Action, verb: AnySubcommand) -> None:
-    """However it ends: here without any cluster, or without the words that it needs."""
+    """Even commands that fail for lack of a cluster or arguments are recorded."""
     clerk = read_only_handler(CommandProcessor({}, ACTIONS), Known(), lambda: 1)
     line = action.name if verb.name == action.name else f"{action.name} {verb.name}"
     event = clerk.handle(InboundCommand("key", line, ALICE.account, "slack", 1)).event
@@ -74,7 +74,7 @@ def test_every_verb_leaves_an_event_that_names_it(action: Action, verb: AnySubco
 
 
 def commands() -> Iterator[tuple[str, Any]]:
-    """All that are given a configuration, and so a ledger."""
+    """List the commands that take a configuration and so have a ledger."""
     root: Any = typer.main.get_command(app)
     groups = [("", root.commands)] + [
         (f"{n} ", one.commands) for n, one in root.commands.items() if hasattr(one, "commands")
@@ -91,7 +91,7 @@ def test_every_command_with_a_ledger_leaves_an_event_or_has_a_reason() -> None:
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {"TEST_BOT_TOKEN": "xoxb-1", "TEST_APP_TOKEN": "xapp-1", "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     return Shell(tmp_path).configure(SLACK, NODES)

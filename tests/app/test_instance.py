@@ -40,7 +40,7 @@ def slack() -> Iterator[LocalSlack]:
 
 
 def work_on(folder: Path, slack: LocalSlack, engine: Engine) -> Instance:
-    """Not begun yet; it signs."""
+    """Build an unstarted instance with a signing key."""
     (folder / "key").write_text(b64encode(bytes(32)).decode())
     config, ground = config_file(folder, slack), SharedResources(engine, SqlInbox(engine, now_us), ReloadableApp())
     config.write_text(f'{config.read_text()}[audit]\nkey = "file:key"\n')
@@ -49,7 +49,7 @@ def work_on(folder: Path, slack: LocalSlack, engine: Engine) -> Instance:
 
 @dataclass(frozen=True)
 class Sending:
-    """Is sent to by a feed that takes its time, until *gate* opens."""
+    """A slow feed that blocks until `gate` opens."""
 
     gate: threading.Event = field(default_factory=threading.Event)
     begun: threading.Event = field(default_factory=threading.Event)
@@ -79,7 +79,7 @@ async def test_who_takes_over_waits_for_no_feed(tmp_path: Path, slack: LocalSlac
 
 
 async def test_who_takes_over_waits_for_who_signs(tmp_path: Path, slack: LocalSlack, engine: Engine) -> None:
-    """Perhaps by another key: of two bots with one ledger each would say that the other's checkpoints are forged."""
+    """After a key rotation, each instance would report the other's checkpoints as forged."""
     work, slow = work_on(tmp_path, slack, engine), Sending()
     first, *_, last = work.parts.rounds
     assert first is work.parts.office.dispatcher
@@ -112,7 +112,7 @@ async def test_all_are_told_to_end_before_any_is_waited_for(tmp_path: Path, slac
 
 
 class Slow(AsyncWebClient):
-    """Has brought a message to Slack, and waits for its answer until *answered*."""
+    """A delivery that waits for Slack's response until `answered` is set."""
 
     def __init__(self, slack: LocalSlack) -> None:
         super().__init__(slack.bot_token, base_url=f"{slack.url}/api/")
@@ -145,7 +145,7 @@ async def test_a_card_that_is_put_up_at_the_end_hangs_once(tmp_path: Path, slack
 
 @dataclass(frozen=True)
 class Busy(BrokenInbox):
-    """An inbox that says what waits once *gate* opens; *in_time*: whether it did."""
+    """An inbox that blocks until `gate` opens. `in_time` records whether it opened."""
 
     gate: threading.Event = field(default_factory=threading.Event)
     in_time: list[bool] = field(default_factory=list)
@@ -158,7 +158,7 @@ class Busy(BrokenInbox):
 async def test_a_busy_database_does_not_keep_others_from_working_while_this_one_ends(
     tmp_path: Path, slack: LocalSlack, engine: Engine
 ) -> None:
-    """Who takes over acknowledges what people type, and hears signals."""
+    """The successor needs the event loop to acknowledge commands and handle signals."""
     work, inbox = work_on(tmp_path, slack, engine), Busy()
     work.parts = replace(work.parts, desk=replace(work.parts.desk, inbox=inbox))
     work.open()

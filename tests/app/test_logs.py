@@ -72,7 +72,7 @@ def test_a_warning_is_said_once_a_minute_and_whatever_else_happens_each_time() -
 
 
 def test_what_is_about_a_request_names_it() -> None:
-    """A click on its card, and a message in its thread; a command that is typed is about none yet."""
+    """Clicks and thread messages carry a request ID; a typed command has none yet."""
     asked = InboundCommand("click/1", "approve", Account("T1", "U1"), "slack", 1)
     assert asked.names == {"command": "click/1"}
     assert replace(asked, act=Interaction(InteractionType.APPROVE, "k7m2", "button")).names == {

@@ -55,7 +55,7 @@ def gate(engine: Engine, anchor: FileAnchor) -> RestoreGate:
 
 @pytest.fixture
 def old(engine: Engine, anchor: FileAnchor, sqlite_url: str, tmp_path: Path) -> Iterator[Engine]:
-    """As it was before the last checkpoints: one request waits, one is approved, one runs."""
+    """Restore an older database with a pending, an approved and a running request."""
     for number, moves in enumerate(((), (Trigger.APPROVE,), (Trigger.APPROVE, Trigger.CLAIM))):
         store_request(engine, f"r{number}", cluster=f"c{number}")
         apply_triggers(SqlRequestRepository(engine, noon_us), f"r{number}", *moves) if moves else None
@@ -209,7 +209,7 @@ def test_without_that_event_the_same_anchors_accuse(old: Engine, anchor: FileAnc
 
 
 def test_what_was_lost_before_stays_lost_and_is_not_lost_again(old: Engine, anchor: FileAnchor, tmp_path: Path) -> None:
-    """A second backup is put back after the first was taken on."""
+    """A second backup is restored after the first was recovered."""
     recovered(old, anchor)
     (tmp_path / "again").mkdir()
     with old.connect() as connection:

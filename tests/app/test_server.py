@@ -117,7 +117,7 @@ def test_a_port_in_use_is_said_in_a_sentence_and_nothing_is_started(shell: Shell
 def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
     shell: Shell, outside: Environment
 ) -> None:
-    """Not a command that comes meanwhile, nor a request that waits: it is approved, and run, afterwards."""
+    """Concurrent commands are answered, and a pending request can still be approved and run."""
     (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
     with start_server(shell) as bot, ThreadPoolExecutor(3) as people:
         waiting = submit_request(Site(shell.folder), "ha add 100")
@@ -135,7 +135,7 @@ def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
 
 
 def test_a_bot_that_never_reached_slack_takes_another_configuration_all_the_same(shell: Shell) -> None:
-    """Who gave it a wrong token at first mends that, and tells it."""
+    """An operator corrects a wrong token and reloads."""
     good, log = shell.config.read_text(), shell.folder / "serve.log"
     log.touch()
     shell.config.write_text(good.replace("env:APP_TOKEN", "env:BOT_TOKEN"))
@@ -156,7 +156,7 @@ def test_a_bot_that_never_reached_slack_takes_another_configuration_all_the_same
 def test_new_rules_hold_for_what_is_run_also_while_slack_lets_nobody_connect(
     shell: Shell, outside: Environment
 ) -> None:
-    """The connection of before still takes what people press."""
+    """The old connection still receives clicks."""
     (shell.folder / "demo.json").write_text(json.dumps({"url": outside.slack.url, "token": outside.slack.sim_token}))
     rules = '[groups.ops]\npeople = ["T0LOCAL/U0BOB"]\n[[policy]]\nactions = ["ha"]\napprovals = [{ group = "ops" }]\n'
     shell.config.write_text(shell.config.read_text() + rules)
@@ -218,7 +218,7 @@ def test_a_configuration_that_is_no_good_changes_nothing_and_the_ledger_says_why
 
 
 async def test_a_configuration_that_somebody_still_writes_is_not_taken(tmp_path: Path) -> None:
-    """Cut off between two tables it is whole TOML, only with fewer rules."""
+    """A file truncated between tables is valid TOML with fewer rules."""
     with running_slack(tiers=False) as slack:
         whole = load(config_file(tmp_path, slack))
         half = whole.model_copy(update={"reminders": RemindersTable(first_h=1)})
@@ -240,7 +240,7 @@ def test_told_to_end_and_to_change_at_once_it_ends(shell: Shell) -> None:
 
 
 def test_it_ends_in_time_whatever_hangs() -> None:
-    """What is left then is as after a crash: the next test, and tests/chaos."""
+    """The result is the same as after a crash; see the next test and tests/chaos."""
     ran = subprocess.run([sys.executable, "-c", STUCK], capture_output=True, text=True, timeout=60, check=False)
     assert ran.returncode == 0
     assert "the next start goes on with it" in ran.stdout

@@ -17,7 +17,7 @@ pytestmark = pytest.mark.integration
 
 
 def forge(audited: Shell, actor: str) -> None:
-    """Row 3 whole in itself, under a hash of its own: only the row after it does not fit."""
+    """Rewrite row 3 with a valid hash, so that only the next row's link breaks."""
     with bypass_triggers(audited) as raw:
         body, prev_hash = raw.execute("SELECT body, prev_hash FROM audit_event WHERE seq = 3").fetchone()
         forged = canonical({**json.loads(body), "actor": actor})
@@ -127,7 +127,7 @@ def test_list_on_a_narrow_terminal_cuts_no_word(audited: Shell) -> None:
 
 
 def on_a_terminal(audited: Shell, *words: str) -> str:
-    """What a person sees on one that can do nothing: rich takes it for 80 columns."""
+    """Use a dumb terminal, for which rich assumes 80 columns."""
     here, there = pty.openpty()
     argv = [sys.executable, "-m", "bot", *words, "--config", str(audited.config)]
     env = {**audited.env, "TERM": "dumb"}

@@ -13,7 +13,7 @@ pytestmark = pytest.mark.integration
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     return Shell(tmp_path).configure(SLACK, NODES)

@@ -23,7 +23,7 @@ KEY = "AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE="
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     (tmp_path / "audit.key").write_text(KEY)

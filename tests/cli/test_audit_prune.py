@@ -23,7 +23,7 @@ ME = f'[people.me]\naccounts = ["T1/U1"]\nlogins = ["{getpass.getuser()}"]\n'
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     monkeypatch.delenv("SUDO_UID", raising=False)

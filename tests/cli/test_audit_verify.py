@@ -25,7 +25,7 @@ GROUPS = '[groups.mine]\npeople = ["me"]\n[groups.yours]\npeople = ["you"]\n'
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     (tmp_path / "audit.key").write_text(KEY)
@@ -146,7 +146,7 @@ def test_what_was_changed_is_no_backup(shell: Shell, capsys: pytest.CaptureFixtu
 
 
 def test_nothing_is_signed_over_it_before_that(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
-    """Else the database would soon have more checkpoints than the file, and nobody could tell any more."""
+    """Otherwise new checkpoints would overtake the file and hide the restore."""
     put_back(shell, capsys)
     for _ in range(3):
         ran = shell.here(capsys, "audit checkpoint")

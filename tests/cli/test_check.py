@@ -25,7 +25,7 @@ LOGIN_S = 1
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     return Shell(tmp_path, TOKENS)
@@ -145,7 +145,7 @@ def sshd(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sshd]:
 
 
 def unreachable(shell: Shell, sshd: Sshd, capsys: pytest.CaptureFixture[str], known_hosts: str, port: int) -> str:
-    """The one thing that is wrong with a node at *port*."""
+    """Return the single problem reported for a node at `port`."""
     (shell.folder / "known").write_text(known_hosts)
     shell.configure(
         SLACK,

@@ -17,7 +17,7 @@ __all__ = ["postgres_server"]
 
 @pytest.fixture
 def shell(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Shell:
-    """The environment is the real part here."""
+    """Set up the real process environment."""
     for name, value in {**TOKENS, "LC_ALL": "C.UTF-8"}.items():
         monkeypatch.setenv(name, value)
     monkeypatch.delenv("SUDO_UID", raising=False)

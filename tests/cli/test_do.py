@@ -31,7 +31,7 @@ needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to be som
 
 @pytest.fixture(scope="module")
 def shell(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shell]:
-    """Beside simulated nodes, and beside one cluster of which no node answers."""
+    """Configure one simulated cluster and one unreachable cluster."""
     shell = Shell(tmp_path_factory.mktemp("do"))
     with closing(SimulatedNodes.start(shell.folder, SimulatedCluster())) as nodes:
         listed = ", ".join(
@@ -50,7 +50,7 @@ def unready(tmp_path: Path) -> Shell:
 
 
 def words(action: str, verb: str, node: str = "") -> tuple[str, ...]:
-    """With *node* where the verb wants one."""
+    """Add `node` if the subcommand needs one."""
     named = (action,) if action == verb else (action, *verb.split())
     return (*named, node) if (action, verb) in OF_A_NODE and node else named
 
@@ -80,7 +80,7 @@ def test_a_change_that_a_check_forbids_is_refused_with_its_findings(
 def test_a_reason_in_any_letters_is_no_hindrance(
     shell: Shell, capsys: pytest.CaptureFixture[str], words: tuple[str, ...]
 ) -> None:
-    """The nodes are asked, and forbid it."""
+    """A check of the nodes blocks the change."""
     ran = shell.here(capsys, "do", "--json", "--cluster", "pve-prod", "--", "expected", "3", *words)
     assert (ran.json["ok"], ran.code) == (False, 1)
     assert ran.json["findings"]
@@ -175,7 +175,7 @@ def test_it_acts_as_the_person_whose_login_it_is(
 
 
 def account(uid: int, **environment: str) -> str:
-    """Who a process of that user is taken for."""
+    """Return the account that a process of this user acts as."""
     code = f"import os; from bot.cli.doing import account; os.setresuid({uid}, {uid}, {uid}); print(account())"
     clean = {key: value for key, value in os.environ.items() if not key.startswith("SUDO_")}
     argv = [sys.executable, "-c", code]

@@ -18,7 +18,7 @@ needs_keyscan = pytest.mark.skipif(shutil.which("ssh-keyscan") is None, reason="
 
 
 def shown(begins: str) -> list[str]:
-    """The words of the line of the page on SSH that begins so."""
+    """Return the command on the SSH page that starts with this prefix."""
     (line,) = re.findall(rf"^ +({begins} .*)$", SSH, re.MULTILINE)
     return shlex.split(line, comments=True)
 

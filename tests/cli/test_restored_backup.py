@@ -14,7 +14,7 @@ CHANGE = "remove pve04"
 
 
 def put_back(shell: Shell) -> None:
-    """As it was one checkpoint ago."""
+    """Restore the database from one checkpoint ago."""
     own = shell.folder / "pve-cluster-bot.db"
     assert shell.run("audit checkpoint").code == 0
     shutil.copy(own, shell.folder / "old.db")

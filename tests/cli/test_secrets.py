@@ -43,7 +43,7 @@ def shell_of(folder: Path, around: Environment, **other: str) -> Shell:
 
 
 def secrets(folder: Path, around: Environment) -> Mapping[str, str]:
-    """Everything that must not be repeated, by what it is."""
+    """Return the secrets by name."""
     key = "".join((folder / KEY).read_text().splitlines()[1:-1])
     found = {**around.secrets, "the SSH key": key[100:140]}
     return found | {marker: marker for marker in MARKERS}
@@ -55,7 +55,7 @@ def leaks(said: str, folder: Path, around: Environment) -> list[str]:
 
 
 def commands(shell: Shell) -> str:
-    """All that every command prints."""
+    """Return the output of every command."""
     ran = [shell.run(*words) for words in COMMANDS]
     assert all("Traceback" not in one.stderr for one in ran), [one.stderr for one in ran]
     return "".join(one.stdout + one.stderr for one in ran)

@@ -27,7 +27,7 @@ def can_mount() -> bool:
 
 @pytest.fixture
 def node() -> Iterator[socket.socket]:
-    """Where a node would be: whoever asks it anything leaves a connection waiting."""
+    """Listen in place of a node, to detect any connection attempt."""
     with closing(socket.create_server(("127.0.0.1", 0))) as listening:
         yield listening
 
@@ -47,7 +47,7 @@ def tables(node: socket.socket) -> str:
 
 
 def refused(ran: ShellResult, node: socket.socket) -> str:
-    """The one sentence that a person reads."""
+    """Return the error message."""
     assert ran.code == 1
     assert "Traceback" not in ran.stderr
     assert not was_asked(node)

@@ -69,7 +69,7 @@ def test_who_is_known_as_somebody_else_since_can_still_take_back_what_they_said(
 def test_an_unknown_outcome_is_settled_by_those_who_would_be_asked_today(
     engine: Engine, court: ApprovalHarness, then: ApproverQuota, now: ApproverQuota, asker: User
 ) -> None:
-    """Else nobody could, and its cluster would wait for ever."""
+    """Otherwise nobody could reconcile it, and its cluster would stay locked."""
     docket = SqlRequestRepository(engine, lambda: NOON_US)
     docket.file(
         Submission(make_request(id="abc-2", demand=ApprovalRequirements((then,))), ()),
@@ -90,7 +90,7 @@ def test_an_unknown_outcome_is_settled_by_those_who_would_be_asked_today(
 def test_what_the_requester_alone_confirms_any_member_settles(
     engine: Engine, court: ApprovalHarness, who: User
 ) -> None:
-    """She asked at the shell, whose login outlives her account in Slack; or she sleeps, and the cluster waits."""
+    """The requester may have only a shell login left, or be away while the cluster is locked."""
     login = replace(ALICE, account=Account("os", "alice"), standing=MembershipStatus.OPERATOR)
     docket = SqlRequestRepository(engine, lambda: NOON_US)
     asked = make_request(id="abc-2", demand=ApprovalRequirements((ApproverQuota(REQUESTER),)), requester=login.account)

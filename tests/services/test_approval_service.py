@@ -31,7 +31,7 @@ def a_court(engine: Engine) -> ApprovalHarness:
 def test_a_vote_under_another_policy_ends_the_request_and_counts_nothing(
     engine: Engine, court: ApprovalHarness, demand: ApprovalRequirements | None, deed: InteractionType
 ) -> None:
-    """The first vote came before the policy changed, the second makes no quorum of it."""
+    """A vote cast before the policy changed does not combine with a later one."""
     court.hear(BOB)
     court.rules.demand = demand
     who = CAROL if deed is InteractionType.APPROVE else ALICE
@@ -132,7 +132,7 @@ def test_who_asked_is_known_as_somebody_else_since_so_nobody_approves(court: App
 
 @pytest.mark.parametrize("deed", [InteractionType.APPROVE, InteractionType.BREAK_GLASS])
 def test_nobody_approves_for_who_could_not_ask_for_it_any_more(court: ApprovalHarness, deed: InteractionType) -> None:
-    """Alice was taken out of ops; the same demand holds."""
+    """Alice was removed from ops; the requirements are unchanged."""
     court.rules.askers = frozenset({"ops"})
     court.people.known["UALICE"] = replace(ALICE, groups=frozenset())
     with pytest.raises(UserError, match="alice, who asked for it, may no longer do so"):
@@ -181,7 +181,7 @@ def test_whoever_acts_on_a_request_that_cannot_be_read_hears_so_and_it_is_record
 
 
 class Stale(SqlRequestRepository):
-    """What another bot reads in the moment before: no break-glass waits for its review."""
+    """Simulate a stale read that finds no unreviewed break-glass."""
 
     def unreviewed(self) -> str:
         return ""

@@ -88,7 +88,7 @@ def test_an_owner_ends_it(court: ApprovalHarness) -> None:
 
 
 def asked_again(court: ApprovalHarness) -> None:
-    """Under the rules of now."""
+    """Apply the current policy."""
     court.judge.docket.file(
         Submission(make_request(id="abc-2", demand=OPS), ()), Event(EventType.COMMAND_ANSWERED, "bot")
     )  # type: ignore[attr-defined]  # of the store

@@ -28,7 +28,7 @@ def a_court(engine: Engine) -> ApprovalHarness:
 def broken(
     court: ApprovalHarness, demand: ApprovalRequirements, moved: Transition = Transition(Trigger.SUCCEED)
 ) -> None:
-    """Alice asked for it and ran it alone."""
+    """Create a request that Alice ran by break-glass."""
     docket = court.judge.docket
     docket.file(Submission(make_request(id="abc-2", demand=demand), ()), Event(EventType.COMMAND_ANSWERED, "bot"))  # type: ignore[attr-defined]  # of the store
     court.rules.demand = demand
@@ -59,7 +59,7 @@ def test_who_broke_the_glass_never_reviews_it_and_another_always_can(
 
 
 def test_it_is_shown_as_waiting_for_those_who_can(court: ApprovalHarness) -> None:
-    """App Home and the card read it so."""
+    """App Home and the card use this view."""
     broken(court, ApprovalRequirements((ApproverQuota(REQUESTER),)))
     found = court.judge.docket.get("abc-2")
     assert found is not None

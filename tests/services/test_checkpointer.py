@@ -57,7 +57,7 @@ def clock() -> Clock:
 
 
 class Receiver:
-    """A real server that answers *statuses* in turn, then 200."""
+    """A real server that answers `statuses` in turn, then 200."""
 
     def __init__(self) -> None:
         self.taken: list[str] = []
@@ -113,7 +113,7 @@ def notary(engine: Engine, clock: Clock, **places: object) -> Checkpointer:
 
 
 def letters(engine: Engine, clock: Clock) -> list[tuple[str, str]]:
-    """All that waits for Slack, by reader."""
+    """Return the queued messages by recipient."""
     box, found = SqlOutbox(engine), []
     while due := box.due(100, now_us=clock()):
         for letter in due:
@@ -133,7 +133,7 @@ def test_one_is_signed_every_so_often_also_when_nothing_happens(engine: Engine, 
 
 @pytest.mark.parametrize("move", [Trigger.SUCCEED, Trigger.CANCEL])
 def test_one_is_signed_as_soon_as_a_request_is_over(engine: Engine, clock: Clock, move: Trigger) -> None:
-    """A backup in which it is still approved is then seen to be old."""
+    """This exposes a backup in which the request is still approved."""
     own, docket = notary(engine, clock), SqlRequestRepository(engine, clock)
     store_request(engine, "abc-1")
     own.sign_when_due()
@@ -211,7 +211,7 @@ def test_what_keeps_checkpoints_from_their_places_is_told_until_they_are_there(
 
 
 def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Clock, tmp_path: Path) -> None:
-    """By its number it has all that will ever follow."""
+    """Its high number would block every later checkpoint."""
     anchor = FileAnchor(tmp_path / "anchors")
     own = notary(engine, clock, file=anchor)
     signed = own.sign()
@@ -223,7 +223,7 @@ def test_a_line_in_the_file_that_nobody_signed_is_told(engine: Engine, clock: Cl
 
 
 def test_a_database_that_is_away_is_told_too(engine: Engine, clock: Clock, tmp_path: Path, sqlite_url: str) -> None:
-    """That it was open is known; that nothing reaches the file must be."""
+    """The gate stays open, but the failure to write the file must be reported."""
     anchor = FileAnchor(tmp_path / "anchors")
     own = notary(engine, clock, file=anchor, is_open=RestoreGate(engine, anchor.last, SIGNER.keyring).is_open)
     own.sign()

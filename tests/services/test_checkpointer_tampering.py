@@ -32,7 +32,7 @@ def test_a_checkpoint_that_would_be_left_out_is_told_and_posted(
 def test_who_signed_a_checkpoint_posts_it_whatever_the_database_says(
     engine: Engine, clock: Clock, receiver: Receiver
 ) -> None:
-    """Its number is then one that there is: another bot could have posted it."""
+    """The cursor is plausible: another replica could have posted that checkpoint."""
     own = notary(engine, clock, webhook=WebhookAnchor(receiver.url))
     own.post()
     signed = own.sign()

@@ -33,7 +33,7 @@ def unsaid(person: User) -> User:
 
 @pytest.fixture(name="court")
 def a_court(engine: Engine) -> ApprovalHarness:
-    """Alice has asked for what takes two of ops."""
+    """Create a request by Alice that needs two approvals from ops."""
     court, two = make_harness(engine), ApprovalRequirements((ApproverQuota("ops", 2),))
     court.rules.demand = two
     court.judge.docket.file(
@@ -60,7 +60,7 @@ def test_the_last_vote_is_not_taken_while_nobody_says_whether_it_is_the_last(cou
 
 
 def test_a_vote_is_taken_where_it_would_not_be_the_last_in_any_case(court: ApprovalHarness) -> None:
-    """Who voted before has left ops, and it is another group that nobody speaks of."""
+    """The earlier voter has left ops, and the failed lookup concerns another group."""
     court.people.known |= {"UBOB": BOB, "UDORA": DORA}
     court.hear(BOB, id_="abc-2")
     court.people.known["UBOB"] = replace(CAROL, account=BOB.account, person="bob", unknown_groups={"net": "timeout"})

@@ -145,44 +145,60 @@ def build_approval_services(
     origin: Dependencies | None = None,
 ) -> ApprovalServices:
     """Build the services without starting them."""
-    made = origin or Dependencies()
-    clock, glass, language = made.now_us, config.break_glass, config.slack.language
+    dependencies = origin or Dependencies()
+    clock, glass, language = dependencies.now_us, config.break_glass, config.slack.language
     people = CombinedDirectory(slack, ShellDirectory(config, language))
     notices = RequestNotices(clock, language, glass.channel if glass else "", slack.remembered_language_of)
     gate = signing.build_restore_gate(config, engine)
-    docket = made.docket(
+    repository = dependencies.docket(
         engine, clock, _approval_hook(engine), notices.ended, gate.require, stamp=signing.build_row_mac(config)
     )
     cards, pause = store.SqlCards(engine), InterruptibleSleep()
     glass_group, record = glass.group if glass else "", store.SqlLedger(engine, clock).record
     look_up = partial(people.look_up, workflow)
-    judge = made.judge(
-        docket, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
+    approval_service = dependencies.judge(
+        repository, people, record, notices.alarm, glass_group, rules=workflow, channels=slack, look_up=look_up
     )
     audit = _build_audit_service(config, engine, workflow, slack, clock)
     exports = attachments.build_export_service(config, engine, audit, people.who_now, gate.require_now)
     workflow = with_local_handlers(
-        workflow, RequestsHandler(docket, judge, card_poster(cards, clock), workflow.rules), exports.answer
+        workflow,
+        RequestsHandler(repository, approval_service, card_poster(cards, clock), workflow.rules),
+        exports.answer,
     )
     workflow = replace(workflow, carried_out={AUDIT: exports.execute})
-    clerk = CommandHandler(workflow, people, slack, judge, clock, made.new_id, language, fits_in_modal)
-    follower = _build_step_monitor(config, clusters, pause)
-    runner = Runner(
-        docket, workflow, people, notices.tell, follower, pause.sleep, new_worker_id(), glass_group, look_up
+    handler = CommandHandler(
+        workflow, people, slack, approval_service, clock, dependencies.new_id, language, fits_in_modal
     )
-    sweep = RequestTimers(docket, workflow, notices.remind, slack.called, cards.places)
-    dispatcher = _build_dispatcher(docket, RetryScheduler(runner.run, clock), sweep, pause)
-    watch = _build_post_run_task(config, docket, workflow, notices, clock, pause)
+    step_monitor = _build_step_monitor(config, clusters, pause)
+    runner = Runner(
+        repository, workflow, people, notices.tell, step_monitor, pause.sleep, new_worker_id(), glass_group, look_up
+    )
+    timers = RequestTimers(repository, workflow, notices.remind, slack.called, cards.places)
+    dispatcher = _build_dispatcher(repository, RetryScheduler(runner.run, clock), timers, pause)
+    post_run = _build_post_run_task(config, repository, workflow, notices, clock, pause)
     make, drafts = AttachmentBuilder(exports.write_files).make, store.SqlDrafts(engine, clock)
     return ApprovalServices(
-        docket, cards, judge, clerk, dispatcher, sweep, watch, people, notices, gate, audit, make, drafts
+        repository,
+        cards,
+        approval_service,
+        handler,
+        dispatcher,
+        timers,
+        post_run,
+        people,
+        notices,
+        gate,
+        audit,
+        make,
+        drafts,
     )
 
 
 def _build_audit_service(
-    config: Config, engine: Engine, workflow: CommandProcessor, slack: SlackDirectory, clock: Clock
+    config: Config, engine: Engine, processor: CommandProcessor, slack: SlackDirectory, clock: Clock
 ) -> AuditService:
-    setting, record = base.audit_settings(config, workflow), store.SqlLedger(engine, clock).record
+    setting, record = base.audit_settings(config, processor), store.SqlLedger(engine, clock).record
     return AuditService(
         store.SqlRecords(engine), record, setting, clock, slack.require_ours_now, build_verifier(config, engine)
     )
@@ -196,24 +212,24 @@ def build_verifier(config: Config, engine: Engine) -> Callable[[], Report]:
 def _build_step_monitor(
     config: Config, clusters: Mapping[ClusterName, Cluster], pause: InterruptibleSleep
 ) -> StepMonitor:
-    hands = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
+    executors = {name: cluster.hands for name, cluster in clusters.items() if cluster.hands}
     folder, language = config.folder, config.slack.language
-    return StepMonitor(hands, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language)
+    return StepMonitor(executors, monotonic_us, pause.sleep, lambda one: resolve_secret(one, folder), language=language)
 
 
 def _build_post_run_task(
     config: Config,
-    docket: store.SqlRequestRepository,
-    workflow: CommandProcessor,
+    repository: store.SqlRequestRepository,
+    processor: CommandProcessor,
     notices: RequestNotices,
     clock: Clock,
     pause: InterruptibleSleep,
 ) -> PeriodicTask:
     """Build the task for drift checks and reminders."""
-    pace = ReminderSchedule(config.reminders.first_h * 3600, config.reminders.then_every_h * 3600)
-    reminders = Reminders(docket, workflow, notices.still, clock, pace, pause.sleep)
+    schedule = ReminderSchedule(config.reminders.first_h * 3600, config.reminders.then_every_h * 3600)
+    reminders = Reminders(repository, processor, notices.still, clock, schedule, pause.sleep)
     return PeriodicTask(
-        (DriftCheck(docket, workflow, notices.tell, clock, pause.sleep).check_all, reminders.check_all), INTERVAL_S
+        (DriftCheck(repository, processor, notices.tell, clock, pause.sleep).check_all, reminders.check_all), INTERVAL_S
     )
 
 
@@ -227,13 +243,13 @@ def _approval_hook(engine: Engine) -> store.ApprovalHook:
 
 
 def _build_dispatcher(
-    docket: store.SqlRequestRepository, attempts: RetryScheduler, sweep: RequestTimers, pause: InterruptibleSleep
+    repository: store.SqlRequestRepository, attempts: RetryScheduler, timers: RequestTimers, pause: InterruptibleSleep
 ) -> Dispatcher:
-    if docket.engine.dialect.name == "sqlite":
-        return LocalDispatcher(docket, attempts, sweep.fire_due_timers, pause)
+    if repository.engine.dialect.name == "sqlite":
+        return LocalDispatcher(repository, attempts, timers.fire_due_timers, pause)
     from bot.app.postgres_dispatcher import PostgresDispatcher  # needs the `postgres` extra
 
-    return PostgresDispatcher(docket.engine, attempts, sweep.fire_due_timers, pause)
+    return PostgresDispatcher(repository.engine, attempts, timers.fire_due_timers, pause)
 
 
 def run_shell_command(
@@ -241,39 +257,45 @@ def run_shell_command(
 ) -> HandledCommand:
     """Run a command from the shell, recording its arrival and its result before returning."""
     ledger = store.SqlLedger(engine, now_us)
-    docket = replace(build_shell_repository(config, engine), require=signing.build_restore_gate(config, engine).require)
+    repository = replace(
+        build_shell_repository(config, engine), require=signing.build_restore_gate(config, engine).require
+    )
     ledger.record(Event(EventType.COMMAND_RECEIVED, str(asked.account), detail=_received_detail(asked)))
     operators = ShellDirectory(config, language)
-    outside = LazyApproverDirectory(config)
+    approvers = LazyApproverDirectory(config)
     with base.open_clusters(config, connect) as known:
-        workflow = base.build_processor(config, known)
+        processor = base.build_processor(config, known)
         alarm = lambda _request, _said: ()  # noqa: E731 - the shell has no break-glass
-        judge = ApprovalService(docket, operators, ledger.record, alarm, rules=workflow, channels=outside)
-        setting = base.audit_settings(config, workflow)
+        approval_service = ApprovalService(
+            repository, operators, ledger.record, alarm, rules=processor, channels=approvers
+        )
+        setting = base.audit_settings(config, processor)
         audit = AuditService(
             store.SqlRecords(engine),
             ledger.record,
             setting,
             now_us,
-            outside.require_ours_now,
+            approvers.require_ours_now,
             build_verifier(config, engine),
         )
-        requests = RequestsHandler(docket, judge, card_poster(store.SqlCards(engine), now_us), workflow.rules)
-        workflow = with_local_handlers(workflow, requests, audit.answer)
+        requests = RequestsHandler(
+            repository, approval_service, card_poster(store.SqlCards(engine), now_us), processor.rules
+        )
+        processor = with_local_handlers(processor, requests, audit.answer)
         done = CommandHandler(
-            workflow, operators, outside, judge, now_us, new_request_id, language, fits_in_modal
+            processor, operators, approvers, approval_service, now_us, new_request_id, language, fits_in_modal
         ).handle(asked)
     if done.filing is None:
         ledger.record(done.event)
     else:
-        docket.file(done.filing, done.event)
+        repository.file(done.filing, done.event)
     return done
 
 
 def build_shell_repository(config: Config, engine: Engine) -> store.SqlRequestRepository:
     """Build a repository for the CLI. The running bot delivers the Slack notices that it queues."""
-    tidings = RequestNotices(now_us, config.slack.language).ended
-    return store.SqlRequestRepository(engine, now_us, tidings=tidings, stamp=signing.build_row_mac(config))
+    notify = RequestNotices(now_us, config.slack.language).ended
+    return store.SqlRequestRepository(engine, now_us, tidings=notify, stamp=signing.build_row_mac(config))
 
 
 def with_local_handlers(workflow: CommandProcessor, requests: RequestsHandler, audit: LocalHandler) -> CommandProcessor:

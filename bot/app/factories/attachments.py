@@ -46,17 +46,17 @@ def build_export_service(
 ) -> ExportService:
     """Build the audit export service. `require` raises `UserError` while signing is blocked."""
     signer = signing.load_signer(config)
-    written = ExportFileWriter(engine, store.SqlCheckpoints(engine, audit.now_us), signer)
-    witness = CheckpointNotices(audit.now_us, config.slack.language, config.audit.channel or "")
+    writer = ExportFileWriter(engine, store.SqlCheckpoints(engine, audit.now_us), signer)
+    notices = CheckpointNotices(audit.now_us, config.slack.language, config.audit.channel or "")
 
     def sign() -> int:
         require()
         assert signer is not None  # noqa: S101 - only used with a signer
-        signed = written.checkpoints.sign(signer, witness.anchored)
+        signed = writer.checkpoints.sign(signer, notices.anchored)
         assert signed is not None  # noqa: S101 - without an interval it always signs
         return signed.checkpoint.number
 
-    return ExportService(audit, who_now, written.write, sign if signer else None)
+    return ExportService(audit, who_now, writer.write, sign if signer else None)
 
 
 @dataclass(frozen=True)

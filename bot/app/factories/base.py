@@ -188,11 +188,11 @@ def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[t
 
 
 def _probe_nodes(nodes: SshNodes) -> list[tuple[SshProbe, Answers]]:
-    questions, probes = list_node_reads(load_actions()), nodes.probes()
-    sound = [(probe.node, one) for probe in probes if _is_reachable_node(nodes, probe) for one in questions]
-    answers = nodes.ask([RemoteCommand(node, one.argv) for node, one in sound])
+    reads, probes = list_node_reads(load_actions()), nodes.probes()
+    targets = [(probe.node, one) for probe in probes if _is_reachable_node(nodes, probe) for one in reads]
+    answers = nodes.ask([RemoteCommand(node, one.argv) for node, one in targets])
     by_node: dict[NodeName, Answers] = {probe.node: {} for probe in probes}
-    for (node, one), answer in zip(sound, answers, strict=True):
+    for (node, one), answer in zip(targets, answers, strict=True):
         by_node[node][one] = answer
     return [(probe, by_node[probe.node]) for probe in probes]
 
@@ -294,8 +294,8 @@ def _permission_groups(config: Config) -> set[str]:
 def _channels(config: Config) -> frozenset[str]:
     """Return every channel that the bot posts in."""
     watches = (cluster.watch.channel for cluster in config.clusters.values() if cluster.watch)
-    told = frozenset(filter(None, (*oversight_channels(config), *watches)))
-    return told.union(*(cluster.channels for cluster in config.clusters.values()))
+    channels = frozenset(filter(None, (*oversight_channels(config), *watches)))
+    return channels.union(*(cluster.channels for cluster in config.clusters.values()))
 
 
 def oversight_channels(config: Config) -> tuple[str, ...]:

@@ -29,17 +29,17 @@ def build_checkpointer(
     config: Config, engine: Engine, docket: RequestRepository, is_open: Callable[[], bool] | None = None
 ) -> Checkpointer | None:
     """Return the checkpointer, or None without a signing key. Pass `is_open` to reuse a restore gate."""
-    own, table = signing.load_signer(config), config.audit
-    if own is None:
+    signer, table = signing.load_signer(config), config.audit
+    if signer is None:
         return None
-    witness = CheckpointNotices(now_us, config.slack.language, table.channel or "")
+    notices = CheckpointNotices(now_us, config.slack.language, table.channel or "")
     return Checkpointer(
         checkpoints=store.SqlCheckpoints(engine, now_us),
         anchoring=store.SqlAnchoring(engine, now_us),
         docket=docket,
-        signer=own,
+        signer=signer,
         every_us=table.every_min * MINUTE_US,
-        words=CheckpointMessages(witness.anchored, witness.receipt, witness.broken),
+        words=CheckpointMessages(notices.anchored, notices.receipt, notices.broken),
         record=store.SqlLedger(engine, now_us).record,
         file=signing.file_anchor(config),
         webhook=WebhookAnchor(resolve_token(table.webhook, config.folder)) if table.webhook else None,
@@ -63,8 +63,8 @@ def report_untrusted_database(config: Config, engine: Engine, reason: Text) -> N
     """Report an untrusted database in the log, the ledger and the audit channel."""
     log.error("nothing can be changed, only read", why=reason.render("en"))
     event = Event(EventType.AUDIT_FOUND_BROKEN, "bot", outcome="doubt", detail={"problem": reason.render("en")})
-    witness = CheckpointNotices(now_us, config.slack.language, config.audit.channel or "")
-    store.SqlLedger(engine, now_us).record(event, witness.broken(READ_ONLY.format(why=reason)))
+    notices = CheckpointNotices(now_us, config.slack.language, config.audit.channel or "")
+    store.SqlLedger(engine, now_us).record(event, notices.broken(READ_ONLY.format(why=reason)))
 
 
 WAITS = Text(

@@ -20,8 +20,8 @@ INTERVAL_S = 2.0
 
 def build_forwarders(config: Config, engine: Engine) -> tuple[EventForwarder, ...]:
     """Build one forwarder per sink. Raise `ConfigError` if a secret is missing."""
-    books = store.SqlFeedCursors(engine)
-    return tuple(EventForwarder(name, books, receiver) for name, receiver in build_sinks(config))
+    cursors = store.SqlFeedCursors(engine)
+    return tuple(EventForwarder(name, cursors, receiver) for name, receiver in build_sinks(config))
 
 
 def build_sinks(config: Config) -> Iterator[tuple[str, SyslogTlsSink | WebhookSink]]:
@@ -32,7 +32,7 @@ def build_sinks(config: Config) -> Iterator[tuple[str, SyslogTlsSink | WebhookSi
 
 def build_tasks(made: Iterable[EventForwarder]) -> tuple[PeriodicTask, ...]:
     """Build one task per forwarder, so that a slow sink does not delay the others."""
-    return tuple(PeriodicTask((one.round,), INTERVAL_S) for one in made)
+    return tuple(PeriodicTask((forwarder.round,), INTERVAL_S) for forwarder in made)
 
 
 def backlog(feeder: EventForwarder) -> float:
@@ -45,7 +45,7 @@ def backlog(feeder: EventForwarder) -> float:
 
 def health_error(made: Sequence[EventForwarder]) -> str | None:
     """Return the errors of the blocked forwarders, if any."""
-    waiting = [WAITS.format(feed=one.name, why=one.why).render("en") for one in made if one.why]
+    waiting = [WAITS.format(feed=forwarder.name, why=forwarder.why).render("en") for forwarder in made if forwarder.why]
     return "; ".join(waiting) or None
 
 

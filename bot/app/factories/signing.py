@@ -20,14 +20,14 @@ def load_signer(config: Config) -> Signer | None:
 
 def build_row_mac(config: Config) -> RowMac:
     """Build the MAC that authenticates the bot's own rows. Raise `UserError` as `load_signer` does."""
-    own = load_signer(config)
-    return RowMac(own.derive_key(MAC_CONTEXT)) if own else NO_MAC
+    signer = load_signer(config)
+    return RowMac(signer.derive_key(MAC_CONTEXT)) if signer else NO_MAC
 
 
 def load_keyring(config: Config) -> Keyring:
     """Return the trusted keys: the current one and the former ones."""
-    own = load_signer(config)
-    return own.keyring if own else Keyring.of(_former_keys(config))
+    signer = load_signer(config)
+    return signer.keyring if signer else Keyring.of(_former_keys(config))
 
 
 def _former_keys(config: Config) -> list[bytes]:

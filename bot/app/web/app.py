@@ -44,8 +44,8 @@ def build_web_app(metrics: Metrics, health: Callable[[], Health], door: SlackEnd
         return PlainTextResponse(str(found), 200 if found.is_ready else 503)
 
     async def numbers(_request: Request) -> Response:
-        told = await run_in_threadpool(generate_latest, metrics.registry)  # some of them ask the database
-        return Response(told, media_type=CONTENT_TYPE_LATEST)
+        body = await run_in_threadpool(generate_latest, metrics.registry)  # some of them ask the database
+        return Response(body, media_type=CONTENT_TYPE_LATEST)
 
     routes = [Route("/healthz", healthz), Route("/readyz", readyz), Route("/metrics", numbers)]
     return Starlette(routes=[*routes, *([_slack_route(door)] if door else [])])
@@ -65,11 +65,11 @@ class _Server(uvicorn.Server):
         yield
 
 
-def _slack_route(door: SlackEndpoint) -> Route:
-    handler = AsyncSlackRequestHandler(door.bolt)
+def _slack_route(endpoint: SlackEndpoint) -> Route:
+    handler = AsyncSlackRequestHandler(endpoint.bolt)
 
     async def events(request: Request) -> Response:
-        refusal = await door.guard.intercept(request)
+        refusal = await endpoint.guard.intercept(request)
         if refusal is not None:
             return refusal
         try:

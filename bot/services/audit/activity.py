@@ -51,32 +51,32 @@ def build_chart(deeds: Mapping[ActivityKey, int], reader: DisplayContext, first_
     """Build a chart from non-empty counts within the time range. They are either all users' or all the bot's."""
     first = local_time(first_us, reader.zone)
     # When clocks go back, the last local time may not be the greatest.
-    last = max(local_time(at_us, reader.zone) for at_us in (first_us, last_us, *(deed.from_us for deed in deeds)))
-    people = _groups(_totals((reader.name(deed.actor), count) for deed, count in deeds.items()), MAX_PEOPLE)
+    last = max(local_time(at_us, reader.zone) for at_us in (first_us, last_us, *(key.from_us for key in deeds)))
+    people = _groups(_totals((reader.name(key.actor), count) for key, count in deeds.items()), MAX_PEOPLE)
     slots = TimeBuckets.between(first, last)
-    what = _groups(_totals((deed.what, count) for deed, count in deeds.items()), MAX_ACTIONS)
+    what = _groups(_totals((key.what, count) for key, count in deeds.items()), MAX_ACTIONS)
     person_of, what_of = _group_indexes(people), _group_indexes(what)
     slot_of = {start: number for number, start in enumerate(slots.starts)}
 
     def table(rows: int, row_of: Callable[[ActivityKey], int]) -> CountMatrix:
         counts = [[0] * len(people) for _ in range(rows)]
-        for deed, count in deeds.items():
-            counts[row_of(deed)][person_of[reader.name(deed.actor)]] += count
+        for key, count in deeds.items():
+            counts[row_of(key)][person_of[reader.name(key.actor)]] += count
         return counts
 
-    by_slot = table(len(slots.starts), lambda deed: slot_of[slots.part.start_of(_local_time(deed, first, reader))])
-    by_what = table(len(what), lambda deed: what_of[deed.what])
+    by_slot = table(len(slots.starts), lambda key: slot_of[slots.part.start_of(_local_time(key, first, reader))])
+    by_what = table(len(what), lambda key: what_of[key.what])
     return Chart(_title(deeds, people), format_range(first, last), people, what, slots, by_slot, by_what)
 
 
-def _local_time(deed: ActivityKey, first: datetime, reader: DisplayContext) -> datetime:
+def _local_time(key: ActivityKey, first: datetime, reader: DisplayContext) -> datetime:
     """Return a count's local time, clamped because its quarter-hour may start before the chart does."""
-    return max(first, local_time(deed.from_us, reader.zone))
+    return max(first, local_time(key.from_us, reader.zone))
 
 
-def _title(deeds: Mapping[ActivityKey, int], people: tuple[ChartGroup, ...]) -> Text:
-    events = pluralize(sum(deeds.values()), en=("event", "events"), fr=("événement", "événements"))
-    if any(deed.actor == BOT for deed in deeds):
+def _title(activity: Mapping[ActivityKey, int], people: tuple[ChartGroup, ...]) -> Text:
+    events = pluralize(sum(activity.values()), en=("event", "events"), fr=("événement", "événements"))
+    if any(key.actor == BOT for key in activity):
         return events
     persons = sum(len(group.members) for group in people)
     by = pluralize(persons, en=("person", "people"), fr=("personne", "personnes"))

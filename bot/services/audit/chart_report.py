@@ -26,14 +26,14 @@ def chart_activity(activity: Activity, inquiry: AuditQuery, reader: DisplayConte
     """
     if not activity.deeds:
         return None
-    deeds = _user_activity(activity) or activity.deeds
-    first_us = activity.looked_back_us or inquiry.since_us or min(deeds).from_us
+    counts = _user_activity(activity) or activity.deeds
+    first_us = activity.looked_back_us or inquiry.since_us or min(counts).from_us
     last_us = now_us if inquiry.until_us is None else min(inquiry.until_us - 1, now_us)
-    return build_chart(deeds, reader, first_us, max(first_us, last_us, max(deeds).from_us))
+    return build_chart(counts, reader, first_us, max(first_us, last_us, max(counts).from_us))
 
 
 def _user_activity(activity: Activity) -> dict[ActivityKey, int]:
-    return {deed: count for deed, count in activity.deeds.items() if deed.actor != BOT}
+    return {key: count for key, count in activity.deeds.items() if key.actor != BOT}
 
 
 def build_report(chart: Chart | None, activity: Activity, reader: DisplayContext) -> Report:
@@ -48,7 +48,7 @@ def build_report(chart: Chart | None, activity: Activity, reader: DisplayContext
 def _findings(activity: Activity, reader: DisplayContext) -> Iterator[Finding]:
     if activity.looked_back_us is not None:
         yield Finding(Severity.NOTE, SEARCH_LIMITED.format(time=reader.time(activity.looked_back_us)))
-    own = sum(count for deed, count in activity.deeds.items() if deed.actor == BOT)
+    own = sum(count for key, count in activity.deeds.items() if key.actor == BOT)
     if own and _user_activity(activity):
         yield Finding(Severity.NOTE, WITHOUT_BOT.format(count=own))
 
@@ -57,9 +57,9 @@ def with_picture(told: Report, chart: Chart, line: str, channel: str) -> Report:
     """Attach the image for command `line`, to be posted in `channel` or, if that is "", sent directly."""
     words = [told.headline, *(PAIR.format(name=name, value=value) for name, value in told.pairs)]
     alt = per_language(lambda language: ". ".join(word.render(language) for word in words))
-    of = per_language(lambda language: picture_spec(chart, language))
+    spec = per_language(lambda language: picture_spec(chart, language))
     comment = COMMENT.format(headline=told.headline, line=line)
-    return replace(told, enclosed=picture_attachment(of, alt, comment, channel))
+    return replace(told, enclosed=picture_attachment(spec, alt, comment, channel))
 
 
 def picture_spec(chart: Chart, language: Language) -> str:

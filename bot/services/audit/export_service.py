@@ -60,69 +60,69 @@ class ExportService:
         args: ExportArgs = command.args
         if args.public:
             self.audit.require_channel(channel)
-        inquiry = self.audit.build_query(args.list_args, command.cluster, who)
+        query = self.audit.build_query(args.list_args, command.cluster, who)
         now_us = self.audit.now_us()  # Fix the range now, because the approval adds events of its own.
-        inquiry = replace(inquiry, until_us=min(inquiry.until_us or now_us, now_us))
-        again = format_command(args.list_args, command.cluster, inquiry, "audit export")
-        self.audit.record_read(who, again, inquiry.cluster or None)
-        extent = ExportFacts(
-            events=self.audit.records.extent(inquiry, MAX_EVENTS),
-            asked=_encode_query(inquiry),
+        query = replace(query, until_us=min(query.until_us or now_us, now_us))
+        line = format_command(args.list_args, command.cluster, query, "audit export")
+        self.audit.record_read(who, line, query.cluster or None)
+        facts = ExportFacts(
+            events=self.audit.records.extent(query, MAX_EVENTS),
+            asked=_encode_query(query),
             account=str(who.account),
             channel=(channel or "") if args.public else "",
-            filters=again.removeprefix("audit export"),
+            filters=line.removeprefix("audit export"),
             is_signed=self.sign is not None,
             closed=self.audit.forbidden_clusters(who),
         )
-        return LocalChange(f"{again} --format {args.format.value}{' --public' * args.public}", extent)
+        return LocalChange(f"{line} --format {args.format.value}{' --public' * args.public}", facts)
 
     def execute(self, plan: Plan) -> Report:
         """Record and sign the export if the requester still has access. The files are written on delivery."""
-        taken = plan.rests_on
+        spec = plan.rests_on
         try:
-            who, inquiry = self._reauthorize(taken)
-            count = self._count(inquiry)
-            self.audit.record(_export_event(plan, who, inquiry, count))
-            number = self.sign() if self.sign and taken["format"] == Format.JSONL else 0
+            who, query = self._reauthorize(spec)
+            count = self._count(query)
+            self.audit.record(_export_event(plan, who, query, count))
+            number = self.sign() if self.sign and spec["format"] == Format.JSONL else 0
         except UserError as refused:
             return Report(Severity.BAD, refused.text)
-        told = DONE.format(events=format_event_count(count))
-        of = verbatim(json.dumps({**taken, "checkpoint": number}))
-        comment = VERIFY.format(told=told) if number else told
-        enclosed = Attachment("export", of, comment, NOT_SENT, channel=str(taken["channel"]))
-        return Report(Severity.GOOD, told, enclosed=enclosed)
+        headline = DONE.format(events=format_event_count(count))
+        encoded = verbatim(json.dumps({**spec, "checkpoint": number}))
+        comment = VERIFY.format(told=headline) if number else headline
+        attachment = Attachment("export", encoded, comment, NOT_SENT, channel=str(spec["channel"]))
+        return Report(Severity.GOOD, headline, enclosed=attachment)
 
-    def _count(self, inquiry: AuditQuery) -> int:
+    def _count(self, query: AuditQuery) -> int:
         """Count the readable events. Raise `UserError` if there are none."""
-        count = self.audit.records.extent(inquiry, MAX_EVENTS)
+        count = self.audit.records.extent(query, MAX_EVENTS)
         if not count:
             raise UserError(NOTHING)
         return count
 
     def write_files(self, of: str, folder: Path) -> Sequence[Path]:
         """Write the export that the JSON `of` describes. Raise `UserError` if access was revoked or writing fails."""
-        taken = json.loads(of)
-        _, inquiry = self._reauthorize(taken)
-        return self.write(ExportSpec(inquiry, Format(taken["format"]), taken["checkpoint"]), folder)
+        spec = json.loads(of)
+        _, query = self._reauthorize(spec)
+        return self.write(ExportSpec(query, Format(spec["format"]), spec["checkpoint"]), folder)
 
-    def _reauthorize(self, taken: Mapping[str, Any]) -> tuple[User, AuditQuery]:
+    def _reauthorize(self, spec: Mapping[str, Any]) -> tuple[User, AuditQuery]:
         """Return the requester and their query, limited to their current access."""
-        team, _, user = taken["account"].partition("/")
+        team, _, user = spec["account"].partition("/")
         who = self.who_now(Account(team, user))
-        return who, _decode_query(taken["asked"], self.audit.access_for(who))
+        return who, _decode_query(spec["asked"], self.audit.access_for(who))
 
 
-def _export_event(plan: Plan, who: User, inquiry: AuditQuery, count: int) -> Event:
+def _export_event(plan: Plan, who: User, query: AuditQuery, count: int) -> Event:
     detail: dict[str, Json] = {"what": plan.line, "name": who.name, "via": "slack", "plan_hash": hash_plan(plan.text)}
     detail |= {"events": count, "format": plan.rests_on["format"], "channel": plan.rests_on["channel"]}
     return Event(
-        EventType.AUDIT_EXPORTED, str(who.account), inquiry.cluster or None, "audit", outcome="exported", detail=detail
+        EventType.AUDIT_EXPORTED, str(who.account), query.cluster or None, "audit", outcome="exported", detail=detail
     )
 
 
-def _encode_query(inquiry: AuditQuery) -> dict[str, Json]:
+def _encode_query(query: AuditQuery) -> dict[str, Json]:
     """Encode a query without its read access, which is checked again on use."""
-    values = {name: value for name, value in vars(inquiry).items() if name != "reach"}
+    values = {name: value for name, value in vars(query).items() if name != "reach"}
     return {name: [*sorted(value)] if isinstance(value, frozenset) else value for name, value in values.items()}
 
 

@@ -45,7 +45,7 @@ def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory:
         _require_same(given.get("cluster"), cluster)
         given["cluster"] = cluster
     since_us, until_us = _window(given, asker.calendar)
-    inquiry = AuditQuery(
+    query = AuditQuery(
         actors=_actors(given.get("who"), asker, memory),
         outcomes=_outcomes(given.get("outcome"), memory),
         cluster=_cluster(given.get("cluster"), asker, memory),
@@ -56,8 +56,8 @@ def resolve_filters(which: ListArgs, cluster: str | None, asker: Caller, memory:
         since_us=since_us,
         until_us=until_us,
     )
-    inquiry = _filter_by_type(inquiry, given.get("what"), memory)
-    return _only_own(inquiry, asker) if which.mine else inquiry
+    query = _filter_by_type(query, given.get("what"), memory)
+    return _only_own(query, asker) if which.mine else query
 
 
 def _require_once(filters: Sequence[Filter]) -> None:
@@ -71,21 +71,21 @@ def _require_same(named: str | None, option: str) -> None:
         raise UserError(DUPLICATE_FILTER.format(name="cluster"))
 
 
-def _only_own(inquiry: AuditQuery, asker: Caller) -> AuditQuery:
-    if inquiry.actors and not inquiry.actors <= asker.accounts:
+def _only_own(query: AuditQuery, caller: Caller) -> AuditQuery:
+    if query.actors and not query.actors <= caller.accounts:
         raise UserError(MINE_AND_OTHER)
-    return replace(inquiry, actors=asker.accounts)
+    return replace(query, actors=caller.accounts)
 
 
-def _actors(word: str | None, asker: Caller, memory: FilterValues) -> frozenset[str]:
+def _actors(word: str | None, caller: Caller, values: FilterValues) -> frozenset[str]:
     if word is None:
         return frozenset()
     name = fold(word).removeprefix("@")
     if name in OWN:
-        return asker.accounts
-    people = {fold(one): accounts for one, accounts in memory.people().items()}
+        return caller.accounts
+    people = {fold(one): accounts for one, accounts in values.people().items()}
     found = people.get(name) or _by_user(name, people)
-    if asker.scope is Scope.OWN and not (found and found <= asker.accounts):
+    if caller.scope is Scope.OWN and not (found and found <= caller.accounts):
         raise UserError(ONLY_YOURS)
     if not found:
         raise UserError(_unknown(NO_PERSON, word, name, (one for one in people if "/" not in one)))
@@ -97,38 +97,38 @@ def _by_user(name: str, people: Mapping[str, frozenset[str]]) -> frozenset[str]:
     return frozenset(account for one in people.values() for account in one if fold(account).endswith(f"/{name}"))
 
 
-def _outcomes(word: str | None, memory: FilterValues) -> frozenset[str]:
+def _outcomes(word: str | None, values: FilterValues) -> frozenset[str]:
     if word is None:
         return frozenset()
     name = OUTCOMES.get(fold(word), fold(word).replace(" ", "_"))
-    known = memory.outcomes()
+    known = values.outcomes()
     if name not in known:
         raise UserError(_unknown(NO_OUTCOME, word, name, known, lists=True))
     return frozenset({name})
 
 
-def _cluster(word: str | None, asker: Caller, memory: FilterValues) -> str:
+def _cluster(word: str | None, caller: Caller, values: FilterValues) -> str:
     if word is None:
         return ""
-    name, known = ClusterName(word), memory.clusters()
+    name, known = ClusterName(word), values.clusters()
     if name not in known:
-        open_ = sorted(set(known) - asker.reach.but)
+        open_ = sorted(set(known) - caller.reach.but)
         raise UserError(_unknown(NO_CLUSTER, word, name, open_, lists=True))
     return name
 
 
-def _filter_by_type(inquiry: AuditQuery, word: str | None, memory: FilterValues) -> AuditQuery:
+def _filter_by_type(query: AuditQuery, word: str | None, values: FilterValues) -> AuditQuery:
     """Apply `what:`, which names an event type, a type prefix or an action."""
     if word is None:
-        return inquiry
+        return query
     name = WHAT.get(fold(word), fold(word))
     stem = name.removesuffix("s")
     kinds = frozenset(str(kind) for kind in EventType if name == kind or kind.partition(".")[0] in {name, stem})
-    actions = frozenset({name} & set(memory.actions()))
+    actions = frozenset({name} & set(values.actions()))
     if not kinds and not actions:
-        known = [*memory.actions(), *EventType, *dict.fromkeys(kind.partition(".")[0] for kind in EventType)]
+        known = [*values.actions(), *EventType, *dict.fromkeys(kind.partition(".")[0] for kind in EventType)]
         raise UserError(_unknown(NO_KIND, word, name, known))
-    return replace(inquiry, kinds=kinds, actions=actions)
+    return replace(query, kinds=kinds, actions=actions)
 
 
 def _window(given: Mapping[str, str], calendar: Calendar) -> tuple[int | None, int | None]:

@@ -27,18 +27,92 @@ from bot.services.audit.listing import (
 MAX_TEXT_LENGTH = 600  # per quotation; the event has the full text
 
 
+def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
+    """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
+    reader = replace(reader, names={**reader.names, **_recorded_names(story)})
+    plan = _plan(story)
+    altered = tuple(
+        Finding(Severity.BAD, ALTERED.format(seq=seq, problem=problem)) for seq, problem in problems.items()
+    )
+    return Report(
+        Severity.BAD if altered else Severity.NOTE,
+        HEADLINE.format(id=request, words=plan.words) if plan else OF.format(id=request),
+        (*_summary_fields(story, plan, reader), *_timeline(story, reader)),
+        findings=altered,
+        next=(EACH.format(id=request), *_output_hints(story)),
+        data={"request": request, "events": _events(story), "problems": {str(k): v for k, v in problems.items()}},
+    )
+
+
+def _output_hints(history: Sequence[Entry]) -> list[Text]:
+    """Return a hint on how to read the steps' output, if there is any."""
+    seqs = [str(entry.seq) for entry in history if has_output(entry)]
+    return [SEE_OUTPUT.format(seqs=truncate(", ".join(seqs), MAX_DETAIL_LENGTH))] if seqs else []
+
+
+def _events(history: Sequence[Entry]) -> list[Json]:
+    return [event_data(entry) for entry in history]
+
+
+def _summary_fields(history: Sequence[Entry], plan: Plan | None, reader: DisplayContext) -> list[tuple[Text, Cell]]:
+    first, last = history[0], history[-1]
+    people = dict.fromkeys(reader.name(entry.actor) for entry in history if entry.actor != BOT)
+    ticket = first.detail.get("ticket")
+    pairs: list[tuple[Text, Cell]] = [(CLUSTER, first.cluster)] if first.cluster else []
+    pairs += [(PARTICIPANTS, ", ".join(people))] if people else []
+    pairs += [(COMMAND, plan.line)] if plan else []
+    pairs += [(TICKET, str(ticket))] if ticket else []
+    span = BEGAN_ENDED.format(
+        begun=reader.time(first.at_us), took=format_elapsed(last.at_us - first.at_us), zone=zone_name(reader.zone)
+    )
+    pairs += [(BEGUN, span)]
+    ended = next((entry.outcome for entry in reversed(history) if entry.outcome in STATE_LABELS), None)
+    return pairs + ([(OUTCOME, _state(ended))] if ended else [])
+
+
+def _state(word: str) -> Text:
+    return next(text for state, text in STATE_LABELS.items() if state == word)
+
+
+def _timeline(history: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
+    """Return a line per event, showing the date only when it changes."""
+    found: list[tuple[Text, Cell]] = []
+    day = ""
+    for entry in history:
+        date, _, time = reader.time(entry.at_us).partition(" ")
+        found.append(
+            (verbatim(time if date == day and time else f"{date} {time}".strip()), describe_event(entry, reader))
+        )
+        day = date
+    return found
+
+
+def _recorded_names(history: Sequence[Entry]) -> dict[str, str]:
+    """Return the actors' names as recorded at the time."""
+    names = {entry.actor: entry.detail.get("name") for entry in history}
+    return {actor: name for actor, name in names.items() if isinstance(name, str) and name}
+
+
+def _plan(history: Sequence[Entry]) -> Plan | None:
+    created = next((entry for entry in history if entry.kind == EventType.REQUEST_CREATED), None)
+    try:
+        return parse_plan(str(created.detail.get("plan"))) if created else None
+    except (ValueError, TypeError, LookupError, AttributeError):  # from another version, or altered
+        return None
+
+
 def describe_event(entry: Entry, reader: DisplayContext) -> Text:
     """Describe an event in one sentence, with its actor and any stated reason."""
-    made = SENTENCES.get(entry.kind)
-    told = made(entry) if made else OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
+    describe = SENTENCES.get(entry.kind)
+    text = describe(entry) if describe else OTHER.format(kind=entry.kind, outcome=entry.outcome or "")
     who = THE_BOT if entry.actor == BOT else verbatim(reader.name(entry.actor))
-    return _with_actor(told, who)
+    return _with_actor(text, who)
 
 
-def _with_actor(told: Text, who: Text) -> Text:
+def _with_actor(text: Text, who: Text) -> Text:
     """Fill in `{who}`, including in nested texts."""
-    values = {name: _with_actor(one, who) if isinstance(one, Text) else one for name, one in told.values.items()}
-    return replace(told, values={**values, "who": who})
+    values = {name: _with_actor(one, who) if isinstance(one, Text) else one for name, one in text.values.items()}
+    return replace(text, values={**values, "who": who})
 
 
 def _created(entry: Entry) -> Text:
@@ -46,15 +120,15 @@ def _created(entry: Entry) -> Text:
 
 
 def _voted(entry: Entry) -> Text:
-    told = VOTED.get(entry.outcome or "", VOTED_OTHERWISE).format(via=_via(entry))
+    text = VOTED.get(entry.outcome or "", VOTED_OTHERWISE).format(via=_via(entry))
     typed, statement = _detail_text(entry, "typed"), _detail_text(entry, "statement")
-    told = TYPING.format(told=told, typed=typed) if typed else told
-    return SAYING.format(told=told, statement=statement) if statement else told
+    text = TYPING.format(told=text, typed=typed) if typed else text
+    return SAYING.format(told=text, statement=statement) if statement else text
 
 
 def _not_counted(entry: Entry) -> Text:
-    deed = INTERACTION_LABELS.get(str(entry.detail.get("deed")), SOMETHING)
-    return NOT_COUNTED.format(deed=deed, via=_via(entry), why=_detail_text(entry, "why"))
+    interaction = INTERACTION_LABELS.get(str(entry.detail.get("deed")), SOMETHING)
+    return NOT_COUNTED.format(deed=interaction, via=_via(entry), why=_detail_text(entry, "why"))
 
 
 def _started(entry: Entry) -> Text:
@@ -69,20 +143,20 @@ def _started(entry: Entry) -> Text:
 
 def _finished(entry: Entry) -> Text:
     step, node = _detail_number(entry, "step") + 1, _detail_text(entry, "node")
-    told = ENDED.get(entry.outcome or "", ENDED_OTHERWISE).format(step=step, node=node, outcome=entry.outcome or "")
+    text = ENDED.get(entry.outcome or "", ENDED_OTHERWISE).format(step=step, node=node, outcome=entry.outcome or "")
     if entry.detail.get("exit") is None:
-        return told
+        return text
     took = format_elapsed(_detail_number(entry, "took_us"))
-    return WITH_EXIT.format(told=told, exit=entry.detail["exit"], took=took)
+    return WITH_EXIT.format(told=text, exit=entry.detail["exit"], took=took)
 
 
 def _template(text: Text, key: str = "why") -> Callable[[Entry], Text]:
     return lambda entry: _with_reason(text, entry, key)
 
 
-def _with_reason(told: Text, entry: Entry, key: str) -> Text:
+def _with_reason(text: Text, entry: Entry, key: str) -> Text:
     why = _detail_text(entry, key)
-    return BECAUSE.format(told=told, why=why) if why else told
+    return BECAUSE.format(told=text, why=why) if why else text
 
 
 def _detail_text(entry: Entry, key: str) -> str:
@@ -219,80 +293,6 @@ SENTENCES: Mapping[str, Callable[[Entry], Text]] = {
         Text(en="{who} reviewed that the glass was broken", fr="{who} revoit ce bris de glace"), "reason"
     ),
 }
-
-
-def history_report(request: str, story: Sequence[Entry], problems: Mapping[int, str], reader: DisplayContext) -> Report:
-    """Build the report from a request's ordered, non-empty events. `problems` describes the altered ones."""
-    reader = replace(reader, names={**reader.names, **_recorded_names(story)})
-    plan = _plan(story)
-    altered = tuple(
-        Finding(Severity.BAD, ALTERED.format(seq=seq, problem=problem)) for seq, problem in problems.items()
-    )
-    return Report(
-        Severity.BAD if altered else Severity.NOTE,
-        HEADLINE.format(id=request, words=plan.words) if plan else OF.format(id=request),
-        (*_summary_fields(story, plan, reader), *_timeline(story, reader)),
-        findings=altered,
-        next=(EACH.format(id=request), *_output_hints(story)),
-        data={"request": request, "events": _events(story), "problems": {str(k): v for k, v in problems.items()}},
-    )
-
-
-def _output_hints(story: Sequence[Entry]) -> list[Text]:
-    """Return a hint on how to read the steps' output, if there is any."""
-    seqs = [str(entry.seq) for entry in story if has_output(entry)]
-    return [SEE_OUTPUT.format(seqs=truncate(", ".join(seqs), MAX_DETAIL_LENGTH))] if seqs else []
-
-
-def _events(story: Sequence[Entry]) -> list[Json]:
-    return [event_data(entry) for entry in story]
-
-
-def _summary_fields(story: Sequence[Entry], plan: Plan | None, reader: DisplayContext) -> list[tuple[Text, Cell]]:
-    first, last = story[0], story[-1]
-    people = dict.fromkeys(reader.name(entry.actor) for entry in story if entry.actor != BOT)
-    ticket = first.detail.get("ticket")
-    pairs: list[tuple[Text, Cell]] = [(CLUSTER, first.cluster)] if first.cluster else []
-    pairs += [(PARTICIPANTS, ", ".join(people))] if people else []
-    pairs += [(COMMAND, plan.line)] if plan else []
-    pairs += [(TICKET, str(ticket))] if ticket else []
-    span = BEGAN_ENDED.format(
-        begun=reader.time(first.at_us), took=format_elapsed(last.at_us - first.at_us), zone=zone_name(reader.zone)
-    )
-    pairs += [(BEGUN, span)]
-    ended = next((entry.outcome for entry in reversed(story) if entry.outcome in STATE_LABELS), None)
-    return pairs + ([(OUTCOME, _state(ended))] if ended else [])
-
-
-def _state(word: str) -> Text:
-    return next(text for state, text in STATE_LABELS.items() if state == word)
-
-
-def _timeline(story: Sequence[Entry], reader: DisplayContext) -> list[tuple[Text, Cell]]:
-    """Return a line per event, showing the date only when it changes."""
-    found: list[tuple[Text, Cell]] = []
-    day = ""
-    for entry in story:
-        date, _, time = reader.time(entry.at_us).partition(" ")
-        found.append(
-            (verbatim(time if date == day and time else f"{date} {time}".strip()), describe_event(entry, reader))
-        )
-        day = date
-    return found
-
-
-def _recorded_names(story: Sequence[Entry]) -> dict[str, str]:
-    """Return the actors' names as recorded at the time."""
-    said = {entry.actor: entry.detail.get("name") for entry in story}
-    return {actor: name for actor, name in said.items() if isinstance(name, str) and name}
-
-
-def _plan(story: Sequence[Entry]) -> Plan | None:
-    created = next((entry for entry in story if entry.kind == EventType.REQUEST_CREATED), None)
-    try:
-        return parse_plan(str(created.detail.get("plan"))) if created else None
-    except (ValueError, TypeError, LookupError, AttributeError):  # from another version, or altered
-        return None
 
 
 HEADLINE = Text(en="Minutes of request {id}: {words}", fr="Procès-verbal de la demande {id} : {words}")

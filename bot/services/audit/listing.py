@@ -16,17 +16,6 @@ from bot.core.timeparse import local_time
 from bot.ledger.labels import EVENT_DESCRIPTIONS
 from bot.ledger.query import Entry, Page
 
-
-def summarize_detail(entry: Entry, longest: int) -> str:
-    """Summarize an event's command, exit code and reasons in at most `longest` characters."""
-    detail = entry.detail
-    argv = detail.get("argv")
-    ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
-    ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
-    words = [str(detail[key]) for key in ("line", "deed", "what", "statement", "why", "seen") if detail.get(key)]
-    return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
-
-
 MAX_COUNT = 1000
 MAX_DETAIL_LENGTH = 120
 MAX_OUTPUT_LENGTH = 2_000
@@ -89,16 +78,26 @@ def event_report(entry: Entry, problem: str | None, reader: DisplayContext, prin
     detail = json.dumps(entry.detail, indent=2, ensure_ascii=False) if entry.detail else entry.body
     found = [Finding(Severity.BAD, ALTERED.format(seq=entry.seq, problem=problem))] if problem else []
     found += [Finding(Severity.NOTE, ERASED)] if printed == "" and has_output(entry) else []
-    story = (SEE_HISTORY.format(id=entry.request_id),) if entry.request_id else ()
+    history = (SEE_HISTORY.format(id=entry.request_id),) if entry.request_id else ()
     return Report(
         Severity.BAD if problem else Severity.NOTE,
         EVENT.format(seq=entry.seq, kind=entry.kind),
         tuple(pairs),
         findings=tuple(found),
         code=(CodeBlock(DETAIL, detail), *_output_tail(printed or "", entry.seq)),
-        next=story,
+        next=history,
         data={**event_data(entry), "hash": entry.hash, "prev_hash": entry.prev_hash, "problem": problem},
     )
+
+
+def summarize_detail(entry: Entry, longest: int) -> str:
+    """Summarize an event's command, exit code and reasons in at most `longest` characters."""
+    detail = entry.detail
+    argv = detail.get("argv")
+    ran = f"{detail.get('node')}: {shlex.join(map(str, argv))}" if isinstance(argv, list) else ""
+    ended = f"exit {detail['exit']}" if detail.get("exit") is not None else ""
+    words = [str(detail[key]) for key in ("line", "deed", "what", "statement", "why", "seen") if detail.get(key)]
+    return truncate(" · ".join(filter(None, [ran, ended, *words])), longest)
 
 
 def has_output(entry: Entry) -> bool:

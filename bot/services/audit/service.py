@@ -104,28 +104,28 @@ class AuditService:
             raise UserError(AT_SHELL)
         if command.args.public:
             self.require_channel(channel)
-        asker = self._caller(who)
+        caller = self._caller(who)
         match command.verb.name:
             case "list":
-                told = self._list_events(command, who, asker)
+                report = self._list_events(command, who, caller)
             case "chart":
-                told = self._chart(command, who, asker, channel)
+                report = self._chart(command, who, caller, channel)
             case "verify":
                 self.record_read(who, "verify", None)
-                told = self.verify()
+                report = self.verify()
             case "show":
-                told = self._show_event(command.args.which, who, asker)
+                report = self._show_event(command.args.which, who, caller)
             case _:
-                told = self._show_event(command.args.id, who, asker)
-        return replace(told, is_public=command.args.public)
+                report = self._show_event(command.args.id, who, caller)
+        return replace(report, is_public=command.args.public)
 
     def recent(self, who: User, kinds: Collection[str], most: int, *, is_opened: bool) -> RecentEvents:
         """Return the newest events the user may read. Record the read if `is_opened`, but not on a refresh."""
-        asker = self._caller(who)
+        caller = self._caller(who)
         if is_opened:
             self.record_read(who, "home", None)
-        page = self.records.page(AuditQuery(kinds=frozenset(kinds), reach=asker.reach), limit=most)
-        return RecentEvents(page.entries, self._display(asker, page.entries))
+        page = self.records.page(AuditQuery(kinds=frozenset(kinds), reach=caller.reach), limit=most)
+        return RecentEvents(page.entries, self._display(caller, page.entries))
 
     def forbidden_clusters(self, who: User) -> Mapping[ClusterName, Text]:
         """Return the clusters hidden from the user in every subcommand, with the reasons."""
@@ -151,8 +151,8 @@ class AuditService:
     def _caller(self, who: User) -> Caller:
         accounts = self.setting.people.get(who.person, frozenset()) | {str(who.account)}
         scope, clusters = self.setting.rights.scope(who), KnownFilterValues(self.records, self.setting).clusters()
-        how_far = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who))
-        return Caller(scope, accounts, how_far, Calendar.at(self.now_us(), self._zone(who)))
+        access = resolve_access(scope, accounts, clusters, self.forbidden_clusters(who))
+        return Caller(scope, accounts, access, Calendar.at(self.now_us(), self._zone(who)))
 
     def _zone(self, who: User) -> tzinfo:
         for name in (who.zone, self.setting.zone):
@@ -162,73 +162,73 @@ class AuditService:
                 continue
         return ZoneInfo("UTC")
 
-    def _list_events(self, command: Command, who: User, asker: Caller) -> Report:
+    def _list_events(self, command: Command, who: User, caller: Caller) -> Report:
         which: ListArgs = command.args
-        memory = KnownFilterValues(self.records, self.setting)
-        inquiry = resolve_filters(which, command.cluster, asker, memory)
-        again = format_command(which, command.cluster, inquiry)
-        self.record_read(who, again, inquiry.cluster or None)
-        page = self.records.page(inquiry, before=which.before, after=which.after, limit=PAGE_SIZE)
+        values = KnownFilterValues(self.records, self.setting)
+        query = resolve_filters(which, command.cluster, caller, values)
+        line = format_command(which, command.cluster, query)
+        self.record_read(who, line, query.cluster or None)
+        page = self.records.page(query, before=which.before, after=which.after, limit=PAGE_SIZE)
         is_first = which.before is None and which.after is None
-        count = self._count(inquiry, page) if is_first else None
-        told = page_report(page, count, again, self._display(asker, page.entries))
-        return self._with_hidden(told, who, inquiry)
+        count = self._count(query, page) if is_first else None
+        report = page_report(page, count, line, self._display(caller, page.entries))
+        return self._with_hidden(report, who, query)
 
-    def _with_hidden(self, told: Report, who: User, inquiry: AuditQuery) -> Report:
-        closed = self.forbidden_clusters(who)
-        return note_hidden_clusters(told, {name: why for name, why in closed.items() if inquiry.cluster in {"", name}})
+    def _with_hidden(self, report: Report, who: User, query: AuditQuery) -> Report:
+        hidden = self.forbidden_clusters(who)
+        return note_hidden_clusters(report, {name: why for name, why in hidden.items() if query.cluster in {"", name}})
 
-    def _count(self, inquiry: AuditQuery, page: Page) -> int:
+    def _count(self, query: AuditQuery, page: Page) -> int:
         """Count the matches. After a truncated scan, count only those found rather than scan again."""
         is_all_there_is = page.older is None or page.looked_back_us is not None
-        return len(page.entries) if is_all_there_is else self.records.count(inquiry, MAX_COUNT)
+        return len(page.entries) if is_all_there_is else self.records.count(query, MAX_COUNT)
 
-    def _chart(self, command: Command, who: User, asker: Caller, channel: str | None) -> Report:
+    def _chart(self, command: Command, who: User, caller: Caller, channel: str | None) -> Report:
         which: ListArgs = command.args.list_args
-        inquiry = resolve_filters(which, command.cluster, asker, KnownFilterValues(self.records, self.setting))
-        again = format_command(which, command.cluster, inquiry, "audit chart")
-        self.record_read(who, again, inquiry.cluster or None)
-        activity = self.records.activity(inquiry, chart_report.MAX_EVENTS)
-        reader = DisplayContext(asker.calendar.zone, self.records.names({deed.actor for deed in activity.deeds}))
-        chart = chart_report.chart_activity(activity, inquiry, reader, self.now_us())
-        told = self._with_hidden(chart_report.build_report(chart, activity, reader), who, inquiry)
+        query = resolve_filters(which, command.cluster, caller, KnownFilterValues(self.records, self.setting))
+        line = format_command(which, command.cluster, query, "audit chart")
+        self.record_read(who, line, query.cluster or None)
+        activity = self.records.activity(query, chart_report.MAX_EVENTS)
+        reader = DisplayContext(caller.calendar.zone, self.records.names({deed.actor for deed in activity.deeds}))
+        chart = chart_report.chart_activity(activity, query, reader, self.now_us())
+        report = self._with_hidden(chart_report.build_report(chart, activity, reader), who, query)
         if chart is None:
-            return told
+            return report
         if not who.is_member:  # at the server's shell
-            return replace(told, next=(chart_report.AT_SHELL,))
-        return chart_report.with_picture(told, chart, again, (channel or "") if which.public else "")
+            return replace(report, next=(chart_report.AT_SHELL,))
+        return chart_report.with_picture(report, chart, line, (channel or "") if which.public else "")
 
-    def _show_event(self, which: str, who: User, asker: Caller) -> Report:
+    def _show_event(self, which: str, who: User, caller: Caller) -> Report:
         if not which.isdecimal():
-            return self._history(which, who, asker)
+            return self._history(which, who, caller)
         entry = self.records.entry(int(which))
         self.record_read(who, f"show {which}", entry.cluster if entry else None)
         if entry is None:
             raise UserError(NO_SUCH_EVENT.format(seq=which))
-        if not (asker.reach.permits(entry) or self._took_part(entry, asker.reach)):
+        if not (caller.reach.permits(entry) or self._took_part(entry, caller.reach)):
             raise UserError(NOT_YOURS.format(what=which))
         return event_report(
-            entry, self.records.problem(entry), self._display(asker, [entry]), self.records.printed(entry)
+            entry, self.records.problem(entry), self._display(caller, [entry]), self.records.printed(entry)
         )
 
-    def _took_part(self, entry: Entry, how_far: ReadAccess) -> bool:
+    def _took_part(self, entry: Entry, access: ReadAccess) -> bool:
         """Return whether the event belongs to a request in which the caller took part."""
-        if not entry.request_id or entry.cluster in how_far.but:
+        if not entry.request_id or entry.cluster in access.but:
             return False
-        return may_read_history(how_far, self.records.story(entry.request_id, MAX_HISTORY_EVENTS))
+        return may_read_history(access, self.records.story(entry.request_id, MAX_HISTORY_EVENTS))
 
-    def _history(self, id_: str, who: User, asker: Caller) -> Report:
-        story = self.records.story(id_, MAX_HISTORY_EVENTS)
-        self.record_read(who, f"request {id_}", story[0].cluster if story else None)
-        if not story:
+    def _history(self, id_: str, who: User, caller: Caller) -> Report:
+        history = self.records.story(id_, MAX_HISTORY_EVENTS)
+        self.record_read(who, f"request {id_}", history[0].cluster if history else None)
+        if not history:
             raise UserError(NO_SUCH_REQUEST.format(id=id_))
-        if not may_read_history(asker.reach, story):
+        if not may_read_history(caller.reach, history):
             raise UserError(NOT_YOURS.format(what=id_))
-        problems = {entry.seq: problem for entry in story if (problem := self.records.problem(entry))}
-        return history_report(id_, story, problems, self._display(asker, story))
+        problems = {entry.seq: problem for entry in history if (problem := self.records.problem(entry))}
+        return history_report(id_, history, problems, self._display(caller, history))
 
-    def _display(self, asker: Caller, entries: Sequence[Entry]) -> DisplayContext:
-        return DisplayContext(asker.calendar.zone, self.records.names({entry.actor for entry in entries}))
+    def _display(self, caller: Caller, entries: Sequence[Entry]) -> DisplayContext:
+        return DisplayContext(caller.calendar.zone, self.records.names({entry.actor for entry in entries}))
 
     def record_read(self, who: User, what: str, cluster: str | None) -> None:
         """Record the query, never its results. If this fails, so does the read."""

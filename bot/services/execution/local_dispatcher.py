@@ -30,33 +30,33 @@ class LocalDispatcher:
 
     def __post_init__(self) -> None:
         self._pool = ThreadPoolExecutor(self.workers, "runner")
-        self._rounds = PeriodicTask((self.sweep, self._dispatch), self.look_s)
+        self._task = PeriodicTask((self.sweep, self._dispatch), self.look_s)
 
     def start(self) -> None:
-        self._rounds.start()
+        self._task.start()
 
     def wake(self) -> None:
-        self._rounds.wake()
+        self._task.wake()
 
     def amiss(self) -> Text | None:
-        return self._rounds.amiss()
+        return self._task.amiss()
 
     def end(self) -> None:
-        self._rounds.end()
+        self._task.end()
 
     def close(self) -> None:
         """Stop dispatching. Running steps continue on their nodes and are picked up after the next start."""
-        self._rounds.close()
+        self._task.close()
         self.pause.end()
         self._pool.shutdown(wait=True, cancel_futures=True)
 
     def _dispatch(self) -> None:
         live = set(self._live)
-        for one in find_runnable(self.docket.line(), self.docket.clock_us(), live, self.attempts.deferred_ids()):
-            self._live.add(one.id)
-            self._pool.submit(self._attempt, one.id)
+        for request in find_runnable(self.docket.line(), self.docket.clock_us(), live, self.attempts.deferred_ids()):
+            self._live.add(request.id)
+            self._pool.submit(self._attempt, request.id)
 
     def _attempt(self, id_: str) -> None:
         self.attempts.attempt(id_)
         self._live.discard(id_)
-        self._rounds.wake()
+        self._task.wake()

@@ -25,6 +25,7 @@ from bot.commands.planner import POLICY_CHANGED, stale_reason
 from bot.commands.processor import CommandProcessor
 from bot.core import progress
 from bot.core.action import NodeUnreachableError, Report, Severity
+from bot.core.errors import BotError
 from bot.core.i18n import Text, UserError
 from bot.core.identity import check_membership
 from bot.core.time_windows import is_within
@@ -37,86 +38,14 @@ log = structlog.get_logger()
 MAX_RECHECKED = 10_000
 
 
-def recheck_pending(
-    docket: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
-) -> None:
-    """Supersede the cluster's pending requests that a run has made stale.
-
-    Call this outside any lock, since nodes may be slow. A request that cannot be checked now is skipped, because
-    it is checked again before it runs. `sleep` is used to detect shutdown.
-    """
-    with suppress(ShutdownRequestedError):
-        for request in docket.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
-            sleep(0)
-            _try_recheck(docket, workflow, request)
-
-
-def _try_recheck(docket: RequestRepository, workflow: CommandProcessor, request: Request) -> None:
-    try:
-        _recheck(docket, workflow, request)
-    except UserError as reason:
-        log.info("a waiting request could not be looked at", request=request.id, why=str(reason))
-    except Exception:
-        log.exception("a waiting request could not be looked at", request=request.id)
-
-
-def _recheck(docket: RequestRepository, workflow: CommandProcessor, request: Request) -> None:
-    again = workflow.replan(request.plan, request.demand)
-    if why := stale_reason(request.plan, again.plan):
-        docket.change(request.id, lambda now, _at_us: _supersede_update(now, why))
-
-
-def _supersede_update(now: Request, why: Text) -> RequestUpdate | None:
-    return RequestUpdate(moved=Transition(Trigger.SUPERSEDE, why)) if now.state is State.PENDING else None
-
-
 R = TypeVar("R", Report, Report | None)
 Clock = Callable[[], int]
 SETTLE_POLL_S = 2.0
-
-
-def poll_until_good(
-    look: Callable[[], Report], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
-) -> Report:
-    """Return the first good report, or the last one within `limit_s`. A cluster takes a moment to settle."""
-    for report in _poll(look, limit_s, sleep, now_us):
-        if report.level is Severity.GOOD:
-            break
-    return report
-
-
-def poll_until_stable(
-    look: Callable[[], Report | None], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
-) -> Report | None:
-    """Return the first report seen twice in a row, or the last within `limit_s`; None if the action has none.
-
-    systemd keeps retrying after a step fails, so a daemon that did not start may be running a second later.
-    """
-    last: Report | None = None
-    for report in _poll(look, limit_s, sleep, now_us):
-        if report == last:
-            break
-        last = report
-    return report
-
-
-def _poll(look: Callable[[], R], limit_s: float, sleep: Callable[[float], object], now_us: Clock) -> Iterator[R]:
-    """Yield a report now and after each pause. The first poll that starts after the deadline is the last."""
-    deadline_us = now_us() + limit_s * SECOND_US
-    yield look()
-    for _ in range(int(limit_s / SETTLE_POLL_S)):
-        sleep(SETTLE_POLL_S)
-        is_last = now_us() >= deadline_us
-        yield look()
-        if is_last:
-            return
-
-
 ResultRenderer = Callable[[Request, Report], tuple[OutboundMessage, ...]]
 """Render a run's report as messages."""
 
 
-class ClaimLostError(Exception):
+class ClaimLostError(BotError):
     """Another worker has taken over the request and will report its result."""
 
 
@@ -156,17 +85,17 @@ class Runner:
             return True
 
     def _run(self, request: Request) -> bool:
-        if moved := self._precheck(request):
-            self._transition(request, moved)
+        if transition := self._precheck(request):
+            self._transition(request, transition)
             return True
         before = None
         if request.is_unstarted:
             with progress.reporting_to(progress.throttled(partial(self._notify, request), self.follower.now_us)):
-                again = self.workflow.replan(request.plan, request.demand)
-            if overtaken_by := stale_reason(request.plan, again.plan):
-                self._transition(request, outcomes.transition_for_unstarted(request, overtaken_by))
+                replanned = self.workflow.replan(request.plan, request.demand)
+            if stale := stale_reason(request.plan, replanned.plan):
+                self._transition(request, outcomes.transition_for_unstarted(request, stale))
                 return True
-            before = again.facts
+            before = replanned.facts
         claimed = self._claim(request)
         if claimed.state is State.RUNNING:
             self._run_steps(claimed, before)
@@ -177,9 +106,11 @@ class Runner:
         """Post the progress of the pre-run check in the request's thread."""
         report = Report(Severity.NOTE, RECHECKING.format(notice=notice))
 
-        def edit(now: Request, _at_us: int) -> RequestUpdate | None:
+        def edit(current: Request, _at_us: int) -> RequestUpdate | None:
             return (
-                RequestUpdate(letters=self.tell(now, report)) if _progress_key(now) == _progress_key(request) else None
+                RequestUpdate(letters=self.tell(current, report))
+                if _progress_key(current) == _progress_key(request)
+                else None
             )
 
         self.docket.change(request.id, edit)
@@ -192,8 +123,8 @@ class Runner:
             return outcomes.transition_for_removed_cluster(request)
         if ended := outcomes.transition_for_orphan(request, self.docket.clock_us()):
             return ended  # before any lookup, so that an outage cannot keep the cluster locked
-        overtaken_by = self._approval_error(request) if request.is_unstarted else None
-        return outcomes.transition_for_unstarted(request, overtaken_by) if overtaken_by else None
+        stale = self._approval_error(request) if request.is_unstarted else None
+        return outcomes.transition_for_unstarted(request, stale) if stale else None
 
     def _approval_error(self, request: Request) -> Text | None:
         """Return why the approvals are no longer valid. Raise `UserError` if a Slack lookup fails."""
@@ -203,8 +134,8 @@ class Runner:
         accounts = [request.requester, *(vote.account for vote in votes)]
         glass_group = self.glass_group if request.by_glass else ""
         who_now = self.look_up(request, accounts, glass_group) if self.look_up else self.people.who_now
-        asker = who_now(request.requester)
-        if why := requester_error(request, asker, self.workflow):
+        requester = who_now(request.requester)
+        if why := requester_error(request, requester, self.workflow):
             return why
         voters = [who_now(vote.account) for vote in votes]
         if request.by_glass:  # Check the Slack voter, since the request may come from the shell.
@@ -220,14 +151,16 @@ class Runner:
     def _claim(self, request: Request) -> Request:
         """Claim the request. Raise `ClusterBusyError` if its cluster is locked, or `UserError` if it is too early."""
 
-        def edit(now: Request, at_us: int) -> RequestUpdate | None:
-            if now.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(now, request):
+        def edit(current: Request, at_us: int) -> RequestUpdate | None:
+            if current.state not in {State.APPROVED, State.RUNNING} or not _holds_claim(current, request):
                 return None
-            if now.is_unstarted and at_us >= (now.execute_by_us or 0):
-                return RequestUpdate(moved=outcomes.transition_for_unstarted(now, NOT_RUN, Trigger.EXPIRE))
-            if now.is_unstarted and not _may_start(now, at_us):
+            if current.is_unstarted and at_us >= (current.execute_by_us or 0):
+                return RequestUpdate(moved=outcomes.transition_for_unstarted(current, NOT_RUN, Trigger.EXPIRE))
+            if current.is_unstarted and not _may_start(current, at_us):
                 raise UserError(NOT_YET)
-            return RequestUpdate(moved=Transition(Trigger.CLAIM, fields={"fence": now.fence + 1, "owner": self.owner}))
+            return RequestUpdate(
+                moved=Transition(Trigger.CLAIM, fields={"fence": current.fence + 1, "owner": self.owner})
+            )
 
         claimed = self.docket.change(request.id, edit)
         if claimed.state is State.RUNNING and (claimed.owner != self.owner or claimed.fence != request.fence + 1):
@@ -248,8 +181,8 @@ class Runner:
             request = self._record_start(request, number, before)
             if request.state is not State.RUNNING:
                 return request
-            objected = self.follower.start(request, number)
-            request = self._record_output(request, number, objected) if objected else request
+            start_error = self.follower.start(request, number)
+            request = self._record_output(request, number, start_error) if start_error else request
         ended = self.follower.follow(request, number, partial(self._record_output, request, number))
         return self._record_result(request, ended, self._failure_report(request, ended, before))
 
@@ -260,35 +193,37 @@ class Runner:
         except UserError as reason:
             return self._abort_before_step(request, number, before, _never_started(request, number, reason))
 
-        def edit(now: Request, at_us: int) -> RequestUpdate | None:
-            self._require_claim(now, request)
-            if now.stop_by:
+        def edit(current: Request, at_us: int) -> RequestUpdate | None:
+            self._require_claim(current, request)
+            if current.stop_by:
                 return (
                     None
                     if number
-                    else RequestUpdate(moved=Transition(Trigger.ABORT, outcomes.stopped_message(now, number)))
+                    else RequestUpdate(moved=Transition(Trigger.ABORT, outcomes.stopped_message(current, number)))
                 )
             return RequestUpdate(step=StepRun(number, Progress.STARTED, request.fence, boot_id, started_us=at_us))
 
-        begun = self.docket.change(request.id, edit)
-        if begun.state is State.RUNNING and begun.stop_by:
-            return self._abort_before_step(begun, number, before, outcomes.stopped_message(begun, number))
-        return begun
+        started = self.docket.change(request.id, edit)
+        if started.state is State.RUNNING and started.stop_by:
+            return self._abort_before_step(started, number, before, outcomes.stopped_message(started, number))
+        return started
 
     def _abort_before_step(self, request: Request, number: int, before: Any, why: Text) -> Request:
         """Abort the run and report the state that earlier steps left."""
-        left = self._stable_failure_report(request, number, before) if number else None
+        report = self._stable_failure_report(request, number, before) if number else None
 
-        def edit(now: Request, _at_us: int) -> RequestUpdate:
-            self._require_claim(now, request)
-            return RequestUpdate(moved=Transition(Trigger.ABORT, why), letters=self.tell(now, left) if left else ())
+        def edit(current: Request, _at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            return RequestUpdate(
+                moved=Transition(Trigger.ABORT, why), letters=self.tell(current, report) if report else ()
+            )
 
         return self.docket.change(request.id, edit)
 
-    def _record_output(self, request: Request, number: int, said: str) -> Request:
-        def edit(now: Request, _at_us: int) -> RequestUpdate:
-            self._require_claim(now, request)
-            return RequestUpdate(heard=(number, said))
+    def _record_output(self, request: Request, number: int, output: str) -> Request:
+        def edit(current: Request, _at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            return RequestUpdate(heard=(number, output))
 
         try:
             return self.docket.change(request.id, edit)
@@ -313,14 +248,14 @@ class Runner:
         except UserError as reason:
             return Report(Severity.UNKNOWN, LEFT_UNSEEN.format(why=reason.text))
 
-    def _record_result(self, request: Request, ended: StepRun, left: Report | None) -> Request:
+    def _record_result(self, request: Request, ended: StepRun, report: Report | None) -> Request:
         """Store a step's result, waiting out a database outage because only this process knows it."""
 
-        def edit(now: Request, at_us: int) -> RequestUpdate:
-            self._require_claim(now, request)
-            letters = self.tell(now, left) if left else ()
+        def edit(current: Request, at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            messages = self.tell(current, report) if report else ()
             return RequestUpdate(
-                step=ended.ended_at(at_us), moved=outcomes.transition_for_step(now, ended), letters=letters
+                step=ended.ended_at(at_us), moved=outcomes.transition_for_step(current, ended), letters=messages
             )
 
         return self.follower.retry_write(lambda: self.docket.change(request.id, edit))
@@ -328,11 +263,11 @@ class Runner:
     def _finish(self, request: Request, before: Any) -> None:
         limit_s = self.workflow.settle_s(request.plan)
         report = poll_until_good(lambda: self._report(request, before), limit_s, self.sleep, self.follower.now_us)
-        moved = outcomes.transition_for_report(report)
+        transition = outcomes.transition_for_report(report)
 
-        def edit(now: Request, _at_us: int) -> RequestUpdate:
-            self._require_claim(now, request)
-            return RequestUpdate(moved=moved, letters=self.tell(now, report))
+        def edit(current: Request, _at_us: int) -> RequestUpdate:
+            self._require_claim(current, request)
+            return RequestUpdate(moved=transition, letters=self.tell(current, report))
 
         self.follower.retry_write(lambda: self.docket.change(request.id, edit))
 
@@ -343,14 +278,84 @@ class Runner:
             return Report(Severity.UNKNOWN, NOT_SEEN.format(why=reason.text))
 
     def _transition(self, request: Request, moved: Transition) -> Request:
-        def edit(now: Request, _at_us: int) -> RequestUpdate | None:
-            return RequestUpdate(moved=moved) if _progress_key(now) == _progress_key(request) else None
+        def edit(current: Request, _at_us: int) -> RequestUpdate | None:
+            return RequestUpdate(moved=moved) if _progress_key(current) == _progress_key(request) else None
 
         return self.docket.change(request.id, edit)
 
-    def _require_claim(self, now: Request, mine: Request) -> None:
-        if now.state is not State.RUNNING or not _holds_claim(now, mine):
+    def _require_claim(self, current: Request, claimed: Request) -> None:
+        if current.state is not State.RUNNING or not _holds_claim(current, claimed):
             raise ClaimLostError
+
+
+def recheck_pending(
+    docket: RequestRepository, workflow: CommandProcessor, cluster: str, sleep: Callable[[float], object]
+) -> None:
+    """Supersede the cluster's pending requests that a run has made stale.
+
+    Call this outside any lock, since nodes may be slow. A request that cannot be checked now is skipped, because
+    it is checked again before it runs. `sleep` is used to detect shutdown.
+    """
+    with suppress(ShutdownRequestedError):
+        for request in docket.find({State.PENDING}, cluster=cluster, limit=MAX_RECHECKED):
+            sleep(0)
+            _try_recheck(docket, workflow, request)
+
+
+def _try_recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
+    try:
+        _recheck(repository, processor, request)
+    except UserError as reason:
+        log.info("a waiting request could not be looked at", request=request.id, why=str(reason))
+    except Exception:
+        log.exception("a waiting request could not be looked at", request=request.id)
+
+
+def _recheck(repository: RequestRepository, processor: CommandProcessor, request: Request) -> None:
+    replanned = processor.replan(request.plan, request.demand)
+    if why := stale_reason(request.plan, replanned.plan):
+        repository.change(request.id, lambda current, _at_us: _supersede_update(current, why))
+
+
+def _supersede_update(current: Request, why: Text) -> RequestUpdate | None:
+    return RequestUpdate(moved=Transition(Trigger.SUPERSEDE, why)) if current.state is State.PENDING else None
+
+
+def poll_until_good(
+    look: Callable[[], Report], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
+) -> Report:
+    """Return the first good report, or the last one within `limit_s`. A cluster takes a moment to settle."""
+    for report in _poll(look, limit_s, sleep, now_us):
+        if report.level is Severity.GOOD:
+            break
+    return report
+
+
+def poll_until_stable(
+    look: Callable[[], Report | None], limit_s: float, sleep: Callable[[float], object], now_us: Clock = lambda: 0
+) -> Report | None:
+    """Return the first report seen twice in a row, or the last within `limit_s`; None if the action has none.
+
+    systemd keeps retrying after a step fails, so a daemon that did not start may be running a second later.
+    """
+    last: Report | None = None
+    for report in _poll(look, limit_s, sleep, now_us):
+        if report == last:
+            break
+        last = report
+    return report
+
+
+def _poll(query: Callable[[], R], limit_s: float, sleep: Callable[[float], object], now_us: Clock) -> Iterator[R]:
+    """Yield a report now and after each pause. The first poll that starts after the deadline is the last."""
+    deadline_us = now_us() + limit_s * SECOND_US
+    yield query()
+    for _ in range(int(limit_s / SETTLE_POLL_S)):
+        sleep(SETTLE_POLL_S)
+        is_last = now_us() >= deadline_us
+        yield query()
+        if is_last:
+            return
 
 
 def _progress_key(request: Request) -> tuple[object, ...]:
@@ -358,9 +363,9 @@ def _progress_key(request: Request) -> tuple[object, ...]:
     return (request.state, request.fence, *(step.progress for step in request.steps))
 
 
-def _holds_claim(now: Request, mine: Request) -> bool:
+def _holds_claim(current: Request, claimed: Request) -> bool:
     """Return whether this worker still holds the claim, and the plan is the one checked against the ledger."""
-    return (now.fence, now.plan_text) == (mine.fence, mine.plan_text)
+    return (current.fence, current.plan_text) == (claimed.fence, claimed.plan_text)
 
 
 def _never_started(request: Request, number: int, reason: UserError) -> Text:

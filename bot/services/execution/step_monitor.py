@@ -102,22 +102,22 @@ class StepMonitor:
         until_us = self._deadline(ticket.timeout_s + self.pace.grace_s)
         printed, wait_s, failures = "", self.pace.look_s, 0
         while True:
-            trace = self._read_status(request, ticket)
-            found = self._outcome(request, ticket, trace, run.boot_id)
-            if found is None and self.now_us() >= until_us:
-                found = StepResult(StepOutcome.UNKNOWN)
-            if found is not None and found.fate is not StepOutcome.ACTIVE:
-                said = self._sanitize(request, _combined_output(trace)) or run.said
-                return _finished_run(replace(run, said=said), found, trace, request.plan.steps[number].marker)
-            if found is not None:
+            status = self._read_status(request, ticket)
+            result = self._outcome(request, ticket, status, run.boot_id)
+            if result is None and self.now_us() >= until_us:
+                result = StepResult(StepOutcome.UNKNOWN)
+            if result is not None and result.fate is not StepOutcome.ACTIVE:
+                output = self._sanitize(request, _combined_output(status)) or run.said
+                return _finished_run(replace(run, said=output), result, status, request.plan.steps[number].marker)
+            if result is not None:
                 until_us = max(until_us, self._deadline(self.pace.grace_s))
-            if trace is not None and _combined_output(trace) != printed:
-                printed = _combined_output(trace)
+            if status is not None and _combined_output(status) != printed:
+                printed = _combined_output(status)
                 heard(self._sanitize(request, printed))
             retry_s = backoff_s(failures, first_s=self.pace.silent_s, max_s=self.pace.silent_max_s)
-            self.sleep(min(retry_s if trace is None else wait_s, self._seconds_until(until_us)))
+            self.sleep(min(retry_s if status is None else wait_s, self._seconds_until(until_us)))
             wait_s = min(wait_s * 1.5, self.pace.look_max_s)
-            failures = failures + 1 if trace is None else 0
+            failures = failures + 1 if status is None else 0
 
     def retry_write(self, write: Callable[[], T]) -> T:
         """Retry a write during a database outage, since no other process has the data."""
@@ -131,20 +131,20 @@ class StepMonitor:
                 self.sleep(self.pace.look_max_s)
 
     def _outcome(
-        self, request: Request, ticket: StepTicket, trace: StepStatus | None, boot_id: str
+        self, request: Request, ticket: StepTicket, status: StepStatus | None, boot_id: str
     ) -> StepResult | None:
         """Return the step's outcome, or None if it is not yet known."""
-        if trace is None:
+        if status is None:
             return None
-        found = interpret_status(trace, boot_id)
-        if found.fate is not StepOutcome.NEVER and (found.fate is not StepOutcome.UNKNOWN or trace.spent):
-            return found
+        result = interpret_status(status, boot_id)
+        if result.fate is not StepOutcome.NEVER and (result.fate is not StepOutcome.UNKNOWN or status.spent):
+            return result
         # Void an unused ticket even if the outcome is unknown, so that a stalled worker cannot start it later.
         try:
             is_burnt = self._executor(request).burn(ticket)
         except NodeUnreachableError:
             return None
-        return found if is_burnt else None
+        return result if is_burnt else None
 
     def _seconds_until(self, at_us: int) -> float:
         """Return the time remaining, but at least one polling interval."""
@@ -186,14 +186,14 @@ class StepMonitor:
         return self.secret(reference) if reference else None
 
 
-def _finished_run(run: StepRun, found: StepResult, trace: StepStatus | None, marker: str) -> StepRun:
-    if found.fate is StepOutcome.SUCCEEDED and trace is not None and marker not in trace.out:
-        found = replace(found, fate=StepOutcome.FAILED)
-    return replace(run, progress=PROGRESS[found.fate], exit=found.exit)
+def _finished_run(run: StepRun, result: StepResult, status: StepStatus | None, marker: str) -> StepRun:
+    if result.fate is StepOutcome.SUCCEEDED and status is not None and marker not in status.out:
+        result = replace(result, fate=StepOutcome.FAILED)
+    return replace(run, progress=PROGRESS[result.fate], exit=result.exit)
 
 
-def _combined_output(trace: StepStatus | None) -> str:
-    return "" if trace is None else trace.out + (f"\n{trace.err}" if trace.err else "")
+def _combined_output(status: StepStatus | None) -> str:
+    return "" if status is None else status.out + (f"\n{status.err}" if status.err else "")
 
 
 NO_ANSWER = Text(

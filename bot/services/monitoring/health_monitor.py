@@ -65,66 +65,72 @@ class HealthMonitor:
 
     def refresh(self, name: ClusterName) -> None:
         """Replace a stale snapshot. Incidents are not updated, because that needs consecutive polls."""
-        turn = self.sights.take(name, round(STALE_AFTER_S * SECOND_US))
-        if turn is not None:
+        lease = self.sights.take(name, round(STALE_AFTER_S * SECOND_US))
+        if lease is not None:
             try:
-                self.sights.keep(turn, self._take_snapshot(name))
+                self.sights.keep(lease, self._take_snapshot(name))
             finally:
-                self.sights.give_back(turn)
+                self.sights.give_back(lease)
             self.seen()
 
     def watch(self, name: ClusterName) -> None:
         """Poll a cluster if it is due and no other replica is polling it. Record expected errors in `why`."""
         try:
-            turn = self.sights.take(name, round(self.watched[name].every_s * SECOND_US))
-            if turn is not None:
-                self._poll(turn, self.watched[name])
+            lease = self.sights.take(name, round(self.watched[name].every_s * SECOND_US))
+            if lease is not None:
+                self._poll(lease, self.watched[name])
         except UserError as refused:
             log.warning("the watch waits", cluster=name, why=str(refused))
             self.why[name] = refused.text
         else:
             self.why.pop(name, None)
 
-    def _poll(self, turn: MonitorLease, watched: WatchSettings) -> None:
+    def _poll(self, lease: MonitorLease, watched: WatchSettings) -> None:
         try:
-            now = self._take_snapshot(ClusterName(turn.cluster))
-            turn, before = self._evaluate(turn, now), turn.memory
-            if self.sights.keep(turn, now, [*transition_events(turn.cluster, before, turn.memory)]):
+            now = self._take_snapshot(ClusterName(lease.cluster))
+            lease, before = self._evaluate(lease, now), lease.memory
+            if self.sights.keep(lease, now, [*transition_events(lease.cluster, before, lease.memory)]):
                 self.seen()
-                self._notify(turn, watched)
+                self._notify(lease, watched)
         finally:
-            self.sights.give_back(turn)
+            self.sights.give_back(lease)
 
     def _take_snapshot(self, name: ClusterName) -> HealthSnapshot:
         at_us = self.now_us()
         return snapshot.build_snapshot(FactCollector(self.clusters[name].nodes).gather(snapshot.Facts), at_us)
 
-    def _evaluate(self, turn: MonitorLease, now: HealthSnapshot) -> MonitorLease:
+    def _evaluate(self, lease: MonitorLease, current: HealthSnapshot) -> MonitorLease:
         """Update the incidents, ignoring snapshots taken during a run and issues that a plan predicted."""
-        if self.docket.find((State.RUNNING,), cluster=turn.cluster, limit=1):
-            return turn
-        ended = [one for one in self._finished_requests(turn.cluster) if (one.ended_us or 0) > turn.memory.judged_us]
-        if any((one.ended_us or 0) >= now.at_us for one in ended):
-            return turn
-        meant = expected_issues([one.plan for one in ended if _is_done(one)])
-        return replace(turn, memory=update_incidents(turn.memory, now, meant))
+        if self.docket.find((State.RUNNING,), cluster=lease.cluster, limit=1):
+            return lease
+        ended = [
+            request
+            for request in self._finished_requests(lease.cluster)
+            if (request.ended_us or 0) > lease.memory.judged_us
+        ]
+        if any((request.ended_us or 0) >= current.at_us for request in ended):
+            return lease
+        expected = expected_issues([request.plan for request in ended if _is_done(request)])
+        return replace(lease, memory=update_incidents(lease.memory, current, expected))
 
     def _finished_requests(self, cluster: str) -> list[Request]:
         return self.docket.find(ENDED, cluster=cluster, limit=MAX_RECENT_REQUESTS)
 
-    def _notify(self, turn: MonitorLease, watched: WatchSettings) -> None:
+    def _notify(self, lease: MonitorLease, watched: WatchSettings) -> None:
         """Post or update incident messages.
 
         During quiet hours only a loss of quorum is posted. An incident that ends before it is posted is skipped.
         """
         is_quiet = bool(watched.hours) and not is_within(watched.hours, self.now_us())
-        for one in turn.memory.incidents:
-            waits = one.over_us is not None or (is_quiet and not one.has_open_issue(QUORUM))
-            if not one.is_told and (one.ts or not waits):
-                ts = self.tell(watched.channel, turn.cluster, one)
-                turn = replace(turn, memory=_replace_incident(turn.memory, one, replace(one, ts=ts, is_told=True)))
-                self.sights.keep(turn)
-        self.sights.keep(replace(turn, memory=_drop_resolved(turn.memory)))
+        for incident in lease.memory.incidents:
+            waits = incident.over_us is not None or (is_quiet and not incident.has_open_issue(QUORUM))
+            if not incident.is_told and (incident.ts or not waits):
+                ts = self.tell(watched.channel, lease.cluster, incident)
+                lease = replace(
+                    lease, memory=_replace_incident(lease.memory, incident, replace(incident, ts=ts, is_told=True))
+                )
+                self.sights.keep(lease)
+        self.sights.keep(replace(lease, memory=_drop_resolved(lease.memory)))
 
 
 def _is_done(request: Request) -> bool:
@@ -132,10 +138,12 @@ def _is_done(request: Request) -> bool:
 
 
 def _replace_incident(memory: MonitorState, old: Incident, new: Incident) -> MonitorState:
-    return replace(memory, incidents=tuple(new if one is old else one for one in memory.incidents))
+    return replace(memory, incidents=tuple(new if incident is old else incident for incident in memory.incidents))
 
 
 def _drop_resolved(memory: MonitorState) -> MonitorState:
     """Forget resolved incidents whose message needs no update. They remain in the ledger."""
-    left = tuple(one for one in memory.incidents if one.over_us is None or (one.ts and not one.is_told))
+    left = tuple(
+        incident for incident in memory.incidents if incident.over_us is None or (incident.ts and not incident.is_told)
+    )
     return replace(memory, incidents=left)

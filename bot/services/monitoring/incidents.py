@@ -82,9 +82,9 @@ class MonitorState:
 
 def decode_state(text: str) -> MonitorState:
     document = json.loads(text) if text else {}
-    made = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
+    keys = {name: tuple(document.get(name, ())) for name in ("missed", "meant")}
     return MonitorState(
-        **{**document, **made, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}
+        **{**document, **keys, "incidents": tuple(map(_decode_incident, document.get("incidents", ())))}
     )
 
 
@@ -97,58 +97,70 @@ def expected_issues(plans: Collection[Plan]) -> frozenset[str]:
 
 def update_incidents(memory: MonitorState, sight: HealthSnapshot, meant: Collection[str] = ()) -> MonitorState:
     """Apply a snapshot. An issue opens when seen twice in a row and resolves when absent twice in a row."""
-    told = [line.trouble.about for one in memory.incidents for line in one.lines if line.over_us is None]
-    new = [trouble for trouble in sight.troubles if trouble.about not in {*told, *memory.meant}]
-    unmeant = [trouble for trouble in new if trouble.about not in meant]
-    missed = tuple(about for about in told if not sight.may_still_have(about))
-    over = set(missed) & set(memory.missed)
-    incidents = tuple(_resolve(one, over, sight) for one in memory.incidents)
-    sure = [IncidentEntry(one, memory.suspected[one.about]) for one in unmeant if one.about in memory.suspected]
+    open_keys = [line.trouble.about for one in memory.incidents for line in one.lines if line.over_us is None]
+    new = [issue for issue in sight.troubles if issue.about not in {*open_keys, *memory.meant}]
+    unexpected = [issue for issue in new if issue.about not in meant]
+    missed = tuple(about for about in open_keys if not sight.may_still_have(about))
+    resolved = set(missed) & set(memory.missed)
+    incidents = tuple(_resolve(one, resolved, sight) for one in memory.incidents)
+    confirmed = [IncidentEntry(one, memory.suspected[one.about]) for one in unexpected if one.about in memory.suspected]
     return MonitorState(
         sight.at_us,
-        {one.about: sight.at_us for one in unmeant if one.about not in memory.suspected},
-        tuple(about for about in missed if about not in over),
+        {one.about: sight.at_us for one in unexpected if one.about not in memory.suspected},
+        tuple(about for about in missed if about not in resolved),
         (
             *(one for one in memory.meant if sight.may_still_have(one)),
             *(one.about for one in new if one.about in meant),
         ),
-        _add_entries(incidents, tuple(sure), sight) if sure else incidents,
+        _add_entries(incidents, tuple(confirmed), sight) if confirmed else incidents,
     )
 
 
 def transition_events(cluster: str, before: MonitorState, after: MonitorState) -> Iterator[Event]:
     """Yield ledger events for the issues that opened or resolved between two states."""
-    were = {(one.began_us, line.trouble.about): line.over_us for one in before.incidents for line in one.lines}
-    for one in after.incidents:
-        new = [line for line in one.lines if (one.began_us, line.trouble.about) not in were]
-        over = [line for line in one.lines if line.over_us and were.get((one.began_us, line.trouble.about), 0) is None]
+    previous = {
+        (incident.began_us, line.trouble.about): line.over_us
+        for incident in before.incidents
+        for line in incident.lines
+    }
+    for incident in after.incidents:
+        new = [line for line in incident.lines if (incident.began_us, line.trouble.about) not in previous]
+        over = [
+            line
+            for line in incident.lines
+            if line.over_us and previous.get((incident.began_us, line.trouble.about), 0) is None
+        ]
         for kind, lines in ((EventType.INCIDENT_BEGAN, new), (EventType.INCIDENT_OVER, over)):
             if lines:
                 about: list[Json] = [line.trouble.about for line in lines]
-                said = [line.trouble.text.render("en") for line in lines]
-                detail: dict[str, Json] = {"about": about, "seen": "; ".join(said), "began_us": one.began_us}
-                yield Event(kind, BOT, cluster, outcome=str(one.level), detail=detail)
+                descriptions = [line.trouble.text.render("en") for line in lines]
+                detail: dict[str, Json] = {
+                    "about": about,
+                    "seen": "; ".join(descriptions),
+                    "began_us": incident.began_us,
+                }
+                yield Event(kind, BOT, cluster, outcome=str(incident.level), detail=detail)
 
 
-def _resolve(incident: Incident, over: Collection[str], sight: HealthSnapshot) -> Incident:
+def _resolve(incident: Incident, over: Collection[str], snapshot: HealthSnapshot) -> Incident:
     if not any(line.over_us is None and line.trouble.about in over for line in incident.lines):
         return incident
     lines = tuple(
-        replace(line, over_us=sight.at_us) if line.over_us is None and line.trouble.about in over else line
+        replace(line, over_us=snapshot.at_us) if line.over_us is None and line.trouble.about in over else line
         for line in incident.lines
     )
-    return replace(incident, lines=lines, verdict=sight.verdicts[STATUS].text, is_told=False)
+    return replace(incident, lines=lines, verdict=snapshot.verdicts[STATUS].text, is_told=False)
 
 
 def _add_entries(
-    incidents: tuple[Incident, ...], lines: tuple[IncidentEntry, ...], sight: HealthSnapshot
+    incidents: tuple[Incident, ...], lines: tuple[IncidentEntry, ...], snapshot: HealthSnapshot
 ) -> tuple[Incident, ...]:
     """Open a new incident for unrelated issues, because editing an existing message notifies nobody."""
-    verdict = sight.verdicts[STATUS].text
-    of = [(line, _related_incident(incidents, line)) for line in lines]
-    found = tuple(_extend(one, [line for line, cause in of if cause is one], verdict) for one in incidents)
-    new = tuple(line for line, cause in of if cause is None)
-    return (*found, Incident(sight.at_us, new, verdict)) if new else found
+    verdict = snapshot.verdicts[STATUS].text
+    causes = [(line, _related_incident(incidents, line)) for line in lines]
+    found = tuple(_extend(one, [line for line, cause in causes if cause is one], verdict) for one in incidents)
+    new = tuple(line for line, cause in causes if cause is None)
+    return (*found, Incident(snapshot.at_us, new, verdict)) if new else found
 
 
 def _related_incident(incidents: tuple[Incident, ...], line: IncidentEntry) -> Incident | None:

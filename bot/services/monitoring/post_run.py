@@ -132,15 +132,15 @@ class Reminders(_PostRunCheck):
         """Yield the newest request for each cluster, action and reminder key."""
         seen: set[tuple[str, str, str]] = set()
         for request in self.docket.find(REMINDED_STATES, limit=MAX_REMINDED):
-            what = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
-            if what is not None and (key := (request.cluster, request.plan.action, what)) not in seen:
+            subject = self.workflow.reminder_key(request.plan) if request.may_have_begun else None
+            if subject is not None and (key := (request.cluster, request.plan.action, subject)) not in seen:
                 seen.add(key)
                 yield request
 
     def _is_due(self, request: Request) -> bool:
-        told = self.docket.story(request.id)
-        is_over = any(one.kind == EventType.RUN_OVER for one in told)
-        numbers = [int(one.detail["number"]) for one in told if one.kind == EventType.RUN_REMINDED]
+        events = self.docket.story(request.id)
+        is_over = any(event.kind == EventType.RUN_OVER for event in events)
+        numbers = [int(event.detail["number"]) for event in events if event.kind == EventType.RUN_REMINDED]
         return not is_over and self._number(request) > max(numbers, default=0)
 
     def _number(self, request: Request) -> int:
@@ -152,6 +152,6 @@ class Reminders(_PostRunCheck):
     def _build_update(self, seen: Report | None, request: Request) -> RequestUpdate:
         if seen is None:
             return RequestUpdate(events=(request_event(request, EventType.RUN_OVER, BOT, "over"),))
-        number, said = self._number(request), seen.headline.render("en")
-        event = request_event(request, EventType.RUN_REMINDED, BOT, str(seen.level), number=number, seen=said)
+        number, headline = self._number(request), seen.headline.render("en")
+        event = request_event(request, EventType.RUN_REMINDED, BOT, str(seen.level), number=number, seen=headline)
         return RequestUpdate(events=(event,), letters=self.remind(request, seen))

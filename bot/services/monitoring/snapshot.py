@@ -106,8 +106,8 @@ class HealthSnapshot:
         """Return whether an issue persists, got worse or could not be checked. Missing data never resolves it."""
         kind, *names = about.split()
         is_blind = self.verdicts[STATUS].level is Severity.UNKNOWN
-        is_seen = any(_covers(trouble.about, kind, names) for trouble in self.troubles)
-        is_explained = not {trouble.about for trouble in self.troubles}.isdisjoint(_explanations(about))
+        is_seen = any(_covers(issue.about, kind, names) for issue in self.troubles)
+        is_explained = not {issue.about for issue in self.troubles}.isdisjoint(_explanations(about))
         is_unchecked = any(_covers(one, CHECK_OF.get(kind, kind), names) for one in self.unchecked)
         return is_blind or is_seen or is_explained or is_unchecked or self._is_unverified(kind, names)
 
@@ -127,9 +127,9 @@ def decode_snapshot(text: str) -> HealthSnapshot:
     verdicts = {
         line: Verdict(Severity(one["level"]), Text(**one["text"])) for line, one in document["verdicts"].items()
     }
-    troubles = tuple(decode_issue(one) for one in document["troubles"])
+    issues = tuple(decode_issue(one) for one in document["troubles"])
     return HealthSnapshot(
-        document["at_us"], verdicts, troubles, tuple(document["mute"]), tuple(document.get("unchecked", ()))
+        document["at_us"], verdicts, issues, tuple(document["mute"]), tuple(document.get("unchecked", ()))
     )
 
 
@@ -163,29 +163,29 @@ def build_snapshot(facts: Facts, at_us: int) -> HealthSnapshot:
         LINKS: links.report(NoArgs(), links_of, links_of),
         CERTS: certs.report(NoArgs(), certs_of, certs_of),
     }
-    found = ClusterViews(facts.quorum, facts.members, facts.conf)
+    cluster = ClusterViews(facts.quorum, facts.members, facts.conf)
     verdicts = {line: Verdict(report.level, freeze_text(report.headline)) for line, report in reports.items()}
     findings = {line: report.findings for line, report in reports.items()}
-    findings[STATUS] += tuple(stale_keys(found, facts.pinned_keys, facts.host_keys))
-    unchecked = tuple(_unchecked(facts, views_of.health, found))
+    findings[STATUS] += tuple(stale_keys(cluster, facts.pinned_keys, facts.host_keys))
+    unchecked = tuple(_unchecked(facts, views_of.health, cluster))
     return HealthSnapshot(
-        at_us, verdicts, _distinct_issues(findings, found), _unresponsive_nodes(facts, found), unchecked
+        at_us, verdicts, _distinct_issues(findings, cluster), _unresponsive_nodes(facts, cluster), unchecked
     )
 
 
-def _unchecked(facts: Facts, health: NodeHealth, found: ClusterViews) -> Iterator[str]:
+def _unchecked(facts: Facts, health: NodeHealth, cluster: ClusterViews) -> Iterator[str]:
     for check, reads in {**health.reads, "host-keys": (facts.host_keys, facts.pinned_keys)}.items():
         nodes = health.unavailable.union(*(fact.silent for fact in reads))
-        yield from (f"{check} {node}" for node in sorted(nodes) if node in found.ids or not found.ids)
-    readers = (found.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
-    if not (readers and found.best and found.best.quorate):
+        yield from (f"{check} {node}" for node in sorted(nodes) if node in cluster.ids or not cluster.ids)
+    readers = (cluster.ring.keys() & facts.ha.by_node.keys() & facts.lrm.by_node.keys()) - health.unavailable
+    if not (readers and cluster.best and cluster.best.quorate):
         yield from ("ha", "host-keys")
 
 
-def _unresponsive_nodes(facts: Facts, found: ClusterViews) -> tuple[str, ...]:
+def _unresponsive_nodes(facts: Facts, cluster: ClusterViews) -> tuple[str, ...]:
     """Return the members that did not answer. Removed nodes are excluded, as they may never answer again."""
     silent = {*facts.quorum.silent, *facts.stats.silent, *facts.certificates.silent}
-    return tuple(sorted(silent & found.ids.keys() if found.ids else silent))
+    return tuple(sorted(silent & cluster.ids.keys() if cluster.ids else silent))
 
 
 def freeze_text(text: Text) -> Text:
@@ -193,13 +193,13 @@ def freeze_text(text: Text) -> Text:
     return literal(text.render("en"), text.render("fr")).with_code(text.code)
 
 
-def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], found: ClusterViews) -> tuple[HealthIssue, ...]:
+def _distinct_issues(findings: Mapping[str, tuple[Finding, ...]], cluster: ClusterViews) -> tuple[HealthIssue, ...]:
     """Return each issue once, without those that another issue explains or that concern a non-member."""
-    once: dict[str, HealthIssue] = {}
+    by_key: dict[str, HealthIssue] = {}
     for line, reported in findings.items():
-        for trouble in _issues_from(reported, found):
-            once.setdefault(trouble.about, replace(trouble, by=line))
-    return tuple(one for one in once.values() if once.keys().isdisjoint(_explanations(one.about)))
+        for issue in _issues_from(reported, cluster):
+            by_key.setdefault(issue.about, replace(issue, by=line))
+    return tuple(one for one in by_key.values() if by_key.keys().isdisjoint(_explanations(one.about)))
 
 
 def _explanations(about: str) -> Iterator[str]:
@@ -214,11 +214,11 @@ def _explanations(about: str) -> Iterator[str]:
         yield f"daemons {names[0]} pve-ha-lrm"
 
 
-def _issues_from(findings: tuple[Finding, ...], found: ClusterViews) -> Iterator[HealthIssue]:
+def _issues_from(findings: tuple[Finding, ...], cluster: ClusterViews) -> Iterator[HealthIssue]:
     for finding in findings:
         kind, names = WATCHED.get(finding.code, ("", ()))
         values = [str(finding.text.values[name]).replace(",", "") for name in names]
-        is_ours = "node" not in names or not found.ids or finding.text.values["node"] in found.ids
+        is_ours = "node" not in names or not cluster.ids or finding.text.values["node"] in cluster.ids
         if (
             kind
             and is_ours
@@ -236,8 +236,8 @@ def _split(about: str) -> tuple[str, list[str]]:
 
 def _covers(about: str, kind: str, names: list[str]) -> bool:
     """Return whether `about` is as severe and as broad as the given issue: `link 0` covers `link 0 pve01`."""
-    seen, of = _split(about)
-    return seen in {kind, WORSE.get(kind)} and {*of} <= {*names}
+    seen, subjects = _split(about)
+    return seen in {kind, WORSE.get(kind)} and {*subjects} <= {*names}
 
 
 def _worse(kind: str, names: list[str]) -> str:
@@ -262,7 +262,7 @@ CHECK_OF = {
 }
 _NODE, _FILE = ("node",), ("node", "file")
 _LINK, _END, _PAIR, _SIDE = ("link",), ("link", "node"), ("link", "a", "b"), ("link", "nodes")
-_OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
+_ISSUE_FINDINGS: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
     (QUORUM, (), (quorum_checks.BLOCKED, quorum_checks.BLOCKED_ON_REACHABLE)),
     ("split", (), (views.SPLIT_BRAIN,)),
     (MARGIN, (), (quorum_checks.NO_MARGIN,)),
@@ -299,4 +299,4 @@ _OF: tuple[tuple[str, tuple[str, ...], tuple[Text, ...]], ...] = (
 )
 # The monitored findings by code, each with its issue kind and the values that identify its subject.
 # Other findings fluctuate with measurements or do not appear suddenly.
-WATCHED = {text.code: (kind, names) for kind, names, texts in _OF for text in texts}
+WATCHED = {text.code: (kind, names) for kind, names, texts in _ISSUE_FINDINGS for text in texts}

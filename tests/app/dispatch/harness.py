@@ -40,8 +40,8 @@ ALICE, BOB = Account("T1", "alice"), Account("T1", "bob")
 ONE_OTHER = Rule(approvals=(ApproverQuota("ops"),))
 READY_S, DONE_S = 120, 120
 SILENT_US = 2_000_000
-STANDS_S = 1
-STANDS_MOST = 20_000
+STACK_DUMP_S = 1
+MAX_LOG_TAIL = 20_000
 
 
 @dataclass
@@ -65,8 +65,8 @@ class Worker:
     def stands(self) -> str:
         """Return the end of the log, with a stack dump of every thread."""
         self.send(signal.SIGUSR1)
-        time.sleep(STANDS_S)
-        return self.log.read_text()[-STANDS_MOST:]
+        time.sleep(STACK_DUMP_S)
+        return self.log.read_text()[-MAX_LOG_TAIL:]
 
 
 @dataclass

@@ -94,7 +94,7 @@ def test_a_forged_request_is_refused_and_reaches_nothing(demo: Demo, change: dic
 
 
 def test_a_length_that_is_none_is_refused(demo: Demo) -> None:
-    """Without a body: to who still sends one it may say only that the connection is closed."""
+    """Send no body, since a client that is still sending may see only a closed connection."""
     before = received(demo)
     assert request(demo, "/slack/events", b"", {"Content-Length": "9" * 5000})[0] == 400
     assert received(demo) == before

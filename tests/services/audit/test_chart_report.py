@@ -28,7 +28,7 @@ def at(moment: str) -> int:
 
 
 def told(deeds: dict[ActivityKey, int], now: str = "2026-12-18T12:00") -> tuple[list[str], list[str]]:
-    """In both languages, all that is said."""
+    """Render all text in both languages."""
     activity = Activity(deeds)
     report = chart_report.build_report(
         chart_report.chart_activity(activity, AuditQuery(), PARIS, at(now)), activity, PARIS

@@ -88,7 +88,7 @@ def test_a_run_whose_next_node_is_away_tells_what_the_steps_before_left(world: R
 def test_what_is_left_is_told_when_it_holds_still(
     world: RunnerHarness, settle_s: int, numbers: list[int], wanted: int
 ) -> None:
-    """One number for each pause; the last where it never does."""
+    """The node reports one number per poll. If it never settles, the last is used."""
     world.action = with_change(left=_left, settle_s=settle_s)
     world.approved(number=NUMBER + 1)
     world.sleep = lambda _s: numbers.pop(0)
@@ -197,7 +197,7 @@ def test_what_cannot_be_seen_is_looked_at_next_time(watched: RunnerHarness) -> N
 
 
 def test_a_bot_that_ends_watches_nothing_more(watched: RunnerHarness) -> None:
-    """There may be much to look at, each as long as a node lets it."""
+    """Many checks against slow nodes would otherwise delay shutdown."""
     pause = InterruptibleSleep()
     pause.end()
     with pytest.raises(ShutdownRequestedError):

@@ -21,7 +21,7 @@ from tests.connectors.ssh.sshd import until
 
 @dataclass
 class Line:
-    """A docket as far as a dispatcher knows it. *fails*: how often it cannot be read."""
+    """A minimal request repository. `fails` is the number of reads that fail."""
 
     waiting: dict[str, QueueEntry] = field(default_factory=dict)
     fails: list[Exception] = field(default_factory=list)
@@ -42,7 +42,7 @@ class Line:
 
 @dataclass
 class Runs:
-    """Each run is done when *gate* is open, and then gone from the line."""
+    """Runs that finish and leave the queue once `gate` opens."""
 
     line: Line
     pause: InterruptibleSleep = field(default_factory=InterruptibleSleep)

@@ -84,7 +84,7 @@ def require_given_up(world: RunnerHarness, why: str) -> None:
 
 @pytest.mark.parametrize("by_glass", [True, False])
 def test_who_asked_must_still_be_one_who_may_ask(world: RunnerHarness, *, by_glass: bool) -> None:
-    """The rule keeps it from nobody's eyes, and any other member approves."""
+    """The rule hides the request from nobody, and any other member may approve."""
     world.rule = Rule(risks=frozenset({Risk.DESTRUCTIVE}), groups=frozenset({"ops"}))
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
@@ -132,7 +132,7 @@ def test_what_was_asked_for_at_the_shell_runs_by_a_glass_that_was_broken_in_slac
 
 @pytest.mark.parametrize("group", ["", "oncall"])
 def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, group: str) -> None:
-    """Nobody may any more, or others."""
+    """Break-glass is now disabled or belongs to another group."""
     world.approved(by_glass=True)
     world.glass_group = group
     require_given_up(world, "may no longer")
@@ -142,7 +142,7 @@ def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, gro
 def test_who_may_not_see_the_cluster_any_more_takes_their_approval_with_them(
     world: RunnerHarness, *, by_glass: bool
 ) -> None:
-    """The rule keeps it to ops, and names nobody who approves: an open place."""
+    """The rule restricts the request to ops without naming approvers."""
     world.rule = Rule(clusters=frozenset({"a"}), groups=frozenset({"ops"}))
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
@@ -182,7 +182,7 @@ def test_what_waits_and_cannot_be_seen_after_a_run_goes_on_waiting(world: Runner
 
 
 def test_a_bot_that_ends_looks_at_nothing_that_waits(world: RunnerHarness) -> None:
-    """Each look may take as long as a node lets it, and there may be many; they are looked at before they run."""
+    """Rechecks could delay shutdown, and each request is checked before it runs anyway."""
     pause = InterruptibleSleep()
     pause.end()
     world.sleep = pause.sleep

@@ -29,7 +29,7 @@ AWAY = NodeUnreachableError(verbatim("no route"))
 
 @dataclass
 class FakeNode:
-    """*traces* by the second from which on they are what the node says; None: it is silent. Its clock is the bot's."""
+    """A node on the bot's clock. `traces` gives its status from each second on; None means unreachable."""
 
     traces: dict[float, StepStatus | None]
     burns: list[bool | None] = field(default_factory=list)
@@ -102,7 +102,7 @@ def test_a_long_run_is_not_hammered() -> None:
 
 
 def test_a_closed_login_is_tried_ever_more_slowly() -> None:
-    """A node that joins lets nobody in for a while, and locks out who keeps trying (seen: after four)."""
+    """A joining node rejects logins for a while and blocks repeated attempts (observed after four)."""
     node = FakeNode({0: ACTIVE, 1: None, 60: ACTIVE, 70: DONE})
     followed(node)
     closed = [at for at in node.looks if 1 <= at < 60]
@@ -258,13 +258,13 @@ def test_a_ticket_is_made_of_the_stored_bytes_alone() -> None:
 
 
 def test_a_ticket_expires_long_before_its_outcome_is_given_up() -> None:
-    """Else what was given up could still start."""
+    """Otherwise an abandoned step could still start."""
     assert PACE.grace_s > START_WITHIN_S
 
 
 @dataclass
 class Written:
-    """Fails so many times, as a database that is away."""
+    """Simulate a database outage by failing a number of times."""
 
     failures: int
     tries: int = 0

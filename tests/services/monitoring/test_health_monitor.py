@@ -26,7 +26,7 @@ NIGHT = "Mon-Sun 00:00-06:00 UTC"  # the clock begins at noon
 
 @dataclass
 class Tower:
-    """A bot that is started anew for each look, a minute after the one before. *told*: of each message what it shows now."""
+    """A bot restarted for each poll, one minute apart. `told` holds each message's current content."""
 
     engine: Engine
     cluster: SimulatedCluster = field(default_factory=SimulatedCluster)
@@ -64,7 +64,7 @@ class Tower:
 
 @pytest.fixture
 def tower(engine: Engine) -> Tower:
-    """All is well, but for a certificate that ends."""
+    """The cluster is healthy except for an expiring certificate."""
     tower = Tower(engine)
     tower.cluster.power("pve04", "on")
     tower.looks()

@@ -32,7 +32,7 @@ def sight(at_us: int, *abouts: str, level: Severity = Severity.WARNING, mute: tu
 
 
 def after(*looks: Iterable[str], memory: MonitorState | None = None, first_us: int = 1) -> MonitorState:
-    """What is remembered when so many looks saw that."""
+    """Return the monitor state after these snapshots."""
     memory = memory or MonitorState()
     for number, abouts in enumerate(looks, start=first_us):
         memory = update_incidents(memory, sight(number, *abouts))
@@ -40,7 +40,7 @@ def after(*looks: Iterable[str], memory: MonitorState | None = None, first_us: i
 
 
 def told(memory: MonitorState) -> list[list[tuple[str, bool]]]:
-    """Of each incident: what is in it, and whether that is over."""
+    """Return each incident's issues and whether they are resolved."""
     return [[(line.trouble.about, line.over_us is not None) for line in one.lines] for one in memory.incidents]
 
 

@@ -47,7 +47,7 @@ def lasting() -> Action:
 
 @dataclass
 class Later:
-    """A bot that runs again so many hours after the run ended: what it tells."""
+    """A bot restarted some hours after the run ended, with the reminders it sends."""
 
     world: RunnerHarness
 
@@ -112,7 +112,7 @@ def test_while_nobody_can_say_it_is_looked_at_again_and_again(later: Later) -> N
 
 @dataclass(frozen=True)
 class Overtaken:
-    """A docket to which somebody else comes first, after the cluster was looked at."""
+    """A repository that another replica updates first, after the cluster was queried."""
 
     docket: SqlRequestRepository
     first: Callable[[], object]
@@ -139,7 +139,7 @@ def test_two_bots_that_see_it_at_once_tell_it_once(later: Later) -> None:
     told: list[str] = []
     slow = Overtaken(later.world.docket, lambda: told.extend(later.told(FIRST_H + 0.1)))
     at_us = now_us() + round((FIRST_H + 0.1) * HOUR_US)
-    Reminders(slow, later.world.workflow(), later.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a SqlDocket but for `change`
+    Reminders(slow, later.world.workflow(), later.world.tell, lambda: at_us, PACE).check_all()  # type: ignore[arg-type]  # a repository except for `change`
     assert told == [report.headline.render("en") for report in later.world.told] == ["still there"]
     assert later.kinds() == [EventType.RUN_REMINDED]
 

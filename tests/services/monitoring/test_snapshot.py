@@ -76,7 +76,7 @@ def test_each_thing_that_is_wrong_is_named_once(off: tuple[str, ...], wrong: set
 
 @dataclass
 class Earlier(SimulatedNodes):
-    """They are asked so many days before now."""
+    """The nodes are queried that many days in the past."""
 
     days: int = 0
 
@@ -89,7 +89,7 @@ class Earlier(SimulatedNodes):
 
 @pytest.mark.parametrize(("days", "is_told"), [(0, True), (1, False), (10, False)])
 def test_a_certificate_is_watched_once_its_renewal_is_overdue(days: int, *, is_told: bool) -> None:
-    """It ends in 11 days and some hours."""
+    """The certificate expires in a little over 11 days."""
     sight = build_snapshot(FactCollector(Earlier(SimulatedCluster(), days=days)).gather(Facts), 7)
     assert (ENDS in {trouble.about for trouble in sight.troubles}) == is_told
 
