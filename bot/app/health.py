@@ -28,7 +28,7 @@ from bot.store import SqlInbox, check_head, clock_lag_us
 from bot.store.db.stalls import detect_write_stall
 
 CHECK_INTERVAL_S = 1.0  # results are cached this long
-CLOCK_OFF_US = SECOND_US  # a smaller lag behind the ledger is normal skew between hosts
+MAX_CLOCK_LAG_US = SECOND_US  # a smaller lag behind the ledger is normal skew between hosts
 HealthCheck = Callable[[], str | Text | None]
 """Return why a component is unhealthy, or None. The reason may also be raised as `UserError`."""
 
@@ -66,7 +66,7 @@ class Readiness:
 
     def _clock(self) -> Text | None:
         late_us = clock_lag_us(self.inbox.engine, self.machine_us)
-        return CLOCK_BEHIND.format(seconds=late_us // SECOND_US) if late_us >= CLOCK_OFF_US else None
+        return CLOCK_BEHIND.format(seconds=late_us // SECOND_US) if late_us >= MAX_CLOCK_LAG_US else None
 
 
 def _run_check(check: HealthCheck) -> str | None:

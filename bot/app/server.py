@@ -29,7 +29,7 @@ from bot.slack.api.client import sync_client
 from bot.store.db.engine import parse_url
 
 log = structlog.get_logger()
-AT_ONCE = 32  # default executor size; forms waiting on a hung node must not starve replies
+EXECUTOR_THREADS = 32  # default executor size; forms waiting on a hung node must not starve replies
 
 
 async def serve(
@@ -44,7 +44,7 @@ async def serve(
         UserError: The port or the database is unavailable.
     """
     signals = ProcessSignals.install()
-    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(AT_ONCE, "beside"))
+    asyncio.get_running_loop().set_default_executor(ThreadPoolExecutor(EXECUTOR_THREADS, "beside"))
     with ExitStack() as stack:
         stack.callback(asyncio.create_task(heap.keep_trimmed()).cancel)
         listening = stack.enter_context(_listen(config))

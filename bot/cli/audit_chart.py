@@ -23,7 +23,7 @@ from bot.services.audit.listing import DisplayContext
 from bot.services.audit.service import format_command
 from bot.services.clock import now_us
 
-ALL = 2**62  # no scan limit in the shell
+NO_LIMIT = 2**62  # no scan limit in the shell
 
 
 def chart(
@@ -39,7 +39,7 @@ def chart(
     with base.LedgerSession.open(base.load_config(config)) as session:
         records = store.SqlRecords(session.ledger.engine)
         query = build_query(session, records, which)
-        activity = records.activity(query, ALL)
+        activity = records.activity(query, NO_LIMIT)
         session.record_read(shell_account(), format_command(which, None, query, "chart"))
         reader = DisplayContext(None, records.names({deed.actor for deed in activity.deeds}))
     data = chart_report.chart_activity(activity, query, reader, now_us())

@@ -25,16 +25,18 @@ from bot.core.i18n import Text, UserError
 from bot.ledger import verify_audit
 from bot.ledger.checkpoint import Keyring, SignedCheckpoint, parse_public_key
 
-One = typer.Option
+Option = typer.Option
 
 
 def verify(
-    config: Annotated[Path | None, One("--config", metavar="FILE", help="The configuration, a TOML file.")] = None,
-    db: Annotated[str | None, One("--db", metavar="URL", help="A database, without any configuration.")] = None,
-    jsonl: Annotated[Path | None, One("--jsonl", metavar="FILE", help="An export.")] = None,
-    pubkey: Annotated[list[str] | None, One("--pubkey", help="A public key that counts; several may be named.")] = None,
+    config: Annotated[Path | None, Option("--config", metavar="FILE", help="The configuration, a TOML file.")] = None,
+    db: Annotated[str | None, Option("--db", metavar="URL", help="A database, without any configuration.")] = None,
+    jsonl: Annotated[Path | None, Option("--jsonl", metavar="FILE", help="An export.")] = None,
+    pubkey: Annotated[
+        list[str] | None, Option("--pubkey", help="A public key that counts; several may be named.")
+    ] = None,
     anchor: Annotated[
-        list[str] | None, One("--anchor", metavar="FILE|URL", help="Checkpoints that were kept elsewhere.")
+        list[str] | None, Option("--anchor", metavar="FILE|URL", help="Checkpoints that were kept elsewhere.")
     ] = None,
     *,
     as_json: AsJson = False,

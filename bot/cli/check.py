@@ -24,7 +24,7 @@ from bot.core.units import SECOND_US
 from bot.services.clock import system_time_us
 from bot.store import VerificationResult, clock_lag_us, find_corrupt_requests
 
-NOT_THERE = 127  # env(1): the program was not found
+EXIT_NOT_FOUND = 127  # env(1): the program was not found
 
 
 Section = tuple[str, Finding]
@@ -113,9 +113,9 @@ def _corrupt_request(found: CorruptRequestError, state: str) -> Finding:
 
 
 def _check_clock(behind_us: int) -> Iterator[Finding]:
-    from bot.app.health import CLOCK_BEHIND, CLOCK_OFF_US  # deferred for faster startup
+    from bot.app.health import CLOCK_BEHIND, MAX_CLOCK_LAG_US  # deferred for faster startup
 
-    if behind_us >= CLOCK_OFF_US:
+    if behind_us >= MAX_CLOCK_LAG_US:
         yield Finding(Severity.WARNING, CLOCK_BEHIND.format(seconds=behind_us // SECOND_US), CLOCK_FIX)
 
 
@@ -159,7 +159,7 @@ def _check_sinks(config: Config) -> Iterator[Section]:
             yield "feeds", Finding(Severity.GOOD, HANDSHAKE_OK.format(name=name, host=table.host))
 
 
-def _check_login(probe: SshProbe, answers: base.Answers) -> Iterator[Finding]:
+def _check_login(probe: SshProbe, answers: base.ReadResults) -> Iterator[Finding]:
     if probe.problem is not None:
         yield Finding(Severity.BAD, NOT_REACHED.format(node=probe.node, why=probe.problem))
         return
@@ -228,7 +228,7 @@ def _sudoers(login: Login, refused: list[NodeRead]) -> Text:
 def _unparsable_read(node: NodeName, login: Login, read: NodeRead, exit_: int, why: str) -> Finding:
     values = {"node": node, "command": " ".join(read.argv), "actions": ", ".join(read.actions), "why": why}
     level = Severity.BAD if read.is_required else Severity.WARNING
-    if exit_ == NOT_THERE:
+    if exit_ == EXIT_NOT_FOUND:
         fix = INSTALL.format(program=read.argv[0], host=login.host, user=login.user)
         return Finding(level, MISSING.format(program=read.argv[0], **values), fix)
     return Finding(level, NOT_READ.format(**values), TRY.format(host=login.host, user=login.user))

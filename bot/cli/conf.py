@@ -25,7 +25,7 @@ from bot.core.i18n import Text, UserError, replace_surrogates
 app = typer.Typer(help="Check or change a corosync.conf file.", no_args_is_help=True)
 ConfFile = Annotated[Path, typer.Argument(metavar="FILE", help="A corosync.conf.")]
 Settings = Annotated[list[str], typer.Argument(metavar="KEY=VALUE…", help="As in totem.token=5000.")]
-SHARED = Path("/etc/pve")
+PMXCFS_ROOT = Path("/etc/pve")
 
 
 @app.command()
@@ -53,12 +53,12 @@ def lint(file: ConfFile, *, as_json: AsJson = False) -> None:
 def set_(file: ConfFile, settings: Settings) -> None:
     """Set keys in FILE and increment config_version, preserving the rest. Breaking changes are refused."""
     file = _resolve(file)
-    if SHARED in file.parents:
-        raise UserError(AT_ONCE.format(file=file))
+    if PMXCFS_ROOT in file.parents:
+        raise UserError(LIVE_FILE.format(file=file))
     try:
         new = apply_settings(_read(file), settings)
     except ParseError as bad:
-        raise UserError(NOT_ONE.format(file=file, why=bad)) from None
+        raise UserError(NOT_A_CONF.format(file=file, why=bad)) from None
     typer.echo(replace_surrogates(new.diff))
     for issue in new.worse:
         print_stderr(f"{issue.what.render(language())}: {issue.fix.render(language())}")
@@ -111,12 +111,12 @@ def _temporary_sibling(file: Path) -> Iterator[IO[bytes]]:
             Path(new.name).unlink(missing_ok=True)
 
 
-AT_ONCE = Text(
+LIVE_FILE = Text(
     en="{file} is the cluster's own: writing it changes every node at once. Work on a copy",
     fr="{file} est celui du cluster : l'écrire change tous les nœuds aussitôt. Travaillez sur une copie",
 )
 NOT_READ = Text(en="{file}: {why}", fr="{file} : {why}")
-NOT_ONE = Text(en="{file} is not a corosync.conf: {why}", fr="{file} n'est pas un corosync.conf : {why}")
+NOT_A_CONF = Text(en="{file} is not a corosync.conf: {why}", fr="{file} n'est pas un corosync.conf : {why}")
 NOT_WRITTEN = Text(
     en="Nothing was written: {file} would be broken by it", fr="Rien n'est écrit : {file} en serait cassé"
 )

@@ -12,13 +12,13 @@ from bot.cli.output import language
 from bot.core.i18n import Text, UserError
 from bot.services.audit.args import Filter
 
-END_US = 2**63 - 1  # the largest database integer
+MAX_SEQ = 2**63 - 1  # the largest database integer
 REQUEST = re.compile(r"(?=.*[a-z])[a-z0-9-]{2,60}")
 
 
 def _number_or_name(word: str) -> str:
     """Validate an event number or request ID, or raise a usage error."""
-    is_number = word.isascii() and word.isdecimal() and 1 <= int(word[:20]) <= END_US
+    is_number = word.isascii() and word.isdecimal() and 1 <= int(word[:20]) <= MAX_SEQ
     if not is_number and not REQUEST.fullmatch(word):
         raise typer.BadParameter(NEITHER.render(language()))
     return word

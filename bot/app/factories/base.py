@@ -174,10 +174,10 @@ def _jump_login(config: Config, host: JumpHostTable) -> Login:
     return _login(config, ClusterSshTable().model_copy(update=own), host)
 
 
-Answers = dict[NodeRead, CommandResult | NodeUnreachableError]
+ReadResults = dict[NodeRead, CommandResult | NodeUnreachableError]
 
 
-def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[tuple[str, SshProbe, Answers]]:
+def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[tuple[str, SshProbe, ReadResults]]:
     """Probe each cluster's hosts in parallel for `check`, and try every read on the reachable nodes."""
     for name, table in config.clusters.items():
         nodes = _nodes(config, table, connect)
@@ -187,11 +187,11 @@ def probe_clusters(config: Config, connect: Connect | None = None) -> Iterator[t
             nodes.close()
 
 
-def _probe_nodes(nodes: SshNodes) -> list[tuple[SshProbe, Answers]]:
+def _probe_nodes(nodes: SshNodes) -> list[tuple[SshProbe, ReadResults]]:
     reads, probes = list_node_reads(load_actions()), nodes.probes()
     targets = [(probe.node, one) for probe in probes if _is_reachable_node(nodes, probe) for one in reads]
     answers = nodes.ask([RemoteCommand(node, one.argv) for node, one in targets])
-    by_node: dict[NodeName, Answers] = {probe.node: {} for probe in probes}
+    by_node: dict[NodeName, ReadResults] = {probe.node: {} for probe in probes}
     for (node, one), answer in zip(targets, answers, strict=True):
         by_node[node][one] = answer
     return [(probe, by_node[probe.node]) for probe in probes]

@@ -23,7 +23,7 @@ from bot.slack.api.client import sync_client
 from bot.slack.api.directory import SlackDirectory
 from bot.slack.outbound.incidents import IncidentPublisher
 
-OFTEN = 4  # lease attempts per interval, since another replica may have polled last
+ATTEMPTS_PER_INTERVAL = 4  # lease attempts per interval, since another replica may have polled last
 
 
 def build_health_monitor(
@@ -46,7 +46,7 @@ def build_health_monitor(
 def build_tasks(made: HealthMonitor) -> Iterator[PeriodicTask]:
     """Yield one task per watched cluster, so that a slow cluster does not delay the others."""
     for name, watched in made.watched.items():
-        yield PeriodicTask((partial(made.watch, name),), watched.every_s / OFTEN)
+        yield PeriodicTask((partial(made.watch, name),), watched.every_s / ATTEMPTS_PER_INTERVAL)
 
 
 def _watch_settings(table: ClusterTable, watch: WatchTable) -> WatchSettings:

@@ -10,7 +10,7 @@ from bot.approvals.request import Request, State
 from bot.core.events import Event
 from bot.core.units import SECOND_US
 
-ENDS = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
+RUN_END_STATES = frozenset({State.SUCCEEDED, State.FAILED, State.ABORTED, State.INDETERMINATE})
 ACK_BUCKETS_S = (0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 1.5, 3)  # Slack waits for 3 s
 APPROVAL_BUCKETS_S = (60, 300, 900, 3600, 4 * 3600, 24 * 3600, 7 * 24 * 3600)
 
@@ -58,7 +58,7 @@ class Metrics:
         )
         self._runs = counter("pve_cluster_bot_runs", "Runs that ended, by outcome", ["outcome"])
         # Start each series at 0, or Prometheus misses its first increase.
-        for outcome in ENDS:
+        for outcome in RUN_END_STATES:
             self._runs.labels(outcome)
         for recorded in ("yes", "no"):
             self._acks.labels(recorded)
@@ -78,5 +78,5 @@ class Metrics:
         """Record an approval's latency or a run's outcome."""
         if request.state is State.APPROVED and request.approved_us:
             self._waits.observe((request.approved_us - request.created_us) / SECOND_US)
-        elif request.state in ENDS:
+        elif request.state in RUN_END_STATES:
             self._runs.labels(request.state).inc()
