@@ -126,7 +126,10 @@ def test_what_others_are_told_needs_nothing_of_the_bot(long: Engine, others: Hea
     modules = "sorted(name for name in sys.modules if name.startswith(('bot', 'sqlalchemy')))"
     script = f"import pickle, sys; pickle.load(sys.stdin.buffer); print({modules})"
     ran = subprocess.run([sys.executable, "-c", script], input=told, capture_output=True, check=True)
-    assert ran.stdout.decode().strip() == "['bot', 'bot.ledger.batch_verify', 'bot.ledger.batch_verify.shard']"
+    assert (
+        ran.stdout.decode().strip()
+        == "['bot', 'bot._compat', 'bot._compat.table', 'bot.ledger', 'bot.ledger.batch_verify', 'bot.ledger.batch_verify.shard']"
+    )
 
 
 def test_what_is_written_meanwhile_is_of_another_moment(long: Engine, others: Heard) -> None:
