@@ -1,4 +1,4 @@
-"""What many tests share."""
+"""Fixtures and hooks shared by all tests."""
 
 import gc
 import shutil
@@ -15,9 +15,9 @@ from bot.app.logs import log_to_stderr
 from bot.store import open_engine, upgrade
 from tests.support.finding_codes import record_uncoded
 
-# As every process of ours does: structlog's default would draw the variables of every frame, which takes its time.
+# As in production. structlog's default renders every frame's variables, which is slow.
 log_to_stderr()
-# How long an example takes is this machine's, and what else runs on it.
+# No deadline: the duration of an example depends on the machine and its load.
 settings.register_profile("untimed", settings(), deadline=None)
 settings.load_profile("untimed")
 NOON_US = 1_767_268_800_000_000  # 2026-01-01 12:00 UTC
@@ -33,16 +33,16 @@ def pytest_collection_finish() -> None:
 
 
 def pytest_runtest_setup() -> None:
-    """Told to end, pytest takes down what its fixtures put up, as for Control-C; asyncio takes its handlers away with it."""
+    """Make SIGTERM tear down fixtures as Ctrl-C does. Repeated per test, because asyncio removes the handlers."""
     for number in (signal.SIGTERM, signal.SIGINT):
         signal.signal(number, signal.default_int_handler)
 
 
 @pytest.fixture(scope="session", autouse=True)
 def _whole_hypothesis() -> None:
-    """Load what hypothesis would load in the midst of its first draw of a permutation.
+    """Import the module that Hypothesis would otherwise load during its first draw of a permutation.
 
-    pytest rewrites that module as it is imported, and CPython before 3.11.8 can fail there (recursion depth mismatch).
+    pytest rewrites that module on import, which can fail on CPython before 3.11.8 (recursion depth mismatch).
     """
     st.randoms().validate()
 
@@ -57,7 +57,7 @@ def _findings_have_codes() -> Iterator[None]:
 
 @pytest.fixture(scope="session")
 def sqlite_at_head(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Made once: a copy is quicker than all the migrations."""
+    """Migrate one database per session. Copying it is faster than running the migrations again."""
     path = tmp_path_factory.mktemp("head") / "bot.db"
     upgrade(f"sqlite:///{path}", noon_us)
     return path

@@ -1,10 +1,7 @@
-"""MERGED
+"""Decide whether a user may approve, deny, cancel or otherwise act on a request.
 
-What people hear of what they do to a request: that it counts, or why not. Pure.
-
-The one decision behind every door: may this person do this to this request, now? Pure.
-
-Button, modal, typed command, App Home and command line all come here; nothing else moves a request for a person.
+Buttons, modals, slash commands, App Home and the CLI all go through `decide`. Nothing else changes a request on a
+user's behalf.
 """
 
 from __future__ import annotations
@@ -30,6 +27,275 @@ from bot.core.identity import MembershipStatus, User, check_membership
 from bot.core.plan import hash_plan
 from bot.core.time_windows import is_within
 from bot.core.units import SECOND_US
+
+
+@dataclass(frozen=True)
+class BreakGlassPolicy:
+    """The conditions for approving one's own request in an emergency.
+
+    Attributes:
+        group: The group allowed to use break-glass; empty if it is disabled.
+        unreviewed: The ID of an earlier break-glass request that blocks further use until it is reviewed.
+    """
+
+    group: str = ""
+    unreviewed: str = ""
+
+
+@dataclass(frozen=True)
+class Decision:
+    """The effect of an accepted interaction.
+
+    Attributes:
+        said: The reply to the user.
+        vote: The vote to record, if any.
+        moved: The state transition, if any.
+        fields: Other request fields to update.
+    """
+
+    said: Text
+    vote: Vote | None = None
+    moved: Transition | None = None
+    fields: Mapping[str, object] | None = None
+
+
+def decide(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
+    """Return the effect of an interaction, or raise `UserError` if the user may not perform it.
+
+    `at_us` must be the database time, read while the request is locked.
+    """
+    if not (who.is_member or _is_own_cli_cancel(request, act, who)):
+        raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
+    if act.deed is not InteractionType.CANCEL:  # a requester may cancel even after losing access
+        _require_visible(request, who)
+    if act.plan_hash and act.plan_hash != request.plan_hash:
+        raise UserError(PLAN_MISMATCH)
+    require_short(act.typed, act.statement, act.reason)
+    return _HANDLERS[act.deed](request, act, who, at_us, glass)
+
+
+def _is_own_cli_cancel(request: Request, interaction: Interaction, user: User) -> bool:
+    """Return whether a CLI user is cancelling their own request, which needs no Slack identity."""
+    is_own = user.standing is MembershipStatus.OPERATOR and user.person == request.person
+    return is_own and interaction.deed is InteractionType.CANCEL
+
+
+def _require_visible(request: Request, user: User) -> None:
+    if not check_membership(lambda candidate: can_view(candidate, request.demand), user):
+        raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.demand)))
+
+
+def _approve(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    _require_pending(request, at_us)
+    _require_plan_acknowledged(request, interaction)
+    if user.person != request.person:  # the requester already typed the command
+        _require_confirmation(request, interaction)
+    _require_time_window(request.demand, at_us)
+    if not _is_eligible(request, user):
+        raise UserError(
+            SELF_APPROVAL
+            if user.person == request.person
+            else NOT_ELIGIBLE.format(groups=describe_approvers(request.demand))
+        )
+    if any(vote.person == user.person for vote in request.votes_for(Verdict.APPROVE)):
+        raise UserError(ALREADY_VOTED)
+    return Decision(COUNTED, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us))
+
+
+def approval_transition(request: Request, voters: tuple[User, ...], at_us: int) -> Transition | None:
+    """Return the APPROVE transition, or None while approvals are missing.
+
+    `voters` must have their current status and groups.
+
+    Raises:
+        UserError: The result depends on a group that cannot be read. Returning None instead would strand the request,
+            because a recorded vote is not evaluated again.
+    """
+    if not has_enough_approvers(request, voters):
+        return None
+    return Transition(Trigger.APPROVE, fields=_execution_window(request.demand, at_us))
+
+
+def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
+    """Return whether the voters fill every quota; raise `UserError` if that depends on an unreadable group."""
+    return check_membership(lambda *people: not missing_approvals(request.demand, people, request.person), *voters)
+
+
+def _execution_window(requirements: ApprovalRequirements, at_us: int) -> dict[str, object]:
+    not_before_us = at_us + requirements.cooldown_s * SECOND_US
+    execute_by_us = not_before_us + requirements.execute_within_s * SECOND_US
+    return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
+
+
+def _deny(request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    _require_pending(request, at_us)
+    _require_eligible(request, user)
+    return Decision(DENIED, moved=_final_transition(Trigger.DENY, DENIED_BY, user, interaction))
+
+
+def _explain(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if request.state is not State.DENIED or request.ended_by != user.person:
+        raise UserError(NOT_YOUR_DENIAL)
+    message = DENIED_BY if request.approved_us is None else STOPPED_BY  # only an approved request can be stopped
+    return Decision(EXPLAINED, fields={"why": _with_reason(message, user, interaction.reason)})
+
+
+def _cancel(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if user.person != request.person:
+        raise UserError(NOT_YOURS)
+    if request.state not in {State.PENDING, State.APPROVED}:
+        raise UserError(_too_late_message(request))
+    return Decision(CANCELLED, moved=_final_transition(Trigger.CANCEL, CANCELLED_BY, user, interaction))
+
+
+def _stop(request: Request, interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if user.person != request.person:
+        _require_eligible(request, user)
+    if request.state is State.APPROVED:
+        return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, user, interaction))
+    if request.state is not State.RUNNING:
+        raise UserError(_too_late_message(request))
+    if not any(step.progress is Progress.TODO for step in request.steps):
+        raise UserError(LAST_STEP_STARTED)
+    return Decision(STOPPING, fields={"stop_by": user.name})
+
+
+def _report_outcome(
+    request: Request, interaction: Interaction, user: User, at_us: int, _glass: BreakGlassPolicy
+) -> Decision:
+    if request.state is not State.INDETERMINATE:
+        raise UserError(_too_late_message(request))
+    _require_eligible(request, user)
+    verdict = Verdict(interaction.deed)
+    if any(vote.person == user.person for vote in request.current_votes_for(verdict)):
+        raise UserError(ALREADY_VOTED)
+    return Decision(COUNTED, vote=_build_vote(verdict, request, interaction, user, at_us))
+
+
+def reconcile_transition(request: Request, verdict: Verdict, voters: tuple[User, ...]) -> Transition | None:
+    """Return the RECONCILE transition once enough voters agree on whether the change ran, else None.
+
+    The quotas and errors are those of `approval_transition`.
+    """
+    if not has_enough_approvers(request, voters):
+        return None
+    names = ", ".join(user.name for user in voters)
+    explanation = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
+    return Transition(Trigger.RECONCILE, why=explanation, fields={"did": verdict is Verdict.DID})
+
+
+def _break_glass(
+    request: Request, interaction: Interaction, user: User, at_us: int, glass: BreakGlassPolicy
+) -> Decision:
+    if not glass.group:
+        raise UserError(BREAK_GLASS_DISABLED)
+    _require_pending(request, at_us)
+    _require_plan_acknowledged(request, interaction)
+    _require_confirmation(request, interaction)
+    if user.person != request.person or not check_membership(lambda candidate: glass.group in candidate.groups, user):
+        raise UserError(BREAK_GLASS_FORBIDDEN.format(group=glass.group))
+    if glass.unreviewed:
+        raise UserError(UNREVIEWED.format(id=glass.unreviewed))
+    if not interaction.reason.strip():
+        raise UserError(BREAK_GLASS_NEEDS_REASON)
+    fields = {**_execution_window(replace(request.demand, cooldown_s=0), at_us), "by_glass": True}
+    transition = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, user, interaction.reason), fields=fields)
+    return Decision(
+        BREAK_GLASS_USED, vote=_build_vote(Verdict.APPROVE, request, interaction, user, at_us), moved=transition
+    )
+
+
+def _review(request: Request, _interaction: Interaction, user: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
+    if not request.by_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
+        raise UserError(NOTHING_TO_REVIEW)
+    if request.reviewed_by:
+        raise UserError(REVIEWED_BY.format(name=request.reviewed_by))
+    _require_eligible(request, user)
+    return Decision(REVIEWED, fields={"reviewed_by": user.name})
+
+
+def _require_pending(request: Request, at_us: int) -> None:
+    if request.state is not State.PENDING:
+        raise UserError(_too_late_message(request))
+    if at_us >= request.approve_by_us:
+        raise UserError(TOO_LATE.format(state=STATE_LABELS[State.EXPIRED]))
+
+
+def _require_plan_acknowledged(request: Request, interaction: Interaction) -> None:
+    """Require that the user saw the stored plan and answered its attestation question, if any."""
+    if interaction.plan_hash != request.plan_hash or hash_plan(request.plan_text) != request.plan_hash:
+        raise UserError(PLAN_MISMATCH)
+    question = request.plan.statement
+    if question and not interaction.statement.strip():
+        raise UserError(ATTESTATION_REQUIRED.format(question=question))
+
+
+def _require_confirmation(request: Request, interaction: Interaction) -> None:
+    word = request.plan.confirm
+    if word and interaction.typed.strip() != word:
+        raise UserError(CONFIRMATION_REQUIRED.format(word=word))
+
+
+def _require_time_window(requirements: ApprovalRequirements, at_us: int) -> None:
+    for hours in requirements.hours:
+        if not is_within(hours, at_us):
+            raise UserError(OUTSIDE_WINDOW.format(hours=hours))
+    if not can_run_in_window(requirements, at_us):
+        raise UserError(
+            RUN_OUTSIDE_WINDOW.format(minutes=requirements.cooldown_s // 60, hours=" · ".join(requirements.hours))
+        )
+
+
+def _require_eligible(request: Request, user: User) -> None:
+    """Require an eligible approver. The requester is not one if someone else's approval is needed."""
+    if not _is_eligible(request, user):
+        raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.demand)))
+
+
+def _is_eligible(request: Request, user: User) -> bool:
+    return check_membership(lambda candidate: can_approve(candidate, request.demand, request.person), user)
+
+
+def _build_vote(verdict: Verdict, request: Request, interaction: Interaction, user: User, at_us: int) -> Vote:
+    typed, statement = interaction.typed.strip(), interaction.statement.strip()
+    cast = (verdict, user.account, user.person, user.name, request.plan_hash, at_us, interaction.via, typed, statement)
+    return Vote(*cast, user.groups, _vote_number(verdict, request, user))
+
+
+def _vote_number(verdict: Verdict, request: Request, user: User) -> int:
+    """Return 0 for an approval, which is cast once. Outcome votes can be revised, and count from 1."""
+    earlier = [vote for vote in request.votes if vote.person == user.person and vote.verdict is not Verdict.APPROVE]
+    return 0 if verdict is Verdict.APPROVE else len(earlier) + 1
+
+
+def _final_transition(trigger: Trigger, text: Text, user: User, interaction: Interaction) -> Transition:
+    return Transition(trigger, why=_with_reason(text, user, interaction.reason), fields={"ended_by": user.person})
+
+
+def _with_reason(text: Text, user: User, reason: str) -> Text:
+    message = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("", "")
+    return text.format(name=user.name, account=str(user.account), because=message)
+
+
+def _too_late_message(request: Request) -> Text:
+    if request.state in BUSY:
+        return RUNNING_NOW if request.state is State.RUNNING else OUTCOME_UNKNOWN
+    return TOO_LATE.format(state=STATE_LABELS[request.state])
+
+
+DecisionHandler = Callable[[Request, Interaction, User, int, BreakGlassPolicy], Decision]
+_HANDLERS: Mapping[InteractionType, DecisionHandler] = {
+    InteractionType.APPROVE: _approve,
+    InteractionType.DENY: _deny,
+    InteractionType.EXPLAIN: _explain,
+    InteractionType.CANCEL: _cancel,
+    InteractionType.STOP: _stop,
+    InteractionType.DID: _report_outcome,
+    InteractionType.DID_NOT: _report_outcome,
+    InteractionType.BREAK_GLASS: _break_glass,
+    InteractionType.REVIEW: _review,
+}
+
 
 NOT_A_MEMBER: Mapping[MembershipStatus, Text] = {
     MembershipStatus.GUEST: Text(
@@ -128,241 +394,3 @@ UNREVIEWED = Text(
 BREAK_GLASS_NEEDS_REASON = Text(en="Break-glass needs a reason", fr="Le bris de glace exige une raison")
 NOTHING_TO_REVIEW = Text(en="There is nothing to review here", fr="Il n'y a rien à examiner ici")
 REVIEWED_BY = Text(en="Already reviewed by {name}", fr="Déjà examiné par {name}")
-
-
-@dataclass(frozen=True)
-class BreakGlassPolicy:
-    """Break-glass as it is configured. *group*: who may; "" for nobody. *unreviewed*: the request that blocks it."""
-
-    group: str = ""
-    unreviewed: str = ""
-
-
-@dataclass(frozen=True)
-class Decision:
-    """What follows from an act. *moved* None: the state stays. *said*: one sentence for whoever acted."""
-
-    said: Text
-    vote: Vote | None = None
-    moved: Transition | None = None
-    fields: Mapping[str, object] | None = None
-
-
-def decide(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
-    """Raise `Refused`, with the reason, if *who* may not. *at_us*: the database's clock, read under the lock."""
-    if not (who.is_member or _is_own_cli_cancel(request, act, who)):
-        raise UserError(NOT_A_MEMBER[who.standing].format(name=who.name))
-    if act.deed is not InteractionType.CANCEL:  # which is for who asked alone: they may leave what they see no more
-        _require_visible(request, who)
-    if act.plan_hash and act.plan_hash != request.plan_hash:
-        raise UserError(PLAN_MISMATCH)
-    require_short(act.typed, act.statement, act.reason)
-    return _HANDLERS[act.deed](request, act, who, at_us, glass)
-
-
-def _is_own_cli_cancel(request: Request, act: Interaction, who: User) -> bool:
-    """Whether somebody at the shell takes back what they asked for themselves: it needs no proof to leave a thing."""
-    is_own = who.standing is MembershipStatus.OPERATOR and who.person == request.person
-    return is_own and act.deed is InteractionType.CANCEL
-
-
-def _require_visible(request: Request, who: User) -> None:
-    if not check_membership(lambda one: can_view(one, request.demand), who):
-        raise UserError(ACCESS_DENIED.format(id=request.id, groups=describe_viewers(request.demand)))
-
-
-def _approve(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    _require_pending(request, at_us)
-    _require_plan_acknowledged(request, act)
-    if who.person != request.person:  # who typed the command knows what it is about
-        _require_confirmation(request, act)
-    _require_time_window(request.demand, at_us)
-    if not _is_eligible(request, who):
-        raise UserError(
-            SELF_APPROVAL
-            if who.person == request.person
-            else NOT_ELIGIBLE.format(groups=describe_approvers(request.demand))
-        )
-    if any(vote.person == who.person for vote in request.votes_for(Verdict.APPROVE)):
-        raise UserError(ALREADY_VOTED)
-    return Decision(COUNTED, vote=_build_vote(Verdict.APPROVE, request, act, who, at_us))
-
-
-def approval_transition(request: Request, voters: tuple[User, ...], at_us: int) -> Transition | None:
-    """The move that the votes make, *voters* being those who cast them as they are now; None while some are missing.
-
-    Raise `Refused` if it hangs on a group of which nobody says who is in it: a vote that made no move is never heard again.
-    """
-    if not has_enough_approvers(request, voters):
-        return None
-    return Transition(Trigger.APPROVE, fields=_execution_window(request.demand, at_us))
-
-
-def has_enough_approvers(request: Request, voters: Iterable[User]) -> bool:
-    """Whether they fill all places, as they are now. Raise `Refused` as `surely` does."""
-    return check_membership(lambda *people: not missing_approvals(request.demand, people, request.person), *voters)
-
-
-def _execution_window(demand: ApprovalRequirements, at_us: int) -> dict[str, object]:
-    not_before_us = at_us + demand.cooldown_s * SECOND_US
-    execute_by_us = not_before_us + demand.execute_within_s * SECOND_US
-    return {"approved_us": at_us, "not_before_us": not_before_us, "execute_by_us": execute_by_us}
-
-
-def _deny(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    _require_pending(request, at_us)
-    _require_eligible(request, who)
-    return Decision(DENIED, moved=_final_transition(Trigger.DENY, DENIED_BY, who, act))
-
-
-def _explain(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if request.state is not State.DENIED or request.ended_by != who.person:
-        raise UserError(NOT_YOUR_DENIAL)
-    said = DENIED_BY if request.approved_us is None else STOPPED_BY  # only what was approved can be stopped
-    return Decision(EXPLAINED, fields={"why": _with_reason(said, who, act.reason)})
-
-
-def _cancel(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if who.person != request.person:
-        raise UserError(NOT_YOURS)
-    if request.state not in {State.PENDING, State.APPROVED}:
-        raise UserError(_too_late_message(request))
-    return Decision(CANCELLED, moved=_final_transition(Trigger.CANCEL, CANCELLED_BY, who, act))
-
-
-def _stop(request: Request, act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if who.person != request.person:
-        _require_eligible(request, who)
-    if request.state is State.APPROVED:
-        return Decision(STOPPED, moved=_final_transition(Trigger.STOP, STOPPED_BY, who, act))
-    if request.state is not State.RUNNING:
-        raise UserError(_too_late_message(request))
-    if not any(step.progress is Progress.TODO for step in request.steps):
-        raise UserError(LAST_STEP_STARTED)
-    return Decision(STOPPING, fields={"stop_by": who.name})
-
-
-def _report_outcome(request: Request, act: Interaction, who: User, at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if request.state is not State.INDETERMINATE:
-        raise UserError(_too_late_message(request))
-    _require_eligible(request, who)
-    verdict = Verdict(act.deed)
-    if any(vote.person == who.person for vote in request.current_votes_for(verdict)):
-        raise UserError(ALREADY_VOTED)
-    return Decision(COUNTED, vote=_build_vote(verdict, request, act, who, at_us))
-
-
-def reconcile_transition(request: Request, verdict: Verdict, voters: tuple[User, ...]) -> Transition | None:
-    """The move that those make who say *verdict*, as they are now; it takes the same people as an approval, and raises as `approved` does."""
-    if not has_enough_approvers(request, voters):
-        return None
-    names = ", ".join(who.name for who in voters)
-    why = (CONFIRMED_RAN if verdict is Verdict.DID else CONFIRMED_NOT_RUN).format(names=names)
-    return Transition(Trigger.RECONCILE, why=why, fields={"did": verdict is Verdict.DID})
-
-
-def _break_glass(request: Request, act: Interaction, who: User, at_us: int, glass: BreakGlassPolicy) -> Decision:
-    if not glass.group:
-        raise UserError(BREAK_GLASS_DISABLED)
-    _require_pending(request, at_us)
-    _require_plan_acknowledged(request, act)
-    _require_confirmation(request, act)
-    if who.person != request.person or not check_membership(lambda one: glass.group in one.groups, who):
-        raise UserError(BREAK_GLASS_FORBIDDEN.format(group=glass.group))
-    if glass.unreviewed:
-        raise UserError(UNREVIEWED.format(id=glass.unreviewed))
-    if not act.reason.strip():
-        raise UserError(BREAK_GLASS_NEEDS_REASON)
-    fields = {**_execution_window(replace(request.demand, cooldown_s=0), at_us), "by_glass": True}
-    moved = Transition(Trigger.APPROVE, why=_with_reason(BREAK_GLASS_BY, who, act.reason), fields=fields)
-    return Decision(BREAK_GLASS_USED, vote=_build_vote(Verdict.APPROVE, request, act, who, at_us), moved=moved)
-
-
-def _review(request: Request, _act: Interaction, who: User, _at_us: int, _glass: BreakGlassPolicy) -> Decision:
-    if not request.by_glass or request.is_open or request.reviewed_by == REVIEW_WAIVED:
-        raise UserError(NOTHING_TO_REVIEW)
-    if request.reviewed_by:
-        raise UserError(REVIEWED_BY.format(name=request.reviewed_by))
-    _require_eligible(request, who)
-    return Decision(REVIEWED, fields={"reviewed_by": who.name})
-
-
-def _require_pending(request: Request, at_us: int) -> None:
-    if request.state is not State.PENDING:
-        raise UserError(_too_late_message(request))
-    if at_us >= request.approve_by_us:
-        raise UserError(TOO_LATE.format(state=STATE_LABELS[State.EXPIRED]))
-
-
-def _require_plan_acknowledged(request: Request, act: Interaction) -> None:
-    """What was shown there is what stands in the database, and what it asks is answered."""
-    if act.plan_hash != request.plan_hash or hash_plan(request.plan_text) != request.plan_hash:
-        raise UserError(PLAN_MISMATCH)
-    question = request.plan.statement
-    if question and not act.statement.strip():
-        raise UserError(ATTESTATION_REQUIRED.format(question=question))
-
-
-def _require_confirmation(request: Request, act: Interaction) -> None:
-    word = request.plan.confirm
-    if word and act.typed.strip() != word:
-        raise UserError(CONFIRMATION_REQUIRED.format(word=word))
-
-
-def _require_time_window(demand: ApprovalRequirements, at_us: int) -> None:
-    for hours in demand.hours:
-        if not is_within(hours, at_us):
-            raise UserError(OUTSIDE_WINDOW.format(hours=hours))
-    if not can_run_in_window(demand, at_us):
-        raise UserError(RUN_OUTSIDE_WINDOW.format(minutes=demand.cooldown_s // 60, hours=" · ".join(demand.hours)))
-
-
-def _require_eligible(request: Request, who: User) -> None:
-    """One of those who may approve; never the requester of what another must approve."""
-    if not _is_eligible(request, who):
-        raise UserError(NOT_ELIGIBLE.format(groups=describe_approvers(request.demand)))
-
-
-def _is_eligible(request: Request, who: User) -> bool:
-    return check_membership(lambda one: can_approve(one, request.demand, request.person), who)
-
-
-def _build_vote(verdict: Verdict, request: Request, act: Interaction, who: User, at_us: int) -> Vote:
-    typed, statement = act.typed.strip(), act.statement.strip()
-    cast = (verdict, who.account, who.person, who.name, request.plan_hash, at_us, act.via, typed, statement)
-    return Vote(*cast, who.groups, _vote_number(verdict, request, who))
-
-
-def _vote_number(verdict: Verdict, request: Request, who: User) -> int:
-    """Approving is said once; what happened is said anew by who has thought better of it."""
-    earlier = [vote for vote in request.votes if vote.person == who.person and vote.verdict is not Verdict.APPROVE]
-    return 0 if verdict is Verdict.APPROVE else len(earlier) + 1
-
-
-def _final_transition(move: Trigger, text: Text, who: User, act: Interaction) -> Transition:
-    return Transition(move, why=_with_reason(text, who, act.reason), fields={"ended_by": who.person})
-
-
-def _with_reason(text: Text, who: User, reason: str) -> Text:
-    said = BECAUSE.format(reason=reason.strip()) if reason.strip() else Text("", "")
-    return text.format(name=who.name, account=str(who.account), because=said)
-
-
-def _too_late_message(request: Request) -> Text:
-    if request.state in BUSY:
-        return RUNNING_NOW if request.state is State.RUNNING else OUTCOME_UNKNOWN
-    return TOO_LATE.format(state=STATE_LABELS[request.state])
-
-
-DecisionHandler = Callable[[Request, Interaction, User, int, BreakGlassPolicy], Decision]
-_HANDLERS: Mapping[InteractionType, DecisionHandler] = {
-    InteractionType.APPROVE: _approve,
-    InteractionType.DENY: _deny,
-    InteractionType.EXPLAIN: _explain,
-    InteractionType.CANCEL: _cancel,
-    InteractionType.STOP: _stop,
-    InteractionType.DID: _report_outcome,
-    InteractionType.DID_NOT: _report_outcome,
-    InteractionType.BREAK_GLASS: _break_glass,
-    InteractionType.REVIEW: _review,
-}

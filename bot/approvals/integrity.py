@@ -1,6 +1,7 @@
-"""Whether a request is what the ledger says it is: the plan that was shown, the people who said yes. Pure.
+"""Check a stored request against the ledger before it runs.
 
-Who can write the database can change a row; the ledger is the second witness, and it is chained.
+Anyone with write access to the database can edit a request row. The hash-chained ledger is a second record of the plan
+that was shown and of who approved it.
 """
 
 from __future__ import annotations
@@ -17,7 +18,7 @@ from bot.core.plan import hash_plan
 
 @dataclass(frozen=True)
 class RequestEvent:
-    """One event of a request, as the ledger has it. *is_own*: whether the bot wrote it, as far as it has a key to tell."""
+    """A ledger event about a request. `is_own` is true if its MAC is valid or no audit key is configured."""
 
     kind: str
     actor: str
@@ -27,45 +28,47 @@ class RequestEvent:
 
 
 def integrity_error(request: Request, story: Sequence[RequestEvent]) -> Text | None:
-    """What of *request* is not as *story*, all that the ledger says of it, has it; None if all of it is."""
-    if any(told.kind in AUTHENTICATED_EVENTS and not told.is_own for told in story):
+    """Return how the request contradicts `story`, its complete ledger history, or None if they agree."""
+    if any(event.kind in AUTHENTICATED_EVENTS and not event.is_own for event in story):
         return INVALID_MAC
-    created = [told for told in story if told.kind == EventType.REQUEST_CREATED]
+    created = [event for event in story if event.kind == EventType.REQUEST_CREATED]
     if len(created) != 1:
         return NEVER_CREATED
     first = created[0]
     if not (hash_plan(request.plan_text) == request.plan_hash == first.detail.get("plan_hash")):
         return PLAN_MISMATCH
-    same = {"plan": request.plan_text, "demand": request.demand.text, "person": request.person}
-    is_other = first.actor != str(request.requester) or request.plan.cluster != request.cluster
-    if is_other or any(first.detail.get(key) != value for key, value in same.items()):
+    expected = {"plan": request.plan_text, "demand": request.demand.text, "person": request.person}
+    is_mismatch = first.actor != str(request.requester) or request.plan.cluster != request.cluster
+    if is_mismatch or any(first.detail.get(key) != value for key, value in expected.items()):
         return PLAN_MISMATCH
-    unheard = [vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, story)]
-    if unheard:
-        return VOTE_NOT_RECORDED.format(names=", ".join(unheard))
+    unrecorded = [
+        vote.name for vote in request.votes_for(Verdict.APPROVE) if not _is_vote_recorded(request, vote, story)
+    ]
+    if unrecorded:
+        return VOTE_NOT_RECORDED.format(names=", ".join(unrecorded))
     return STATE_MISMATCH if request.state in RUNNABLE_STATES and not _is_state_recorded(request, story) else None
 
 
-def _is_vote_recorded(request: Request, vote: Vote, story: Sequence[RequestEvent]) -> bool:
+def _is_vote_recorded(request: Request, vote: Vote, history: Sequence[RequestEvent]) -> bool:
     wanted = (EventType.VOTE_RECORDED, Verdict.APPROVE, str(vote.account), vote.person, request.plan_hash)
     return vote.plan_hash == request.plan_hash and any(
-        (t.kind, t.outcome, t.actor, t.detail.get("person"), t.detail.get("plan_hash")) == wanted for t in story
+        (t.kind, t.outcome, t.actor, t.detail.get("person"), t.detail.get("plan_hash")) == wanted for t in history
     )
 
 
-def _is_state_recorded(request: Request, story: Sequence[RequestEvent]) -> bool:
-    """Whether it was approved, so and for that time, has not ended since, and each step was begun or ended as told."""
-    approved = [told.detail.get("set") or {} for told in story if told.kind == EventType.REQUEST_APPROVED]
-    steps = {(told.detail.get("step"), told.outcome) for told in story if told.kind in STEP_EVENTS}
+def _is_state_recorded(request: Request, history: Sequence[RequestEvent]) -> bool:
+    """Return whether the ledger has exactly this approval and step progress, and no terminal event."""
+    approved = [event.detail.get("set") or {} for event in history if event.kind == EventType.REQUEST_APPROVED]
+    steps = {(event.detail.get("step"), event.outcome) for event in history if event.kind in STEP_EVENTS}
     return (
         len(approved) == 1
         and all((approved[0].get(name) or None) == (getattr(request, name) or None) for name in APPROVAL_FIELDS)
-        and not any(told.kind in TERMINAL_EVENTS for told in story)
+        and not any(event.kind in TERMINAL_EVENTS for event in history)
         and steps >= {(step.number, step.progress) for step in request.steps if step.progress is not Progress.TODO}
     )
 
 
-APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass")  # by the approval
+APPROVAL_FIELDS = ("approved_us", "not_before_us", "execute_by_us", "by_glass")  # set by the approval
 STEP_EVENTS = frozenset({EventType.RUN_STARTED, EventType.RUN_FINISHED})
 AUTHENTICATED_EVENTS = STEP_EVENTS | {EventType.REQUEST_CREATED, EventType.VOTE_RECORDED, EventType.REQUEST_APPROVED}
 RUNNABLE_STATES = frozenset({State.APPROVED, State.RUNNING})

@@ -1,4 +1,4 @@
-"""The word and the mark of each state of a request, and the word of each level. Pure."""
+"""Display labels for request states and severities."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.core.i18n import Text
 
 
 def with_severity(level: Severity, said: Text) -> Text:
-    """With its level as a word, for who does not see the mark; a note is a plain sentence."""
+    """Prefix a message with its severity, for readers who cannot see the icon. Notes get no prefix."""
     return WITH_SEVERITY.format(level=SEVERITY_LABELS[level], said=said) if level in SEVERITY_LABELS else said
 
 
@@ -36,7 +36,7 @@ STATE_LABELS: Mapping[State, Text] = {
     State.RECONCILED: Text(en="settled by people", fr="tranchée par des personnes"),
     State.REFUSED: Text(en="refused by a check", fr="refusée par un contrôle"),
 }
-# Never colour or sign alone: the word stands beside it.
+# For accessibility, always show an icon together with its label.
 STATE_ICONS: Mapping[State, str] = {
     State.PENDING: "🟡",
     State.APPROVED: "🔵",

@@ -1,6 +1,4 @@
-"""What may be asked for now: not too much at once, for in a flood of cards one is overlooked, and nothing that could only
-expire. Pure.
-"""
+"""Limits on new requests: no flood of cards in which one is overlooked, and none that could only expire."""
 
 from __future__ import annotations
 
@@ -17,7 +15,12 @@ MAX_PENDING_PER_PERSON = 5
 
 
 def require_pending_capacity(waiting: Sequence[Request], asked: Plan) -> None:
-    """Raise `Refused` if the same waits already, or too much does. *waiting*: what this person asked for, undecided."""
+    """Raise `UserError` if the plan is already pending or the requester has too many pending requests.
+
+    Args:
+        waiting: The requester's pending requests.
+        asked: The new plan.
+    """
     for request in waiting:
         if (request.cluster, request.plan_text) == (asked.cluster, asked.text):
             raise UserError(ALREADY_PENDING.format(id=request.id))
@@ -26,7 +29,7 @@ def require_pending_capacity(waiting: Sequence[Request], asked: Plan) -> None:
 
 
 def require_approvable_in_time(request: Request) -> None:
-    """Raise `Refused` if nobody may approve it before it expires, or it could not run then."""
+    """Raise `UserError` if the time windows leave no chance to approve and run the request before it expires."""
     hours, moments = request.demand.hours, range(request.created_us, request.approve_by_us, MINUTE_US)
     if not any(
         windows_open_between(hours, at_us, at_us + 1) and can_run_in_window(request.demand, at_us) for at_us in moments

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a person does to a request: one click, form or typed word. Pure.
-
-What comes in and what goes out: a command or a click as it arrived, a message as it will be sent. Pure values.
-"""
+"""Values that pass through the inbox and outbox: commands, interactions and outgoing messages."""
 
 from __future__ import annotations
 
@@ -16,13 +11,17 @@ from typing import Literal
 from bot.core.action import Json
 from bot.core.identity import Account
 
+INTERIM = "interim/"
+SLASH_COMMAND = "command/"  # the start of a slash command's key
+SET_ASIDE = " (set aside)"  # suffix of an outbox error that lets later messages overtake the failing one
+
 
 class InteractionType(StrEnum):
-    """DID, DID_NOT: of a run of which the bot cannot tell whether it did."""
+    """What a user can do to a request. DID and DID_NOT state whether a run with an unknown outcome took effect."""
 
     APPROVE = "approve"
     DENY = "deny"
-    EXPLAIN = "explain"  # the reason of one's own denial, given after it
+    EXPLAIN = "explain"  # add a reason to one's own denial afterwards
     CANCEL = "cancel"
     STOP = "stop"
     DID = "did"
@@ -33,7 +32,15 @@ class InteractionType(StrEnum):
 
 @dataclass(frozen=True)
 class Interaction:
-    """*via*: which door. *plan_hash*: of the plan that was shown there, "" where none was; the rest is as entered."""
+    """A click, form submission or typed command that acts on a request.
+
+    Attributes:
+        deed: The type of interaction.
+        via: The interface it came through, such as `button`.
+        plan_hash: The hash of the plan the user saw; empty if none was shown.
+        typed: The confirmation word entered.
+        statement: The answer to the plan's attestation question.
+    """
 
     deed: InteractionType
     request_id: str
@@ -44,17 +51,16 @@ class Interaction:
     reason: str = ""
 
 
-INTERIM = "interim/"
-SLASH_COMMAND = "command/"  # the start of a slash command's key
-SET_ASIDE = " (set aside)"  # suffix of an outbox error that lets later messages overtake the failing one
-
-
 @dataclass(frozen=True)
 class InboundCommand:
-    """A command line as it arrived. *key* is the same for a redelivery. *reply_url*: Slack's response_url, or "".
+    """A command or interaction as it was received.
 
-    *act*: what was clicked instead; *line* then says it in words, for the record. *replaces*: the answer takes the
-    place of the one whose button was pressed.
+    Attributes:
+        key: The deduplication key, identical for a redelivery.
+        line: The command line, or a description of `act` for the audit log.
+        reply_url: Slack's response_url, if any.
+        act: The interaction, if this is not a typed command.
+        replaces: Whether the reply replaces the message whose button was pressed.
     """
 
     key: str
@@ -75,15 +81,21 @@ class InboundCommand:
 
     @property
     def names(self) -> dict[str, str]:
-        """By which a log names it, and the request that it is about."""
+        """The log fields that identify this command and its request."""
         return {"command": self.key, **({"request": self.act.request_id} if self.act else {})}
 
 
 @dataclass(frozen=True)
 class OutboundMessage:
-    """A message to send. *to* is `CHANNEL`, `CHANNEL/USER` for an ephemeral one, `RESPONSE_URL CHANNEL/USER`,
-    or `CHANNEL#REQUEST/USER` for a reply in the thread of that request's card there, or else to that person directly;
-    of files `CHANNEL/USER` where all there may see them, or `USER`.
+    """A message queued for delivery.
+
+    Attributes:
+        way: The delivery method.
+        to: The destination, whose format depends on `way`.
+            response: `RESPONSE_URL CHANNEL/USER`.
+            message: `CHANNEL`, or `CHANNEL#REQUEST/USER` for the thread of a request's card, falling back to a DM.
+            ephemeral: `CHANNEL/USER`.
+            file: `CHANNEL/USER` to share it in the channel, or `USER` for a DM.
     """
 
     way: Literal["response", "message", "ephemeral", "file"]
@@ -95,6 +107,6 @@ class OutboundMessage:
 
     @property
     def names(self) -> dict[str, int | str]:
-        """By which a log names it, and the request in whose thread it goes."""
+        """The log fields that identify this message and the request whose thread it goes to."""
         request = self.to.partition("#")[2].partition("/")[0] if self.way == "message" else ""
         return {"letter": self.id, **({"request": request} if request else {})}

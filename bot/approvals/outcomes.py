@@ -1,4 +1,4 @@
-"""How a run ends: the move that follows from what was seen of it, and why, in words. Pure."""
+"""Map the ways a run can end to a state transition and an explanation."""
 
 from __future__ import annotations
 
@@ -9,7 +9,7 @@ from bot.core.i18n import Text
 
 
 def transition_for_step(request: Request, ended: StepRun) -> Transition | None:
-    """The first step that does not succeed ends the run."""
+    """Return the transition that ends the run if this step did not succeed, else None."""
     values = {"number": ended.number + 1, "node": request.plan.steps[ended.number].on, "exit": ended.exit}
     moves = {
         Progress.FAILED: (Trigger.FAIL, _failure_message(ended)),
@@ -30,19 +30,19 @@ def _failure_message(ended: StepRun) -> Text:
 
 
 def transition_for_report(report: Report) -> Transition:
-    """Only what was seen to be good has succeeded."""
+    """Return the transition for the final report. A result that could not be confirmed counts as a failure."""
     if report.level is Severity.UNKNOWN:
         return Transition(Trigger.FAIL, NOT_CONFIRMED.format(what=report.headline))
     return Transition(Trigger.FAIL if report.level is Severity.BAD else Trigger.SUCCEED, report.headline)
 
 
 def transition_for_unstarted(request: Request, why: Text, approved: Trigger = Trigger.SUPERSEDE) -> Transition:
-    """Nothing of it was begun, and nothing will be. *approved*: the move where it was claimed by nobody yet."""
+    """End a request before its first step: abort it if it is claimed, else use the `approved` trigger."""
     return Transition(Trigger.ABORT if request.state is State.RUNNING else approved, why)
 
 
 def transition_for_orphan(request: Request, at_us: int) -> Transition | None:
-    """What ends a run that somebody claimed and has not begun, whatever its nodes and people say now."""
+    """End a claimed but unstarted run if it was stopped or missed its deadline; otherwise return None."""
     if request.state is not State.RUNNING or not request.is_unstarted:
         return None
     if request.stop_by:
@@ -51,12 +51,12 @@ def transition_for_orphan(request: Request, at_us: int) -> Transition | None:
 
 
 def stopped_message(request: Request, number: int) -> Text:
-    """*number*: of the step that was not begun."""
+    """Explain that the run was stopped before step `number` (counted from 0)."""
     return STOPPED.format(name=request.stop_by, number=number + 1)
 
 
 def transition_for_removed_cluster(request: Request) -> Transition:
-    """Its cluster was taken out of the configuration while it ran."""
+    """End a run whose cluster was removed from the configuration."""
     begun = next((step for step in request.steps if step.progress is Progress.STARTED), None)
     if begun is not None:
         node = request.plan.steps[begun.number].on

@@ -1,4 +1,4 @@
-"""Whose turn it is: approved requests wait in line, one running at a time on each cluster. Pure."""
+"""The execution order of approved requests: first approved, first run, one at a time per cluster."""
 
 from __future__ import annotations
 
@@ -11,30 +11,34 @@ from bot.approvals.request import BUSY, State
 def find_runnable(
     line: Sequence[QueueEntry], at_us: int, live: Collection[str] = (), resting: Collection[str] = ()
 ) -> list[QueueEntry]:
-    """What to pick up now: runs that nobody works on, then of each free cluster the request approved first.
+    """Return the requests to start now: orphaned runs, then the earliest approval on each idle cluster.
 
-    *live*: those that somebody works on. *resting*: those that could not be run a moment ago; others pass them by.
+    Args:
+        line: The queue.
+        at_us: The current time.
+        live: IDs of requests that a worker is handling.
+        resting: IDs of requests waiting for a retry. Others may overtake them.
     """
-    orphans = [one for one in line if one.state is State.RUNNING and one.id not in {*live, *resting}]
-    taken = {one.cluster for one in line if one.state in BUSY or one.id in live}
-    waiting = [one for one in line if one.state is State.APPROVED and (one.not_before_us or 0) <= at_us]
-    for one in sorted(waiting, key=_queue_order):
-        if one.cluster not in taken and one.id not in resting:
-            taken.add(one.cluster)
-            orphans.append(one)
+    orphans = [entry for entry in line if entry.state is State.RUNNING and entry.id not in {*live, *resting}]
+    taken = {entry.cluster for entry in line if entry.state in BUSY or entry.id in live}
+    waiting = [entry for entry in line if entry.state is State.APPROVED and (entry.not_before_us or 0) <= at_us]
+    for entry in sorted(waiting, key=_queue_order):
+        if entry.cluster not in taken and entry.id not in resting:
+            taken.add(entry.cluster)
+            orphans.append(entry)
     return orphans
 
 
 def find_predecessor(line: Sequence[QueueEntry], id_: str) -> QueueEntry | None:
-    """What the approved request *id_* waits for: the one that has its cluster, else whose turn is before; None: nothing."""
-    mine = next((one for one in line if one.id == id_), None)
-    others = [one for one in line if mine and one.cluster == mine.cluster and one.id != id_]
-    if mine is None or mine.state is not State.APPROVED:
+    """Return what an approved request waits for: the holder of its cluster, else an earlier approval, else None."""
+    target = next((entry for entry in line if entry.id == id_), None)
+    others = [entry for entry in line if target and entry.cluster == target.cluster and entry.id != id_]
+    if target is None or target.state is not State.APPROVED:
         return None
-    holders = [one for one in others if one.state in BUSY]
-    before = [one for one in others if _queue_order(one) < _queue_order(mine)]
+    holders = [entry for entry in others if entry.state in BUSY]
+    before = [entry for entry in others if _queue_order(entry) < _queue_order(target)]
     return next(iter([*holders, *sorted(before, key=_queue_order)]), None)
 
 
-def _queue_order(one: QueueEntry) -> tuple[int, str]:
-    return (one.approved_us or 0, one.id)
+def _queue_order(entry: QueueEntry) -> tuple[int, str]:
+    return (entry.approved_us or 0, entry.id)

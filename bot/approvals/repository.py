@@ -1,8 +1,7 @@
-"""MERGED
+"""Storage interfaces for requests and their Slack cards, and the ledger events that an update produces.
 
-Where one card of a request hangs. A port: the database keeps it, the Slack edge draws it.
-
-The requests there are, and the one way to change one: under a lock, by a pure function, with its events. A port.
+A request changes in only one way: a pure function computes a `RequestUpdate` under a lock, and the update is written
+together with its events.
 """
 
 from __future__ import annotations
@@ -31,61 +30,21 @@ from bot.core.errors import BotError
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 
-
-@dataclass(frozen=True)
-class Card:
-    """*place*: a channel, or a person to whom it goes directly. *channel*, *ts*: of its message, "" before there is one.
-
-    *drawn*: the version of the request that it shows; 0: not all of it was sent yet; negative: it is to be put up anew.
-    """
-
-    request_id: str
-    place: str
-    channel: str = ""
-    ts: str = ""
-    drawn: int = 0
-    attempts: int = 0
-
-    @property
-    def needs_repost(self) -> bool:
-        """One hangs, or was deleted, and a new message is to take its place."""
-        return self.drawn < 0 and self.ts != ""
-
-
-class CardRepository(Protocol):
-    """Which cards show the past, and where each hangs."""
-
-    def due(self, limit: int, *, now_us: int) -> list[Card]:
-        """Those to be drawn now. They are lent: for a while nobody else gets the same."""
-
-    def drawn(self, drawn: Card, *, now_us: int, again_us: int | None) -> None:
-        """It hangs at its channel and ts now. *again_us*: when to draw it anew even if nothing changes."""
-
-    def later(self, drawn: Card, *, due_us: int | None) -> None:
-        """It could not be drawn; None: it never can be."""
-
-    def postpone(self, waiting: Card, *, due_us: int) -> None:
-        """Return a lent card without counting an attempt."""
-
-    def notify_once(self, letter: OutboundMessage) -> None:
-        """Queue a message about a card, unless the same one was queued recently."""
-
-    def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
-        """Hang it there anew: as a new message, also where one hung before."""
-
-    def hung(self, request_id: str, channel: str) -> str:
-        """The ts of its message in *channel*, or ""."""
-
-
 BOT = "bot"
 
 
 @dataclass(frozen=True)
 class RequestUpdate:
-    """What one change of a request writes, in one transaction. *actor*: an account as `TEAM/USER`, or BOT.
+    """Everything that one change to a request writes in a single transaction.
 
-    *fields*: of the request, beside what the move sets. *events*: beside those that the move, the vote and the step
-    make. *letters*: messages that go out with it. *places*: where its card is put up besides. *heard*: a step's number and what it printed so far; no event.
+    Attributes:
+        actor: An account as `TEAM/USER`, or `BOT`.
+        moved: The state transition, if any.
+        fields: Request fields to set in addition to those of the transition.
+        heard: A running step's number and its output so far. Produces no event.
+        events: Events in addition to those for the transition, vote and step.
+        letters: Messages to queue.
+        places: Additional channels or users to post the card to.
     """
 
     actor: str = BOT
@@ -100,19 +59,19 @@ class RequestUpdate:
 
 
 class ClusterBusyError(BotError):
-    """The cluster is taken: another request of it is running, or its outcome is not known."""
+    """Another request on the cluster is running or has an unknown outcome."""
 
 
 class UnreviewedBreakGlassError(BotError):
-    """An earlier break-glass waits for its review: no other until then."""
+    """An earlier use of break-glass must be reviewed first."""
 
 
 class RequestNotFoundError(BotError):
-    """There is no such request."""
+    """No request has this ID."""
 
 
 class CorruptRequestError(UserError):
-    """What is stored of it cannot be read here: another version wrote it, or somebody by hand. It never runs."""
+    """A stored request cannot be decoded, so it never runs. Another version or a manual edit wrote it."""
 
     def __init__(self, id_: str, why: str) -> None:
         super().__init__(CORRUPT_REQUEST.format(id=id_))
@@ -122,7 +81,7 @@ class CorruptRequestError(UserError):
 
 @dataclass(frozen=True)
 class QueueEntry:
-    """As much of a request as it takes to say whose turn it is."""
+    """The request fields needed to determine execution order."""
 
     id: str
     cluster: str
@@ -132,18 +91,19 @@ class QueueEntry:
 
 
 class RequestRepository(Protocol):
-    """The requests, in the database. One that cannot be read is in nobody's way: no list has it, it is never due, nor
-    does it wait in line; a log names it once.
+    """Storage for requests.
+
+    A corrupt request is logged once and left out of listings, timers and the queue, so that it does not block others.
     """
 
     def clock_us(self) -> int:
-        """The database's clock, never behind the ledger: by it a request is made, voted on, expired and run."""
+        """Return the database time, never earlier than the last ledger event. All request times use it."""
 
     def require_open(self) -> None:
-        """Raise `Refused` while the database is in doubt: then nothing is changed, only read."""
+        """Raise `UserError` while the database's integrity is in doubt and only reads are allowed."""
 
     def get(self, id_: str) -> Request | None:
-        """Raise `Illegible` if it is there and cannot be read."""
+        """Return the request or None. Raise `CorruptRequestError` if it cannot be decoded."""
 
     def find(
         self,
@@ -154,32 +114,86 @@ class RequestRepository(Protocol):
         but: Collection[str] = (),
         limit: int = 50,
     ) -> list[Request]:
-        """The newest first. *but*: clusters of which none is wanted."""
+        """Return matching requests, newest first, excluding the clusters in `but`."""
 
     def due(self, now_us: int, limit: int = 100) -> list[Request]:
-        """Those whose timer has come."""
+        """Return the requests whose next timer is due."""
 
     def line(self) -> list[QueueEntry]:
-        """All that are approved, running, or of unknown outcome; the latter two keep their cluster even if illegible."""
+        """Return approved, running and indeterminate requests. The last two hold their cluster even if corrupt."""
 
     def change(self, id_: str, edit: Callable[[Request, int], RequestUpdate | None]) -> Request:
-        """Lock it, ask *edit* what to write (given the request and the database's clock), write it, return it as it is.
+        """Lock a request, apply the update that `edit` returns, and return the updated request.
 
-        What *edit* raises goes through, and nothing is written then; None writes nothing. A version, a fence or a
-        vote that is there already loses: raise `Busy` if a claim finds its cluster taken, `Unreviewed` if a break-glass
-        finds another that waits for its review, `Gone` if there is none, `Illegible` if it cannot be read.
-        An approval is handed to the dispatcher in the same transaction.
+        `edit` receives the request and the database time. If it raises or returns None, nothing is written. A write
+        that conflicts with a stored version, fence or vote is rejected. An approved request is handed to the dispatcher
+        in the same transaction.
+
+        Raises:
+            ClusterBusyError: The update claims a cluster that is already taken.
+            UnreviewedBreakGlassError: The update uses break-glass while an earlier use awaits review.
+            RequestNotFoundError: The request does not exist.
+            CorruptRequestError: The request cannot be decoded.
         """
 
     def story(self, id_: str) -> list[RequestEvent]:
-        """All that the ledger says of it, in order."""
+        """Return the request's ledger events, oldest first."""
 
     def unreviewed(self) -> str:
-        """The newest break-glass that nobody has reviewed yet, or ""."""
+        """Return the ID of the newest unreviewed break-glass request, or an empty string."""
+
+
+@dataclass(frozen=True)
+class Card:
+    """A Slack message that displays a request.
+
+    Attributes:
+        place: The target channel, or user for a direct message.
+        channel: The channel of the posted message; empty before it is posted.
+        ts: The timestamp of the posted message; empty before it is posted.
+        drawn: The request version displayed. 0 if not completely sent yet, negative if it must be posted again.
+    """
+
+    request_id: str
+    place: str
+    channel: str = ""
+    ts: str = ""
+    drawn: int = 0
+    attempts: int = 0
+
+    @property
+    def needs_repost(self) -> bool:
+        """Whether a new message must replace an existing or deleted one."""
+        return self.drawn < 0 and self.ts != ""
+
+
+class CardRepository(Protocol):
+    """Storage that tracks where cards are posted and which are out of date."""
+
+    def due(self, limit: int, *, now_us: int) -> list[Card]:
+        """Lease the cards that need rendering. No other caller receives them until the lease ends."""
+
+    def drawn(self, drawn: Card, *, now_us: int, again_us: int | None) -> None:
+        """Record that a card was posted or updated. `again_us` schedules a refresh even if nothing changes."""
+
+    def later(self, drawn: Card, *, due_us: int | None) -> None:
+        """Record a failed attempt and retry at `due_us`, or never if it is None."""
+
+    def postpone(self, waiting: Card, *, due_us: int) -> None:
+        """Release a leased card without counting an attempt."""
+
+    def notify_once(self, letter: OutboundMessage) -> None:
+        """Queue a message about a card, unless the same one was queued recently."""
+
+    def put_up(self, request_id: str, place: str, *, now_us: int) -> None:
+        """Schedule the card to be posted as a new message, even if one exists there."""
+
+    def hung(self, request_id: str, channel: str) -> str:
+        """Return the timestamp of the request's card in `channel`, or an empty string."""
 
 
 def waive_review_if_unstarted(request: Request, edit: RequestUpdate) -> RequestUpdate:
-    """*edit*; where it ends a break-glass under which nothing can have begun, nobody has to review that."""
+    """Return the update, with the review waived if it ends a break-glass request that cannot have run."""
     if edit.moved is None or not request.by_glass or next_state(request.state, edit.moved.move) not in ABANDONED:
         return edit
     steps = tuple(edit.step if edit.step and edit.step.number == step.number else step for step in request.steps)
@@ -189,40 +203,40 @@ def waive_review_if_unstarted(request: Request, edit: RequestUpdate) -> RequestU
 
 
 def events_for_update(request: Request, edit: RequestUpdate, output: Json = None) -> tuple[Event, ...]:
-    """What the ledger says of *edit* to *request*, in order. *output*: what it says of what the step printed."""
-    found: list[Event] = []
+    """Return the ledger events for an update, in order. `output` is the ledger's record of the step's output."""
+    events: list[Event] = []
     if edit.vote is not None:
-        found.append(_update_event(request, edit, EventType.VOTE_RECORDED, edit.vote.verdict, _vote_detail(edit.vote)))
+        events.append(_update_event(request, edit, EventType.VOTE_RECORDED, edit.vote.verdict, _vote_detail(edit.vote)))
     if edit.step is not None:
         kind = EventType.RUN_STARTED if edit.step.progress is Progress.STARTED else EventType.RUN_FINISHED
-        found.append(_update_event(request, edit, kind, edit.step.progress, _step_detail(request, edit.step, output)))
+        events.append(_update_event(request, edit, kind, edit.step.progress, _step_detail(request, edit.step, output)))
     if edit.moved is not None:
         state = next_state(request.state, edit.moved.move)
-        found.append(
+        events.append(
             _update_event(request, edit, STATE_EVENTS[state], state, _transition_detail(edit.moved, edit.fields))
         )
-    return (*found, *_extra_events(edit))
+    return (*events, *_extra_events(edit))
 
 
-def _extra_events(edit: RequestUpdate) -> tuple[Event, ...]:
-    """What was changed beside the state is told too, by the last event of those that came with it."""
-    fields = _json_fields(edit.fields)
-    if not (edit.events and fields):
-        return edit.events
-    *others, last = edit.events
+def _extra_events(update: RequestUpdate) -> tuple[Event, ...]:
+    """Return the update's explicit events, with the changed fields recorded in the last one."""
+    fields = _json_fields(update.fields)
+    if not (update.events and fields):
+        return update.events
+    *others, last = update.events
     return (*others, replace(last, detail={**last.detail, "set": fields}))
 
 
 def request_event(request: Request, kind: EventType, actor: str, outcome: str, **detail: Json) -> Event:
-    """An event of *request* that no move makes."""
+    """Build a ledger event about a request."""
     detail = {"plan_hash": request.plan_hash, **detail}
     return Event(kind, actor, request.cluster or None, request.plan.action, request.id, outcome, detail)
 
 
 def _update_event(
-    request: Request, edit: RequestUpdate, kind: EventType, outcome: str, detail: Mapping[str, Json]
+    request: Request, update: RequestUpdate, kind: EventType, outcome: str, detail: Mapping[str, Json]
 ) -> Event:
-    return request_event(request, kind, edit.actor, str(outcome), **detail)
+    return request_event(request, kind, update.actor, str(outcome), **detail)
 
 
 def _vote_detail(vote: Vote) -> dict[str, Json]:
@@ -233,25 +247,25 @@ def _vote_detail(vote: Vote) -> dict[str, Json]:
 
 def _step_detail(request: Request, step: StepRun, output: Json) -> dict[str, Json]:
     planned = request.plan.steps[step.number]
-    told: dict[str, Json] = {"step": step.number, "node": planned.on, "argv": list(planned.argv), "fence": step.fence}
-    told["started_us"] = step.started_us
+    values: dict[str, Json] = {"step": step.number, "node": planned.on, "argv": list(planned.argv), "fence": step.fence}
+    values["started_us"] = step.started_us
     if step.progress is Progress.STARTED:
-        return {**told, "boot_id": step.boot_id, "guard_sha256": sha256(planned.guard.encode()).hexdigest()}
+        return {**values, "boot_id": step.boot_id, "guard_sha256": sha256(planned.guard.encode()).hexdigest()}
     took_us = (step.finished_us or 0) - (step.started_us or 0)
-    told["finished_us"] = step.finished_us
-    return {**told, "exit": step.exit, "took_us": took_us, "output": output}
+    values["finished_us"] = step.finished_us
+    return {**values, "exit": step.exit, "took_us": took_us, "output": output}
 
 
 def _transition_detail(moved: Transition, fields: Mapping[str, object]) -> dict[str, Json]:
-    """In the order in which they are written: the later one wins."""
-    why = moved.why.render("en") if moved.why else None
-    return {"why": why, "set": {**_json_fields(fields), "why": why, **_json_fields(moved.fields)}}
+    """Describe a transition. Fields are merged in the order they are written, so the later value wins."""
+    reason = moved.why.render("en") if moved.why else None
+    return {"why": reason, "set": {**_json_fields(fields), "why": reason, **_json_fields(moved.fields)}}
 
 
 def _json_fields(fields: Mapping[str, object]) -> dict[str, Json]:
-    """Words and numbers; of what is told in more than one language, the English."""
-    told = {name: value.render("en") if isinstance(value, Text) else value for name, value in fields.items()}
-    return {name: value for name, value in told.items() if value is None or isinstance(value, (str, int))}
+    """Keep the JSON scalars, rendering `Text` values in English."""
+    values = {name: value.render("en") if isinstance(value, Text) else value for name, value in fields.items()}
+    return {name: value for name, value in values.items() if value is None or isinstance(value, (str, int))}
 
 
 CORRUPT_REQUEST = Text(

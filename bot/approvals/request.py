@@ -1,6 +1,6 @@
-"""A request and its life: everything that moves it from state to state stands in one table. Pure.
+"""The request model and its state machine.
 
-Two rules: whatever affects the state is in this file; this file does not know who moves it, nor why.
+`TRANSITIONS` lists every legal state change. This module does not know who triggers a transition, or why.
 """
 
 from __future__ import annotations
@@ -18,25 +18,25 @@ from bot.core.plan import Plan, parse_plan
 
 
 class State(StrEnum):
-    """Where a request is; what leads from one to the next stands in `MOVES`."""
+    """The state of a request. See `TRANSITIONS`."""
 
     PENDING = "pending"  # waits for approval
     APPROVED = "approved"
     RUNNING = "running"
     SUCCEEDED = "succeeded"
     FAILED = "failed"
-    ABORTED = "aborted"  # stopped on the way
+    ABORTED = "aborted"  # stopped during the run
     DENIED = "denied"
     CANCELLED = "cancelled"
     EXPIRED = "expired"
-    SUPERSEDED = "superseded"  # overtaken: what it rested on is so no longer
-    INDETERMINATE = "indeterminate"  # nobody can tell whether it did
-    RECONCILED = "reconciled"  # people have said whether it did
-    REFUSED = "refused"  # by a check: nobody was asked
+    SUPERSEDED = "superseded"  # its preconditions changed
+    INDETERMINATE = "indeterminate"  # the outcome is unknown
+    RECONCILED = "reconciled"  # approvers have confirmed the outcome
+    REFUSED = "refused"  # blocked by a check before approval
 
 
 class Trigger(StrEnum):
-    """What can happen to a request."""
+    """A cause of a state transition."""
 
     APPROVE = "approve"  # the last vote that was needed
     DENY = "deny"
@@ -108,11 +108,11 @@ STATE_EVENTS: Mapping[State, EventType] = {
 
 
 class IllegalTransitionError(BotError):
-    """What cannot happen to a request in its state."""
+    """The trigger is not allowed in the request's current state."""
 
 
 def next_state(state: State, move: Trigger) -> State:
-    """Raise `Illegal` if *move* cannot happen in *state*."""
+    """Return the state that the trigger leads to, or raise `IllegalTransitionError`."""
     try:
         return TRANSITIONS[state][move]
     except KeyError:
@@ -120,7 +120,7 @@ def next_state(state: State, move: Trigger) -> State:
 
 
 class Verdict(StrEnum):
-    """What a person said: about running it, or, of a run whose outcome nobody knows, about whether it did."""
+    """The content of a vote: an approval, or whether a run with an unknown outcome took effect."""
 
     APPROVE = "approve"
     DID = "did"
@@ -129,9 +129,13 @@ class Verdict(StrEnum):
 
 @dataclass(frozen=True)
 class Vote:
-    """One word of one person. *plan_hash*: of what they were shown. *typed*, *statement*: what they entered.
+    """One person's vote on a request.
 
-    *number*: 0 for approving, which is said once; of what happened, each person's words are counted from 1.
+    Attributes:
+        plan_hash: The hash of the plan the voter saw.
+        typed: The confirmation word entered.
+        statement: The answer to the attestation question.
+        number: 0 for an approval. A person's outcome votes can be revised, and count from 1.
     """
 
     verdict: Verdict
@@ -143,19 +147,19 @@ class Vote:
     via: str
     typed: str = ""
     statement: str = ""
-    groups: frozenset[str] = frozenset()  # at that time; looked at again when the run is claimed
+    groups: frozenset[str] = frozenset()  # when the vote was cast; checked again when the run is claimed
     number: int = 0
 
 
 class Progress(StrEnum):
-    """How far one step is. STARTED: it may have reached the node."""
+    """The state of a step. STARTED means that it may have reached the node."""
 
     TODO = "todo"
     STARTED = "started"
     DONE = "done"
     FAILED = "failed"
-    REFUSED = "refused"  # by its guard: it never ran
-    NEVER = "never"  # nor did it: nobody had started it, and now nobody can
+    REFUSED = "refused"  # its guard failed, so it never ran
+    NEVER = "never"  # never started, and its ticket is now invalid
     UNKNOWN = "unknown"
 
 
@@ -164,7 +168,14 @@ NEVER_RAN = frozenset({Progress.TODO, Progress.REFUSED, Progress.NEVER})
 
 @dataclass(frozen=True)
 class StepRun:
-    """One step of the plan as it ran. *boot_id*: of the node when it was started. *exit* None: unknown or none."""
+    """The execution record of one step.
+
+    Attributes:
+        fence: The fencing token of the claim that started the step.
+        boot_id: The node's boot ID when the step started.
+        exit: The exit code; None if unknown or if there is none.
+        said: The step's output.
+    """
 
     number: int
     progress: Progress = Progress.TODO
@@ -181,10 +192,16 @@ class StepRun:
 
 @dataclass(frozen=True)
 class Request:
-    """All there is to show or decide about one request. Times: Unix microseconds, by the database's clock.
+    """A requested change with its votes and progress. Times are Unix microseconds by the database clock.
 
-    *version* grows with every change. *why*: of its last move, for people. *by_glass*: it was approved by break-glass.
-    *reviewed_by*: who has looked at that since; NOBODY where nobody has to.
+    Attributes:
+        version: Incremented by every update.
+        demand: The approval requirements, fixed when the request is created.
+        fence: The fencing token of the current claim.
+        by_glass: Whether it was approved by break-glass.
+        reviewed_by: Who reviewed the use of break-glass, or `REVIEW_WAIVED`.
+        why: The user-facing reason for the last transition.
+        reminded: The number of approval reminders so far.
     """
 
     id: str
@@ -213,7 +230,7 @@ class Request:
     reviewed_by: str = ""
     ended_by: str = ""  # the person who denied, cancelled or stopped it
     why: Text | None = None
-    did: bool | None = None  # of RECONCILED
+    did: bool | None = None  # whether a RECONCILED run took effect
     reminded: int = 0
     votes: tuple[Vote, ...] = ()
     steps: tuple[StepRun, ...] = ()
@@ -232,33 +249,33 @@ class Request:
 
     @property
     def may_have_begun(self) -> bool:
-        """Whether its first step may have been done."""
+        """Whether the first step may have run."""
         return bool(self.steps) and self.steps[0].progress not in NEVER_RAN
 
     @property
     def is_unstarted(self) -> bool:
-        """Approved, and no step begun: also if whoever claimed it is gone. What has no steps is done as it ends."""
+        """Whether it is approved or claimed with no step started. A plan without steps takes effect as it ends."""
         waits = all(step.progress is Progress.TODO for step in self.steps)
         return self.state is State.APPROVED or (self.state is State.RUNNING and waits)
 
     def votes_for(self, verdict: Verdict) -> tuple[Vote, ...]:
-        """The votes that ever said so."""
+        """Return every vote with this verdict, including revised ones."""
         return tuple(vote for vote in self.votes if vote.verdict is verdict)
 
     def votes_on_question(self, verdict: Verdict) -> tuple[Vote, ...]:
-        """All votes on the question that *verdict* answers: whether it may run, or whether it did."""
+        """Return all approvals if `verdict` is APPROVE, otherwise all outcome votes."""
         about_outcome = verdict is not Verdict.APPROVE
         return tuple(vote for vote in self.votes if (vote.verdict is not Verdict.APPROVE) == about_outcome)
 
     def current_votes_for(self, verdict: Verdict) -> tuple[Vote, ...]:
-        """The votes that say so, but for those who have said the contrary since."""
+        """Return the votes with this verdict that have not been revised since."""
         last = {vote.person: vote for vote in self.votes_on_question(verdict)}
         return tuple(vote for vote in last.values() if vote.verdict is verdict)
 
 
 @dataclass(frozen=True)
 class Transition:
-    """What a move changes beside the state; the store adds version and times."""
+    """A trigger (`move`), its reason (`why`) and the fields it sets. The store adds the version and timestamps."""
 
     move: Trigger
     why: Text | None = None

@@ -1,9 +1,4 @@
-"""MERGED
-
-What a request must have before it may run: people, words and times. Frozen into the request when it is made. Pure.
-
-What a demand asks of people, in words. Pure.
-"""
+"""What a request needs before it may run: approvers, a reason, a ticket and time limits."""
 
 from __future__ import annotations
 
@@ -26,9 +21,12 @@ REQUESTER = "@requester"  # the requester, who confirms
 MEMBER = "@member"  # any full member, also the requester
 
 
+TICKET_MAX = 64  # bounds the run time of user-supplied patterns
+
+
 @dataclass(frozen=True)
 class ApproverQuota:
-    """*count* distinct people of *group*: a name of `[groups]`, ANYONE, REQUESTER or MEMBER."""
+    """A number of distinct approvers from a group: a `[groups]` name, `ANYONE`, `REQUESTER` or `MEMBER`."""
 
     group: str
     count: int = 1
@@ -36,9 +34,14 @@ class ApproverQuota:
 
 @dataclass(frozen=True)
 class ApprovalRequirements:
-    """Times are seconds. *ticket*: a pattern that the ticket must match, "" for none. *hours*: when it may be
-    approved and run, as `Mon-Fri 08:00-18:00 Europe/Paris`, "" for always; each of several must allow it.
-    *seen_by*: who may see the request is in one group of each of these; nobody else decides anything about it.
+    """The conditions that the policy sets for a request, stored with it when it is created.
+
+    Attributes:
+        slots: The approver quotas.
+        typed: Whether approvers must type a confirmation word.
+        tickets: Patterns that the ticket must match.
+        hours: Time windows, such as `Mon-Fri 08:00-18:00 Europe/Paris`, that must all be open to approve and run.
+        seen_by: Sets of groups. Only someone in a group of each set may see or act on the request.
     """
 
     slots: tuple[ApproverQuota, ...]
@@ -63,45 +66,45 @@ class ApprovalRequirements:
     @property
     def text(self) -> str:
         document = json.loads(json.dumps(asdict(self)))
-        if not self.seen_by:  # as it was written before there was such a thing: the ledger has these bytes
+        if not self.seen_by:  # omitted when empty, to match the bytes of older ledger entries
             del document["seen_by"]
         return canonical(document)
 
 
 def parse_requirements(text: str) -> ApprovalRequirements:
-    """The demand of a stored text."""
+    """Decode the stored form, `ApprovalRequirements.text`."""
     document = json.loads(text)
-    made = {"slots": tuple(ApproverQuota(**slot) for slot in document["slots"])}
-    made |= {name: tuple(document[name]) for name in ("tickets", "hours")}
+    decoded = {"slots": tuple(ApproverQuota(**slot) for slot in document["slots"])}
+    decoded |= {name: tuple(document[name]) for name in ("tickets", "hours")}
     seen_by = tuple(tuple(groups) for groups in document.get("seen_by", ()))
-    return ApprovalRequirements(**{**document, **made, "seen_by": seen_by})
+    return ApprovalRequirements(**{**document, **decoded, "seen_by": seen_by})
 
 
 def can_run_in_window(demand: ApprovalRequirements, approved_us: int) -> bool:
-    """Whether the hours leave it a moment in which to run, if it is approved then."""
+    """Return whether a request approved at `approved_us` could run within its time windows."""
     from_us = approved_us + demand.cooldown_s * SECOND_US
     return windows_open_between(demand.hours, from_us, from_us + demand.execute_within_s * SECOND_US)
 
 
 def can_view(who: User, demand: ApprovalRequirements) -> bool:
-    """Whether the policy lets this person, as they are now, see the request."""
+    """Return whether the user may see a request with these requirements."""
     return not any(who.groups.isdisjoint(groups) for groups in demand.seen_by)
 
 
 def can_approve(who: User, demand: ApprovalRequirements, requester: str) -> bool:
-    """Whether this person, as they are now, may approve a request of the person *requester*."""
+    """Return whether the user may approve a request made by the person `requester`."""
     return can_view(who, demand) and any(matches_quota(who, slot, requester) for slot in demand.slots)
 
 
 def missing_approvals(
     demand: ApprovalRequirements, people: Iterable[User], requester: str
 ) -> tuple[ApproverQuota, ...]:
-    """The places, one at a time, that stay empty when *people*, as they are now, take as many as possible."""
-    return unfilled_quotas(demand.slots, (who for who in people if can_view(who, demand)), requester)
+    """Return one quota per approval still missing, counting only people who may see the request."""
+    return unfilled_quotas(demand.slots, (user for user in people if can_view(user, demand)), requester)
 
 
 def matches_quota(who: User, slot: ApproverQuota, requester: str) -> bool:
-    """Whether this person, as they are now, may fill *slot* of a request of the person *requester*."""
+    """Return whether the user counts towards this quota on a request made by the person `requester`."""
     if not who.is_member:
         return False
     if slot.group == REQUESTER:
@@ -112,37 +115,34 @@ def matches_quota(who: User, slot: ApproverQuota, requester: str) -> bool:
 def unfilled_quotas(
     slots: Sequence[ApproverQuota], people: Iterable[User], requester: str
 ) -> tuple[ApproverQuota, ...]:
-    """The seats, one at a time, that stay empty when as many as possible are taken, each person taking one.
+    """Assign each person to at most one seat, fill as many as possible, and return the empty seats.
 
-    Several accounts of one person are one: whatever any of them may fill, the person may.
+    A person with several accounts counts once, and may take any seat that one of the accounts qualifies for.
     """
     seats = [ApproverQuota(slot.group) for slot in slots for _ in range(slot.count)]
-    suits: dict[str, set[int]] = {}
-    for who in people:
-        suits.setdefault(who.person, set()).update(
-            number for number, seat in enumerate(seats) if matches_quota(who, seat, requester)
+    eligible_seats: dict[str, set[int]] = {}
+    for user in people:
+        eligible_seats.setdefault(user.person, set()).update(
+            number for number, seat in enumerate(seats) if matches_quota(user, seat, requester)
         )
     taken: dict[int, str] = {}
-    for person in sorted(suits):
-        _assign_seat(person, suits, taken, set())
+    for person in sorted(eligible_seats):
+        _assign_seat(person, eligible_seats, taken, set())
     return tuple(seat for number, seat in enumerate(seats) if number not in taken)
 
 
-def _assign_seat(person: str, suits: Mapping[str, set[int]], taken: dict[int, str], tried: set[int]) -> bool:
-    """Find *person* a seat, asking those who sit to move (an augmenting path of a bipartite matching)."""
-    for number in sorted(suits[person] - tried):
+def _assign_seat(person: str, eligible_seats: Mapping[str, set[int]], taken: dict[int, str], tried: set[int]) -> bool:
+    """Find the person a seat, moving others if needed (an augmenting path in a bipartite matching)."""
+    for number in sorted(eligible_seats[person] - tried):
         tried.add(number)
-        if number not in taken or _assign_seat(taken[number], suits, taken, tried):
+        if number not in taken or _assign_seat(taken[number], eligible_seats, taken, tried):
             taken[number] = person
             return True
     return False
 
 
-TICKET_MAX = 64  # the pattern is somebody's; on a long text it might take for ever
-
-
 def require_reason_and_ticket(demand: ApprovalRequirements, reason: str, ticket: str) -> None:
-    """Raise `Refused` unless the requester said why, not at any length, and named a ticket, as the policy wants it."""
+    """Raise `UserError` unless the reason and ticket satisfy the policy, are short enough and hold no secret."""
     require_short(reason, ticket)
     _require_no_secret(reason, ticket)
     if demand.needs_reason and not reason.strip():
@@ -152,25 +152,25 @@ def require_reason_and_ticket(demand: ApprovalRequirements, reason: str, ticket:
             raise UserError(TICKET_REQUIRED.format(pattern=pattern))
 
 
-def _require_no_secret(*own: str) -> None:
-    """Raise `Refused` for what would stay in a plan for ever: approved as it is, it cannot have its secrets taken out."""
-    if any(redact(one) != one for one in own):
+def _require_no_secret(*texts: str) -> None:
+    """Reject text that contains a secret: a plan is approved byte for byte and cannot be redacted later."""
+    if any(redact(text) != text for text in texts):
         raise UserError(CONTAINS_SECRET)
 
 
 def describe_approvers(demand: ApprovalRequirements) -> Text:
-    """Who may approve, in words."""
+    """Describe who must approve."""
     seats: Counter[str] = Counter()
     for slot in demand.slots:
         seats[slot.group] += slot.count
     texts = [_describe_quota(SPECIAL_GROUP_LABELS.get(name, verbatim(name)), count) for name, count in seats.items()]
     needed = _join_with_and(texts)
-    is_kept = demand.seen_by and seats.keys() != {REQUESTER}
-    return RESTRICTED_TO.format(needed=needed, groups=describe_viewers(demand)) if is_kept else needed
+    is_restricted = demand.seen_by and seats.keys() != {REQUESTER}
+    return RESTRICTED_TO.format(needed=needed, groups=describe_viewers(demand)) if is_restricted else needed
 
 
 def describe_viewers(demand: ApprovalRequirements) -> Text:
-    """The groups to which the policy keeps the request; there is one."""
+    """Describe the groups that may see the request. `seen_by` must not be empty."""
     return _join_with_and([verbatim(" / ".join(groups)) for groups in demand.seen_by])
 
 

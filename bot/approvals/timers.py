@@ -1,4 +1,4 @@
-"""What time does to a request: reminders, escalation, expiry. Times are data; nothing here waits. Pure."""
+"""Compute when a request is due for a reminder, escalation or expiry."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ from enum import StrEnum
 from bot.approvals.request import Request, State, Transition, Trigger
 from bot.core.i18n import Text
 
-REMIND_AT = (0.5, 0.8)  # of the time to approve
+REMIND_AT = (0.5, 0.8)  # fractions of the approval period
 
 
 class TimerType(StrEnum):
-    """ESCALATE: the last reminder, which others get too."""
+    """The type of a timer. ESCALATE is the last reminder, which also goes to the escalation group."""
 
     REMIND = "remind"
     ESCALATE = "escalate"
@@ -21,7 +21,7 @@ class TimerType(StrEnum):
 
 @dataclass(frozen=True)
 class Timer:
-    """What is due; *reminded*: how many reminders there are then."""
+    """A due timer, with its transition (`moved`) and the new reminder count (`reminded`)."""
 
     due: TimerType
     moved: Transition | None = None
@@ -29,7 +29,7 @@ class Timer:
 
 
 def due_timer(request: Request, at_us: int) -> Timer | None:
-    """What *at_us* makes due, the gravest first; None for nothing."""
+    """Return the timer due at `at_us`, if any. Expiry takes precedence over reminders."""
     if request.state is State.PENDING:
         if at_us >= request.approve_by_us:
             return Timer(TimerType.EXPIRE, Transition(Trigger.EXPIRE, NOT_APPROVED))
@@ -40,7 +40,7 @@ def due_timer(request: Request, at_us: int) -> Timer | None:
 
 
 def next_timer_us(request: Request) -> int | None:
-    """When to look at it again; None: never."""
+    """Return when the next timer is due, or None if there is none."""
     if request.state is State.PENDING:
         left = [reminder_us(request, number) for number in range(request.reminded, len(REMIND_AT))]
         return min([*left, request.approve_by_us])
@@ -56,13 +56,13 @@ def _due_reminder(request: Request, at_us: int) -> Timer | None:
 
 
 def reminder_us(request: Request, number: int) -> int:
-    """When reminder *number*, from 0 on, is due."""
+    """Return when reminder `number` (counted from 0) is due."""
     whole_us = request.approve_by_us - request.created_us
     return request.created_us + round(whole_us * REMIND_AT[number])
 
 
 def escalation_deadline_us(request: Request) -> int:
-    """How long the last reminder waits for Slack to say whom it escalates to: half of what is left then."""
+    """Return when to stop waiting for Slack to list the escalation group: halfway from last reminder to expiry."""
     return (reminder_us(request, len(REMIND_AT) - 1) + request.approve_by_us) // 2
 
 

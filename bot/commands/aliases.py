@@ -1,9 +1,4 @@
-"""MERGED
-
-The grammar's words as French speakers type them, with or without accents: `statut`, `liens ajouter`. Pure.
-
-Words that people know from the shell, and what they are here.
-"""
+"""Alternative spellings of commands: shell commands such as `pvecm status`, and French keywords."""
 
 from __future__ import annotations
 
@@ -28,7 +23,7 @@ FRENCH_ACTIONS: Mapping[str, str] = {
     **dict.fromkeys(("registre", "historique"), "audit"),
     **dict.fromkeys(("assistant", "--assistant"), "wizard"),
 }
-# By the word of the verb: one French word may stand for several, of which each action has one.
+# Keyed by the English word. A French word may have several meanings, but only one within an action.
 FRENCH_SUBCOMMANDS: Mapping[str, frozenset[str]] = {
     "status": frozenset({"statut", "etat"}),
     "show": frozenset({"montrer", "afficher", "voir"}),
@@ -74,28 +69,28 @@ _WORD = re.compile(r"(?<!\S)[^\W\d_]+(?:-[^\W\d_]+)*(?!\S)")
 
 
 def strip_keyword_accents(line: str) -> str:
-    """*line*, its French words of the grammar in plain letters; any other word stays as it was typed."""
+    """Remove accents from French keywords, leaving all other words unchanged."""
     return _WORD.sub(lambda word: _fold(word[0]) if _fold(word[0]) in _FRENCH_KEYWORDS else word[0], line)
 
 
 def translate_action(words: Sequence[str]) -> list[str]:
-    """*words* with the first, if it is French for an action, as the grammar has it."""
+    """Replace the first word with its English equivalent if it is a French action name."""
     return [FRENCH_ACTIONS.get(_fold(words[0]), words[0]), *words[1:]] if words else []
 
 
 def matches_keyword(typed: str, word: str) -> bool:
-    """Whether *typed* is *word* of a verb's name, or French for it."""
+    """Return whether `typed` is the subcommand keyword `word` or a French alias of it."""
     folded = _fold(typed)
     return folded == word or folded in FRENCH_SUBCOMMANDS.get(word, ())
 
 
 def _fold(word: str) -> str:
-    """Without capitals and accents, as phones and hurry leave it."""
+    """Convert to lowercase and remove accents."""
     letters = unicodedata.normalize("NFKD", word.lower().replace("œ", "oe"))
     return "".join(letter for letter in letters if not unicodedata.combining(letter))
 
 
-# What reads: the first words typed → what they are here. The longest match counts; what follows stays.
+# Leading words → their replacement. The longest match wins, and the remaining words are kept.
 ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("pvecm", "status"): ("status",),
     ("pvecm", "nodes"): ("nodes",),
@@ -115,7 +110,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("corosync-cfgtool", "-s"): ("links", "status"),
     ("corosync-cfgtool", "-n"): ("links", "status"),
     ("corosync-cfgtool", "-r"): ("corosync", "reload"),  # typed -R
-    ("corosync-cfgtool", "-c"): ("corosync", "lint"),  # no such option; what people want of it
+    ("corosync-cfgtool", "-c"): ("corosync", "lint"),  # not a real option, but the intent is clear
     ("corosync", "-t"): ("corosync", "lint"),
     ("corosync-qdevice-tool",): ("qdevice", "status"),
     ("corosync-qdevice-tool", "-s"): ("qdevice", "status"),
@@ -126,7 +121,7 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("journalctl", "-u", "corosync", "-f"): ("corosync", "log"),
     ("systemctl", "restart", "corosync"): ("corosync", "restart"),
     ("pvenode", "cert", "info"): ("certs", "status"),
-    ("pvenode", "acme", "cert", "list"): ("certs", "status"),  # no such command; what people want of it
+    ("pvenode", "acme", "cert", "list"): ("certs", "status"),  # not a real command, but the intent is clear
     ("pvenode", "acme", "cert", "order"): ("certs", "acme", "order"),
     ("pvenode", "acme", "account", "list"): ("certs", "acme", "list"),
     ("pvenode", "acme", "plugin", "list"): ("certs", "acme", "list"),
@@ -156,13 +151,13 @@ ALIASES: Mapping[tuple[str, ...], tuple[str, ...]] = {
     ("--wizard",): ("wizard",),
     ("-wizard",): ("wizard",),
 }
-# What pvecm took until 2019 (Proxmox VE 5), and notes still say.
+# Options that pvecm accepted until 2019 (Proxmox VE 5) and that old guides still use.
 OLD_OPTIONS: Mapping[str, str] = {f"--ring{n}-addr": f"--link{n}" for n in range(8)}
 _MAX_ALIAS_WORDS = max(map(len, ALIASES))
 
 
 def expand_alias(words: Sequence[str]) -> list[str]:
-    """The words of this grammar for *words*; those that are no alias come back as they are."""
+    """Replace the longest alias at the start of `words`, if any, with the command it stands for."""
     for length in range(min(_MAX_ALIAS_WORDS, len(words)), 0, -1):
         found = ALIASES.get(tuple(word.lower() for word in words[:length]))
         if found:

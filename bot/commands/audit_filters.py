@@ -1,4 +1,4 @@
-"""The filters of `audit`, as `who: alice since: la semaine dernière`: where they are in a line, however they are quoted."""
+"""Find `audit` filters, such as `who: alice since: la semaine dernière`, in any quoting style."""
 
 from __future__ import annotations
 
@@ -8,7 +8,7 @@ from collections.abc import Iterator, Mapping
 
 from bot.core.free_text import FreeTextSpan
 
-# What is typed, in either language → what it is called here.
+# English or French spelling → canonical filter name.
 FILTER_ALIASES: Mapping[str, str] = {
     **dict.fromkeys(("who", "qui", "actor", "by", "par"), "who"),
     **dict.fromkeys(("what", "quoi", "kind", "action"), "what"),
@@ -23,7 +23,7 @@ FILTER_ALIASES: Mapping[str, str] = {
 FILTER_NAMES = tuple(dict.fromkeys(FILTER_ALIASES.values()))
 _DASH = "[-\u2010-\u2015\u2212\ufe63\uff0d]"
 _NAMES = "|".join(sorted(map(re.escape, FILTER_ALIASES), key=len, reverse=True))
-# Who comes from the shell types --since yesterday. --cluster is an option of every command.
+# Also accept the option style, as in --since yesterday. --cluster is left to the parser.
 _KEY = rf"(?:(?:{_NAMES})\s*:|{_DASH}{{1,2}}(?!cluster)(?:{_NAMES})(?:\s*[:=]|(?!\S)))"
 _AROUND_NAME = re.compile(rf"{_DASH}|[\s:=]")
 _OPENED, _CLOSED = '"\u201c-\u201f\u00ab\u00bb\u2033', '"\u201c-\u201f\u00ab\u00bb\u2033'
@@ -39,17 +39,17 @@ _QUOTED_FILTER = re.compile(rf"(?P<key>{_KEY})\s*(?P<plain>.*)", re.IGNORECASE |
 
 
 def find_filters(line: str) -> Iterator[FreeTextSpan]:
-    """Each filter in *line*, as one word `name:value`; none in a line that is not about the ledger."""
+    """Yield each filter as a single `name:value` token. Other commands than `audit` have none."""
     if not _AUDIT_COMMAND.match(line):
         return
     for match in _FILTER.finditer(line):
         key, value = match["key"], match["quoted"] if match["quoted"] is not None else match["plain"]
-        if match["word"]:  # all of it in one, as a shell has it
+        if match["word"]:  # key and value are quoted together, shell style
             whole = _QUOTED_FILTER.fullmatch(shlex.split(match["word"])[0])
             if whole is None:
                 continue
             key, value = whole["key"], whole["plain"]
-        own = " ".join(value.split())
+        text = " ".join(value.split())
         yield FreeTextSpan(
-            (f"{FILTER_ALIASES[_AROUND_NAME.sub('', key).lower()]}:{own}",), own, match.start(), match.end()
+            (f"{FILTER_ALIASES[_AROUND_NAME.sub('', key).lower()]}:{text}",), text, match.start(), match.end()
         )

@@ -1,4 +1,4 @@
-"""Looking at a cluster: what the fields of a facts class name is asked of its nodes. Defines the ports to them."""
+"""Gather the facts that a subcommand declares, and define the protocols for reaching nodes."""
 
 from __future__ import annotations
 
@@ -29,46 +29,51 @@ from bot.core.step_ticket import StepStatus, StepTicket
 
 
 class NodeReader(Protocol):
-    """One cluster's nodes, reachable or not."""
+    """Read access to the nodes of one cluster."""
 
     @property
     def names(self) -> tuple[NodeName, ...]: ...
 
     def ask(self, calls: Sequence[RemoteCommand]) -> list[CommandResult | NodeUnreachableError]:
-        """Run all *calls* side by side and return their answers in the same order; never raise for a node."""
+        """Run the commands in parallel and return results in the same order. Node errors are returned, not raised."""
 
 
 class StepExecutor(Protocol):
-    """What can change one cluster's nodes."""
+    """Write access to the nodes of one cluster. Every method may raise `NodeUnreachableError`."""
 
     def host(self, node: NodeName) -> Host:
-        """Login and host key of a connection that stands now. Raise `Unreachable` if there is none to be had."""
+        """Return the login and host key of a live connection to the node."""
 
     def boot_id(self, node: NodeName) -> str:
-        """Of the system that runs there now. Raise `Unreachable`."""
+        """Return the node's current boot ID."""
 
     def start(self, ticket: StepTicket) -> str:
-        """Have *ticket* started, at most once for ever; return what the node objected to, "" for nothing.
+        """Start a step at most once, and return the node's error message or an empty string.
 
-        Raise `Unreachable` if it cannot be known whether it was started.
+        Raises:
+            NodeUnreachableError: It is unknown whether the step started.
         """
 
     def trace(self, ticket: StepTicket) -> StepStatus:
-        """What its node knows of it. Raise `Unreachable`."""
+        """Return the step's status on its node."""
 
     def burn(self, ticket: StepTicket) -> bool:
-        """True: it was whole and is burnt, so it never ran and never will. Raise `Unreachable` if that is not sure."""
+        """Invalidate the ticket. Return True if it was unused, so that the step never ran and never will.
+
+        Raises:
+            NodeUnreachableError: The result is uncertain.
+        """
 
 
 class ApiReader(Protocol):
-    """The Proxmox VE API of one cluster's nodes: a second way to see whether a node lives."""
+    """The Proxmox VE API of a cluster's nodes, used as a second liveness check."""
 
     def get_all(self, nodes: Sequence[NodeName], path: str) -> list[CommandResult | NodeUnreachableError]:
-        """Ask all *nodes* side by side for *path*; the JSON that came is the output. Never raise for a node."""
+        """Fetch `path` from the nodes in parallel, with the JSON as stdout. Node errors are returned, not raised."""
 
 
 class BatchedFact(Protocol):
-    """A further fact that is too slow for one call. It is read last, one batch after the other."""
+    """A follow-up fact that is too slow for one command. It is read last, one batch at a time."""
 
     def batches(self, facts: Any, node: NodeName) -> Sequence[tuple[RemoteCommand, Text]]:
         """Return each call with the progress notice to show before it."""
@@ -78,12 +83,12 @@ class BatchedFact(Protocol):
 
 
 FollowupSelector = Callable[[Any], FollowupReads]
-"""Of the facts that are known: what else to ask, by field and node."""
+"""Given the facts gathered so far, return the additional reads by field and node."""
 
 
 @dataclass(frozen=True)
 class OutputDigest:
-    """One answer of one node as the ledger keeps it: its length and digest, never its text."""
+    """The ledger's record of a read: the length and hash of its output, never the text."""
 
     node: NodeName
     argv: tuple[str, ...]
@@ -95,9 +100,13 @@ class OutputDigest:
 
 @dataclass
 class FactCollector:
-    """One look at a cluster: asks what the fields of a facts class name, and keeps what was seen for the ledger.
+    """A collector that fills in a facts dataclass by querying a cluster.
 
-    *beside*: hosts that are none of its nodes and can be asked what is further. *elsewhere*: other clusters' names.
+    Attributes:
+        on: The nodes to query; None for all.
+        beside: External hosts that follow-up reads may query.
+        elsewhere: The names of the other configured clusters.
+        seen: A digest of each read so far, for the ledger.
     """
 
     nodes: NodeReader
@@ -108,20 +117,22 @@ class FactCollector:
     seen: list[OutputDigest] = field(default_factory=list)
 
     def gather(self, facts: type[Any], further: FollowupSelector = lambda _facts: {}) -> Any:
-        """Ask every `EachNode` field of all nodes at once, each plain one of a node that answers, then what is *further*.
+        """Read `PerNode` fields from all nodes, other fields from one node, then the follow-ups from `further`.
 
-        Raise `Refused` if a node is named that the cluster does not have, `Unreachable` if nobody can say a plain one.
+        Raises:
+            UserError: A selected node is not in the cluster.
+            NodeUnreachableError: No node could provide a single-node fact.
         """
-        later = {field.name for field in fields(facts) if field.default is NOT_QUERIED}
-        asked = {name: kind for name, kind in field_types(facts).items() if name not in later}
-        every = {name: get_args(kind)[0] for name, kind in asked.items() if get_origin(kind) is PerNode}
-        found: dict[str, Any] = self._read_per_node(every)
+        deferred = {field.name for field in fields(facts) if field.default is NOT_QUERIED}
+        initial = {name: kind for name, kind in field_types(facts).items() if name not in deferred}
+        per_node = {name: get_args(kind)[0] for name, kind in initial.items() if get_origin(kind) is PerNode}
+        found: dict[str, Any] = self._read_per_node(per_node)
         order = self._responsive_first(found)
-        plain = {name: self._read_single(kind, order) for name, kind in asked.items() if name not in every}
+        plain = {name: self._read_single(kind, order) for name, kind in initial.items() if name not in per_node}
         return self._gather_followups(facts(**found, **plain), further)
 
     def _gather_followups(self, facts: Any, further: FollowupSelector) -> Any:
-        """Of the nodes of this cluster and the hosts beside it only. Batched facts come last, all others at once."""
+        """Run follow-up reads, on configured hosts only. Batched facts come last; the rest run in parallel."""
         kinds = field_types(type(facts))
         wanted = [
             (name, node, argv)
@@ -130,13 +141,13 @@ class FactCollector:
             if node in {*self.nodes.names, *self.beside}
         ]
         batched = {name: kind for name, _, _ in wanted if hasattr(kind := get_args(kinds[name])[0], "batches")}
-        at_once = [one for one in wanted if one[0] not in batched]
-        outputs = self._run([RemoteCommand(node, argv) for _, node, argv in at_once])
+        parallel = [read for read in wanted if read[0] not in batched]
+        outputs = self._run([RemoteCommand(node, argv) for _, node, argv in parallel])
         answers: dict[str, list[tuple[NodeName, CommandResult | NodeUnreachableError]]] = {}
-        for (name, node, _), output in zip(at_once, outputs, strict=True):
+        for (name, node, _), output in zip(parallel, outputs, strict=True):
             answers.setdefault(name, []).append((node, output))
         facts = replace(
-            facts, **{name: _parse_results(get_args(kinds[name])[0], said) for name, said in answers.items()}
+            facts, **{name: _parse_results(get_args(kinds[name])[0], results) for name, results in answers.items()}
         )
         for name, kind in batched.items():
             nodes = [node for of_field, node, _ in wanted if of_field == name]
@@ -144,9 +155,9 @@ class FactCollector:
         return facts
 
     def _read_in_batches(self, kind: BatchedFact, facts: Any, nodes: Sequence[NodeName]) -> PerNode[Any]:
-        """A node that fails one batch counts as silent, so a partial answer is never used."""
-        heard: dict[NodeName, Any] = {}
-        silent: dict[NodeName, Text] = {}
+        """Read a batched fact. One failed batch fails the node, so a partial result is never used."""
+        parsed: dict[NodeName, Any] = {}
+        errors: dict[NodeName, Text] = {}
         for node in nodes:
             batches, parts = kind.batches(facts, node), []
             for call, notice in batches:
@@ -154,12 +165,12 @@ class FactCollector:
                     progress.report(notice)
                 part = _parse_results(kind, [(node, self._run([call])[0])])
                 if part.silent:
-                    silent.update(part.silent)
+                    errors.update(part.silent)
                     break
                 parts.append(part.any)
             else:
-                heard[node] = kind.merge(parts)
-        return PerNode(heard, silent)
+                parsed[node] = kind.merge(parts)
+        return PerNode(parsed, errors)
 
     def _target_nodes(self) -> tuple[NodeName, ...]:
         unknown = [node for node in self.on or () if node not in self.nodes.names]
@@ -183,8 +194,8 @@ class FactCollector:
         return _parse_results(kind, list(answers))
 
     def _responsive_first(self, found: Mapping[str, PerNode[Any]]) -> list[NodeName]:
-        mute = {node for each in found.values() for node in each.silent}
-        return sorted(self._target_nodes(), key=lambda node: node in mute)
+        unresponsive = {node for each in found.values() for node in each.silent}
+        return sorted(self._target_nodes(), key=lambda node: node in unresponsive)
 
     def _read_single(self, kind: Any, order: Sequence[NodeName]) -> Any:
         if kind is OtherClusters:
@@ -207,21 +218,21 @@ class FactCollector:
 def _parse_results(
     kind: type[Fact | ApiFact] | BatchedFact, answers: Sequence[tuple[NodeName, CommandResult | NodeUnreachableError]]
 ) -> PerNode[Any]:
-    heard: dict[NodeName, Any] = {}
-    silent: dict[NodeName, Text] = {}
+    parsed: dict[NodeName, Any] = {}
+    errors: dict[NodeName, Text] = {}
     for node, output in answers:
         if isinstance(output, NodeUnreachableError):
-            silent[node] = output.text
+            errors[node] = output.text
             continue
         try:
-            heard[node] = kind.parse(output)
+            parsed[node] = kind.parse(output)
         except (ParseError, ValueError, ArithmeticError, RecursionError) as error:
-            silent[node] = UNPARSABLE_OUTPUT.format(command=_describe_source(kind), error=error)
-    return PerNode(heard, silent)
+            errors[node] = UNPARSABLE_OUTPUT.format(command=_describe_source(kind), error=error)
+    return PerNode(parsed, errors)
 
 
 def _describe_source(kind: Any) -> str:
-    """What a person would know it by; what is asked further has words of its own each time."""
+    """Name a fact by its API path or command, or by its class if the command varies."""
     return str(kind.PATH) if hasattr(kind, "PATH") else " ".join(getattr(kind, "ARGV", (kind.__name__,)))
 
 

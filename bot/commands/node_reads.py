@@ -1,4 +1,4 @@
-"""Every question that the actions put to the nodes, and which of them put it."""
+"""List the fixed commands that actions run on nodes, for `check` and the sudoers file."""
 
 from __future__ import annotations
 
@@ -21,7 +21,7 @@ Quorum Replication Resources RevertTimer RunningConfig Services Storages Tfa Udp
 
 @dataclass(frozen=True)
 class NodeRead:
-    """One command that a login must be able to run. *facts*: all that is read from its answer."""
+    """A command that the SSH user must be able to run, with the facts parsed from it and the actions using it."""
 
     argv: tuple[str, ...]
     facts: tuple[type[Fact], ...]
@@ -33,32 +33,32 @@ class NodeRead:
         return any(fact.__name__ in _REQUIRED_FACTS.split() for fact in self.facts)
 
     def parse_error(self, output: CommandResult) -> str | None:
-        """Why no fact can be read from *output*; None if one can: what another misses may not be there to read."""
-        why = ""
+        """Return an error if no fact can parse the output. One is enough: data for the others may be absent."""
+        message = ""
         for fact in self.facts:
             try:
                 fact.parse(output)
             except ParseError as error:
-                why = str(error)
+                message = str(error)
             else:
                 return None
-        return why
+        return message
 
 
 def list_node_reads(actions: Mapping[str, Action]) -> tuple[NodeRead, ...]:
-    """Each command once, in the order in which the actions name it."""
-    asked: dict[tuple[str, ...], list[tuple[type[Fact], str]]] = {}
+    """Return each command once, in the order the actions declare them."""
+    users_by_argv: dict[tuple[str, ...], list[tuple[type[Fact], str]]] = {}
     for name, fact in _declared_facts(actions):
-        asked.setdefault(tuple(fact.ARGV), []).append((fact, name))
-    return tuple(NodeRead(argv, *_deduplicate(pairs)) for argv, pairs in asked.items())
+        users_by_argv.setdefault(tuple(fact.ARGV), []).append((fact, name))
+    return tuple(NodeRead(argv, *_deduplicate(pairs)) for argv, pairs in users_by_argv.items())
 
 
 def _declared_facts(actions: Mapping[str, Action]) -> Iterator[tuple[str, type[Fact]]]:
     for name, action in actions.items():
-        for verb in action.verbs:
-            for kind in field_types(verb.facts).values():
+        for subcommand in action.verbs:
+            for kind in field_types(subcommand.facts).values():
                 fact = get_args(kind)[0] if get_origin(kind) is PerNode else kind
-                if hasattr(fact, "ARGV"):  # the others are asked of the API, or only when more is known
+                if hasattr(fact, "ARGV"):  # the others are API or follow-up reads
                     yield name, fact
 
 

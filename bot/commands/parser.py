@@ -1,4 +1,4 @@
-"""From the words typed after /pve-cluster to an action and its typed arguments."""
+"""Parse the text after /pve-cluster into an action, a subcommand and typed arguments."""
 
 from __future__ import annotations
 
@@ -21,9 +21,12 @@ _HELP_WORDS = frozenset({"help", "aide", "man"})
 
 @dataclass(frozen=True)
 class Command:
-    """A verb with its arguments: what one person asked for, and of which cluster if they said.
+    """A parsed command line.
 
-    *taken_as*: what was typed in an old form, and what it was taken as.
+    Attributes:
+        verb: The subcommand.
+        cluster: The value of `--cluster`, if given.
+        taken_as: Each obsolete option that was typed, paired with its current name.
     """
 
     action: Action
@@ -37,7 +40,7 @@ class Command:
 
 
 class IncompleteCommandError(UserError):
-    """A verb without all the words that it needs. *begun*: the command, its arguments those that were typed, by name."""
+    """Required arguments are missing. `begun` is the partial command, whose `args` is a dict of those given."""
 
     def __init__(self, text: Text, begun: Command) -> None:
         super().__init__(text)
@@ -45,36 +48,39 @@ class IncompleteCommandError(UserError):
 
 
 def parse(line: str, actions: Mapping[str, Action]) -> Command:
-    """Find the verb and build each argument with its declared type, which checks it. Raise `Refused` with the reason,
-    `Incomplete` if nothing is wrong but that words are missing.
+    """Parse a command line, validating each argument by converting it to its declared type.
+
+    Raises:
+        IncompleteCommandError: The only problem is a missing argument.
+        UserError: The line is invalid.
     """
-    typed = tokenize(line)
-    if typed[:1] == [SLASH]:
-        typed = typed[1:]
-    typed, cluster = _extract_cluster(typed)
-    if not typed or typed[0].lower() in _HELP_WORDS or _HELP_FLAGS.intersection(typed):
-        return _help_command(typed, actions, cluster)
-    typed = expand_alias(translate_action(typed))
-    action, verb, rest = _find_subcommand(typed, actions)
+    tokens = tokenize(line)
+    if tokens[:1] == [SLASH]:
+        tokens = tokens[1:]
+    tokens, cluster = _extract_cluster(tokens)
+    if not tokens or tokens[0].lower() in _HELP_WORDS or _HELP_FLAGS.intersection(tokens):
+        return _help_command(tokens, actions, cluster)
+    tokens = expand_alias(translate_action(tokens))
+    action, subcommand, rest = _find_subcommand(tokens, actions)
     try:
-        values = _parse_arguments(action, verb, rest)
+        values = _parse_arguments(action, subcommand, rest)
     except IncompleteCommandError as incomplete:
         incomplete.begun = replace(incomplete.begun, cluster=cluster)
         raise
-    shared = {word.name: values.pop(word.name) for word in common_options(verb) if word.name in values}
-    return Command(action, verb, verb.args(**values), cluster, **shared, taken_as=_renamed_options(rest))
+    shared = {word.name: values.pop(word.name) for word in common_options(subcommand) if word.name in values}
+    return Command(action, subcommand, subcommand.args(**values), cluster, **shared, taken_as=_renamed_options(rest))
 
 
-def _extract_cluster(typed: list[str]) -> tuple[list[str], ClusterName | None]:
+def _extract_cluster(tokens: list[str]) -> tuple[list[str], ClusterName | None]:
     rest: list[str] = []
     named: list[str] = []
-    each = iter(typed)
-    for word in each:
+    remaining = iter(tokens)
+    for word in remaining:
         option, equals, value = word.partition("=")
         if option.lower() not in {"--cluster", "-cluster"}:
             rest.append(word)
         else:
-            named.append(value if equals else next(each, ""))
+            named.append(value if equals else next(remaining, ""))
     if len(named) > 1:
         raise UserError(DUPLICATE_OPTION.format(option="--cluster"))
     if named == [""]:
@@ -82,10 +88,10 @@ def _extract_cluster(typed: list[str]) -> tuple[list[str], ClusterName | None]:
     return rest, ClusterName(named[0]) if named else None
 
 
-def _help_command(typed: list[str], actions: Mapping[str, Action], cluster: ClusterName | None) -> Command:
+def _help_command(tokens: list[str], actions: Mapping[str, Action], cluster: ClusterName | None) -> Command:
     if "help" not in actions:
         raise UserError(CHOICES.format(known=", ".join(actions)))
-    topics = [word for word in typed if not word.startswith("-")]
+    topics = [word for word in tokens if not word.startswith("-")]
     if topics and topics[0].lower() in _HELP_WORDS:
         topics = topics[1:]
     topics = translate_action(topics)
@@ -98,101 +104,107 @@ def _help_command(typed: list[str], actions: Mapping[str, Action], cluster: Clus
     )
 
 
-def _find_subcommand(typed: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
-    """The verb that *typed* begins with, and the words that follow it."""
-    name, *rest = typed
+def _find_subcommand(tokens: list[str], actions: Mapping[str, Action]) -> tuple[Action, AnySubcommand, list[str]]:
+    """Return the action and subcommand that the tokens start with, and the remaining tokens."""
+    name, *rest = tokens
     action = actions.get(name.lower())
     if action is None:
         raise UserError(_unknown_word_message(name, actions, SLASH, NO_SUCH_ACTION))
-    verbs = {verb.name: verb for verb in action.verbs}
+    verbs = {subcommand.name: subcommand for subcommand in action.verbs}
     found = _longest_match(rest, verbs)
     if found:
         return action, verbs[found], rest[len(found.split()) :]
     first = action.verbs[0]
-    bare = next((verb for verb in action.verbs if verb.is_bare), None)
+    bare = next((subcommand for subcommand in action.verbs if subcommand.is_bare), None)
     if bare is not None and any(not word.startswith("-") for word in rest):
         return action, bare, rest
     if rest and not rest[0].startswith("-") and not positionals(first) and first.name != action.name:
-        begun = [verb for verb in verbs if verb.startswith(f"{rest[0].lower()} ")]
+        candidates = [subcommand for subcommand in verbs if subcommand.startswith(f"{rest[0].lower()} ")]
         raise UserError(
             _unknown_word_message(
-                " ".join(rest[:2]) if begun else rest[0], begun or verbs, f"{SLASH} {action.name}", NO_SUCH_SUBCOMMAND
+                " ".join(rest[:2]) if candidates else rest[0],
+                candidates or verbs,
+                f"{SLASH} {action.name}",
+                NO_SUCH_SUBCOMMAND,
             )
         )
     return action, first, rest
 
 
-def _longest_match(typed: list[str], verbs: Iterable[str]) -> str:
-    """The verb that *typed* begins with; its name may have several words. "" for none."""
-    begins = [verb for verb in verbs if _starts_with(typed, verb.split())]
+def _longest_match(tokens: list[str], verbs: Iterable[str]) -> str:
+    """Return the longest subcommand name that the tokens start with, or an empty string."""
+    begins = [subcommand for subcommand in verbs if _starts_with(tokens, subcommand.split())]
     return max(begins, key=len, default="")
 
 
-def _starts_with(typed: list[str], name: list[str]) -> bool:
-    return len(typed) >= len(name) and all(map(matches_keyword, typed, name))
+def _starts_with(tokens: list[str], name: list[str]) -> bool:
+    return len(tokens) >= len(name) and all(map(matches_keyword, tokens, name))
 
 
-def _build_args(action: Action, verb: AnySubcommand, typed: list[str]) -> Any:
-    return verb.args(**_parse_arguments(action, verb, typed))
+def _build_args(action: Action, subcommand: AnySubcommand, tokens: list[str]) -> Any:
+    return subcommand.args(**_parse_arguments(action, subcommand, tokens))
 
 
-def _parse_arguments(action: Action, verb: AnySubcommand, typed: list[str]) -> dict[str, Any]:
-    known = {word.option: word for word in (*options(verb), *common_options(verb))}
-    places = positionals(verb)
+def _parse_arguments(action: Action, subcommand: AnySubcommand, tokens: list[str]) -> dict[str, Any]:
+    known = {word.option: word for word in (*options(subcommand), *common_options(subcommand))}
+    parameters = positionals(subcommand)
     values: dict[str, Any] = {}
     plain: list[str] = []
-    each = iter(typed)
-    for word in each:
+    remaining = iter(tokens)
+    for word in remaining:
         if not word.startswith("-"):
             plain.append(word)
             continue
-        option, value = _find_option(word, known, action, verb)
+        option, value = _find_option(word, known, action, subcommand)
         if option.name in values:
             raise UserError(DUPLICATE_OPTION.format(option=option.option))
         values[option.name] = (
             _parse_flag(option, value)
             if option.is_flag
-            else _parse_option_value(option, value or next(each, ""), verb, action)
+            else _parse_option_value(option, value or next(remaining, ""), subcommand, action)
         )
-    values |= _parse_positionals(places, plain, verb, action)
-    for missing in (word for word in (*places, *known.values()) if not word.optional and word.name not in values):
-        text = MISSING.format(name=missing.metavar, usage=_usage(action, verb))
-        raise IncompleteCommandError(text, Command(action, verb, values))
+    values |= _parse_positionals(parameters, plain, subcommand, action)
+    for missing in (word for word in (*parameters, *known.values()) if not word.optional and word.name not in values):
+        text = MISSING.format(name=missing.metavar, usage=_usage(action, subcommand))
+        raise IncompleteCommandError(text, Command(action, subcommand, values))
     return values
 
 
 def _normalize_option(word: str) -> str:
-    """The name of an option as the grammar has it."""
+    """Return the option's name in the form `--kebab-case`."""
     return "--" + word.partition("=")[0].lstrip("-").replace("_", "-").lower()
 
 
-def _renamed_options(typed: Iterable[str]) -> tuple[tuple[str, str], ...]:
-    old = [word.partition("=")[0] for word in typed if word.startswith("-") and _normalize_option(word) in OLD_OPTIONS]
+def _renamed_options(tokens: Iterable[str]) -> tuple[tuple[str, str], ...]:
+    old = [word.partition("=")[0] for word in tokens if word.startswith("-") and _normalize_option(word) in OLD_OPTIONS]
     return tuple((word, OLD_OPTIONS[_normalize_option(word)]) for word in old)
 
 
 def _parse_positionals(
-    places: tuple[Parameter, ...], plain: list[str], verb: AnySubcommand, action: Action
+    parameters: tuple[Parameter, ...], plain: list[str], subcommand: AnySubcommand, action: Action
 ) -> dict[str, Any]:
-    """The value of each place that a word was typed for."""
-    last = places[-1] if places and places[-1].takes_rest else None
-    single = places[:-1] if last else places
+    """Convert the positional tokens and return their values by parameter name."""
+    last = parameters[-1] if parameters and parameters[-1].takes_rest else None
+    single = parameters[:-1] if last else parameters
     rest = plain[len(single) :]
     if rest and last is None:
-        raise UserError(TOO_MANY.format(word=truncate(rest[0]), usage=_usage(action, verb)))
-    found = {place.name: _convert(place, word, verb, action) for place, word in zip(single, plain, strict=False)}
+        raise UserError(TOO_MANY.format(word=truncate(rest[0]), usage=_usage(action, subcommand)))
+    found = {
+        parameter.name: _convert(parameter, word, subcommand, action)
+        for parameter, word in zip(single, plain, strict=False)
+    }
     if last and rest:
-        found[last.name] = tuple(_convert(last, word, verb, action) for word in rest)
+        found[last.name] = tuple(_convert(last, word, subcommand, action) for word in rest)
     return found
 
 
 def _find_option(
-    word: str, known: Mapping[str, Parameter], action: Action, verb: AnySubcommand
+    word: str, known: Mapping[str, Parameter], action: Action, subcommand: AnySubcommand
 ) -> tuple[Parameter, str]:
     name, _, value = word.partition("=")
     option = OLD_OPTIONS.get(_normalize_option(word), _normalize_option(word))
     if option not in known:
-        raise UserError(_unknown_word_message(name, known, _usage(action, verb), NO_SUCH_OPTION))
+        raise UserError(_unknown_word_message(name, known, _usage(action, subcommand), NO_SUCH_OPTION))
     return known[option], value
 
 
@@ -202,23 +214,23 @@ def _parse_flag(option: Parameter, value: str) -> bool:
     return True
 
 
-def _parse_option_value(option: Parameter, value: str, verb: AnySubcommand, action: Action) -> Any:
+def _parse_option_value(option: Parameter, value: str, subcommand: AnySubcommand, action: Action) -> Any:
     if not value or value.startswith("-"):
-        raise UserError(NO_VALUE.format(option=option.option, usage=_usage(action, verb)))
-    return _convert(option, value, verb, action)
+        raise UserError(NO_VALUE.format(option=option.option, usage=_usage(action, subcommand)))
+    return _convert(option, value, subcommand, action)
 
 
-def _convert(place: Parameter, word: str, verb: AnySubcommand, action: Action) -> Any:
+def _convert(parameter: Parameter, word: str, subcommand: AnySubcommand, action: Action) -> Any:
     try:
-        return place.kind(word)
+        return parameter.kind(word)
     except ValueError as error:
         raise UserError(
-            BAD_VALUE.format(word=truncate(word), name=place.name.upper(), usage=_usage(action, verb))
+            BAD_VALUE.format(word=truncate(word), name=parameter.name.upper(), usage=_usage(action, subcommand))
         ) from error
 
 
-def _usage(action: Action, verb: AnySubcommand) -> str:
-    return f"{SLASH} {usage(action, verb)}"
+def _usage(action: Action, subcommand: AnySubcommand) -> str:
+    return f"{SLASH} {usage(action, subcommand)}"
 
 
 def _unknown_word_message(word: str, known: Iterable[str], usage_: str, text: Text) -> Text:

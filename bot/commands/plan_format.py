@@ -1,4 +1,4 @@
-"""The commands and guards of a plan's steps as people read them: a long script that recurs is whole once, then only its own lines. Pure."""
+"""Format a plan's commands and guards. A long script that repeats is shown once, then as a diff."""
 
 from __future__ import annotations
 
@@ -9,13 +9,13 @@ from dataclasses import dataclass
 from bot.core.action import CodeBlock, Step
 from bot.core.i18n import Text, per_language
 
-MIN_ABBREVIATED_LENGTH = 300  # characters; a shorter script is whole wherever it stands
-MIN_SCRIPT_TO_DIFF_RATIO = 3  # a script of which more than a third is its own is whole
+MIN_ABBREVIATED_LENGTH = 300  # characters; shorter scripts are always shown in full
+MIN_SCRIPT_TO_DIFF_RATIO = 3  # show a script in full if more than a third of it differs
 
 
 @dataclass(frozen=True)
 class ScriptDiff:
-    """A script that is the one of *step*, but for its *own* lines by their number. Both count from 1."""
+    """The lines (`own`, by line number) in which a script differs from that of `step`. Both count from 1."""
 
     step: int
     own: Mapping[int, str]
@@ -26,8 +26,8 @@ class ScriptDiff:
 
 
 def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> list[tuple[CodeBlock, ...]]:
-    """Of each step its command, entitled by *where*; and its guard if it has one."""
-    commands = _code_blocks([shlex.join(step.argv) for step in steps], [where(*one) for one in enumerate(steps, 1)])
+    """Return each step's command and optional guard as code blocks. `where` builds the command's title."""
+    commands = _code_blocks([shlex.join(step.argv) for step in steps], [where(*item) for item in enumerate(steps, 1)])
     guards = _code_blocks([step.guard.strip("\n") for step in steps], [GUARD] * len(steps))
     return [
         (command, guard) if step.guard else (command,)
@@ -36,13 +36,13 @@ def format_steps(steps: Sequence[Step], where: Callable[[int, Step], Text]) -> l
 
 
 def find_repeats(scripts: Sequence[str]) -> list[ScriptDiff | None]:
-    """Of each what it repeats, which is whole itself; None where it must be whole."""
+    """Return each script's diff from an earlier, fully shown script, or None if it must be shown in full."""
     whole: dict[int, list[str]] = {}
     found: list[ScriptDiff | None] = []
     for number, script in enumerate(scripts, 1):
         lines = script.split("\n")
-        near = [_diff_lines(lines, step, other) for step, other in whole.items() if len(other) == len(lines)]
-        nearest = min(near, key=lambda one: one.size, default=None)
+        candidates = [_diff_lines(lines, step, other) for step, other in whole.items() if len(other) == len(lines)]
+        nearest = min(candidates, key=lambda item: item.size, default=None)
         found.append(nearest if nearest and nearest.size * MIN_SCRIPT_TO_DIFF_RATIO <= len(script) else None)
         if found[-1] is None and len(script) >= MIN_ABBREVIATED_LENGTH:
             whole[number] = lines
@@ -51,21 +51,21 @@ def find_repeats(scripts: Sequence[str]) -> list[ScriptDiff | None]:
 
 def _diff_lines(lines: list[str], step: int, other: list[str]) -> ScriptDiff:
     both = enumerate(zip(lines, other, strict=True), 1)
-    return ScriptDiff(step, {number: own for number, (own, theirs) in both if own != theirs})
+    return ScriptDiff(step, {number: changed for number, (changed, theirs) in both if changed != theirs})
 
 
 def _code_blocks(scripts: list[str], titles: list[Text]) -> list[CodeBlock]:
-    return [_code_block(*one) for one in zip(titles, scripts, find_repeats(scripts), strict=True)]
+    return [_code_block(*item) for item in zip(titles, scripts, find_repeats(scripts), strict=True)]
 
 
-def _code_block(title: Text, script: str, like: ScriptDiff | None) -> CodeBlock:
-    if like is None:
+def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
+    if diff is None:
         return CodeBlock(title, script)
-    text = SAME_EXCEPT_LINES if like.own else SAME_AS_STEP
-    own = [LINE.format(number=number, line=line) for number, line in like.own.items()]
+    text = SAME_EXCEPT_LINES if diff.own else SAME_AS_STEP
+    changed = [LINE.format(number=number, line=line) for number, line in diff.own.items()]
     return CodeBlock(
-        text.format(title=title, step=like.step),
-        per_language(lambda language: "\n".join(o.render(language) for o in own)),
+        text.format(title=title, step=diff.step),
+        per_language(lambda language: "\n".join(o.render(language) for o in changed)),
     )
 
 

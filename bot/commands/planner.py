@@ -1,4 +1,4 @@
-"""From what was asked and what was seen to the plan that people approve, and whether it still holds later. Pure."""
+"""Build a plan from a command and facts, and check later whether an approved plan is still valid."""
 
 from __future__ import annotations
 
@@ -20,16 +20,16 @@ from bot.core.plan import Host, Plan
 
 
 def run_checks(command: Command, facts: Any) -> tuple[Finding, ...]:
-    """All that the check found, what blocks first; and what was taken for something else than what was typed."""
+    """Return the check's findings, blockers first, followed by notes about renamed options."""
     found = sorted(change_of(command).check(command.args, facts), key=lambda finding: not finding.blocks)
     taken = (
-        Finding(Severity.NOTE, OPTION_RENAMED.format(typed=typed, meant=meant)) for typed, meant in command.taken_as
+        Finding(Severity.NOTE, OPTION_RENAMED.format(typed=typed, meant=current)) for typed, current in command.taken_as
     )
     return (*found, *taken)
 
 
 def build_plan(command: Command, cluster: str, line: str, facts: Any, demand: ApprovalRequirements) -> Plan:
-    """What would run, on the facts as they are; its hosts are not in it yet. *cluster*: "" where none takes part."""
+    """Build the plan, without its hosts. `cluster` is empty for a change that involves no cluster."""
     change, args = change_of(command), command.args
     before, after = change.votes(args, facts)
     return Plan(
@@ -51,14 +51,14 @@ def build_plan(command: Command, cluster: str, line: str, facts: Any, demand: Ap
 
 
 def change_of(command: Command) -> Change[Any, Any]:
-    """Raise `TypeError` for a verb that only reads."""
+    """Return the subcommand's `Change`, or raise `TypeError` if it is read-only."""
     if command.verb.change is None:
         raise TypeError(f"{command.action.name} {command.verb.name} changes nothing")
     return command.verb.change
 
 
 def stale_reason(approved: Plan, now: Plan) -> Text | None:
-    """Why the approved plan no longer stands on what is seen now; None if it does."""
+    """Compare the approved plan with a fresh one; return why it must not run, or None if it is still valid."""
     blocking = next((found for found in now.findings if found.blocks), None)
     if blocking is not None:
         return FORBIDDEN.format(finding=blocking.text)
@@ -70,13 +70,13 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
     return STEPS_CHANGED if _untitled_steps(approved) != _untitled_steps(now) else None
 
 
-def _untitled_steps(made: Plan) -> list[Step]:
-    """What nodes are sent, without its words: those of a stored plan are filled in already."""
-    return [replace(step, title=NODE) for step in made.steps]
+def _untitled_steps(plan: Plan) -> list[Step]:
+    """Return the steps with a placeholder title. Stored titles are already rendered and would compare unequal."""
+    return [replace(step, title=NODE) for step in plan.steps]
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
-    """What is told when a check forbids it: every finding, and that nobody was asked."""
+    """Report that a check blocked the change, with all findings."""
     action, verb = command.action, command.verb
     named = [action.name] if verb.is_bare or verb.name == action.name else [action.name, verb.name]
     given = [getattr(command.args, word.name) for word in positionals(verb)]
@@ -86,7 +86,7 @@ def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:
 
 
 def dry_run_report(made: Plan, needs: Text) -> Report:
-    """The plan and all findings; nothing is asked, nothing is run."""
+    """Show the plan, its findings and the approvals it would need."""
     steps = tuple(chain.from_iterable(format_steps(made.steps, _step_title)))
     data: dict[str, Json] = {"steps": [{"on": s.on, "argv": list(s.argv)} for s in made.steps]}
     pairs = ((UNDO, made.undo), (NEEDS, needs))
@@ -101,10 +101,10 @@ def _logins(hosts: Mapping[NodeName, Host]) -> dict[str, Json]:
     return {node: f"{host.login} {host.fingerprint}" for node, host in hosts.items()}
 
 
-def _changed_keys(one: Mapping[str, Json], other: Mapping[str, Json]) -> list[str]:
-    """The keys of what differs; that a fact is nothing is another thing than that it is not there."""
-    both = one.keys() & other.keys()
-    return sorted((one.keys() ^ other.keys()) | {key for key in both if one[key] != other[key]})
+def _changed_keys(first: Mapping[str, Json], second: Mapping[str, Json]) -> list[str]:
+    """Return the keys whose values differ. A missing key differs from a None value."""
+    both = first.keys() & second.keys()
+    return sorted((first.keys() ^ second.keys()) | {key for key in both if first[key] != second[key]})
 
 
 OPTION_RENAMED = Text(

@@ -1,4 +1,4 @@
-"""Who may use what, and how much each verb can hurt: one table. Pure."""
+"""Authorization: the risk of each subcommand, who may use it, and which approvals it needs."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.core.i18n import Text, UserError
 from bot.core.identity import MembershipStatus, User, permanent_group_error
 from bot.core.names import ClusterName
 
-# How much each verb of each action can hurt. What is not listed is taken as destructive.
+# The risk of each (action, subcommand). Anything not listed is treated as destructive.
 RISKS: Mapping[tuple[str, str], Risk] = {
     ("status", "status"): Risk.READ,
     ("nodes", "nodes"): Risk.READ,
@@ -25,7 +25,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("remove", "remove"): Risk.DESTRUCTIVE,
     ("evacuate", "evacuate"): Risk.DESTRUCTIVE,
     ("requests", "list"): Risk.READ,
-    # These move a request by `decide`, never a cluster.
+    # These change a request, never a cluster, and `decide` authorizes them.
     ("requests", "cancel"): Risk.READ,
     ("requests", "deny"): Risk.READ,
     ("requests", "stop"): Risk.READ,
@@ -43,7 +43,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("links", "add"): Risk.DESTRUCTIVE,
     ("links", "remove"): Risk.DESTRUCTIVE,
     ("links", "priority"): Risk.CHANGE,
-    ("wizard", "wizard"): Risk.READ,  # opens a form; what is sent is `build`
+    ("wizard", "wizard"): Risk.READ,  # opens a form that submits `build`
     ("diagnose", "diagnose"): Risk.READ,
     ("diagnose", "join"): Risk.READ,
     ("diagnose", "quorum"): Risk.READ,
@@ -63,7 +63,7 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("corosync", "show"): Risk.READ,
     ("corosync", "lint"): Risk.READ,
     ("corosync", "log"): Risk.READ,
-    ("corosync", "edit"): Risk.READ,  # opens the file; what is sent is `replace`
+    ("corosync", "edit"): Risk.READ,  # opens an editor that submits `replace`
     ("corosync", "set"): Risk.DESTRUCTIVE,
     ("corosync", "replace"): Risk.DESTRUCTIVE,
     ("corosync", "reload"): Risk.DESTRUCTIVE,
@@ -82,15 +82,19 @@ RISKS: Mapping[tuple[str, str], Risk] = {
     ("help", "help"): Risk.READ,
 }
 
-VISIBILITY_ACTION = "requests"  # who may not list the requests of a cluster may see none of them
+VISIBILITY_ACTION = "requests"  # seeing a cluster's requests takes permission to list them
 
 
 @dataclass(frozen=True)
 class Rule:
-    """One `[[policy]]` of the configuration. An empty set means any. *groups*: who may ask for it.
+    """A `[[policy]]` entry.
 
-    The rest is what a request needs; None and empty ask for nothing. Times are seconds. *typed*: the approvers type
-    the cluster's name even where the action does not want it.
+    `actions`, `clusters` and `risks` select the commands it applies to; an empty set matches everything. The other
+    fields add requirements, unless they are None or empty.
+
+    Attributes:
+        groups: The groups that may issue the command.
+        typed: Whether approvers must type the cluster name even if the action needs no confirmation word.
     """
 
     actions: frozenset[str] = frozenset()
@@ -120,40 +124,40 @@ def risk_of(command: Command) -> Risk:
 
 
 def requirements_for(command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> ApprovalRequirements:
-    """What a request for *command* needs: the safe default, and whatever any rule asks beyond it.
+    """Return the default requirements for the command's risk, tightened by every matching rule.
 
-    *cluster* None: what it gives away may be of any of them, so a rule for one holds as well.
+    A command without a cluster may disclose data from any of them, so the rules of all clusters apply to it.
     """
     default = DEFAULTS[risk_of(command)]
-    wanted = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
-    speaking = [rule for rule in wanted if _matches_command(rule, command, cluster)]
+    applicable = rules if cluster else [replace(rule, clusters=frozenset()) for rule in rules]
+    matching = [rule for rule in applicable if _matches_command(rule, command, cluster)]
     return replace(
         default,
-        slots=_merge_quotas(default, speaking),
-        needs_reason=any(rule.reason for rule in speaking),
-        typed=any(rule.typed for rule in speaking),
-        tickets=tuple(sorted({rule.ticket for rule in speaking if rule.ticket})),
-        hours=tuple(sorted({rule.hours for rule in speaking if rule.hours})),
-        approve_within_s=min(_with_default(default.approve_within_s, (rule.approve_within_s for rule in speaking))),
-        execute_within_s=min(_with_default(default.execute_within_s, (rule.execute_within_s for rule in speaking))),
-        cooldown_s=max(rule.cooldown_s for rule in speaking) if speaking else 0,
-        escalate_to=next((rule.escalate_to for rule in speaking if rule.escalate_to), None),
+        slots=_merge_quotas(default, matching),
+        needs_reason=any(rule.reason for rule in matching),
+        typed=any(rule.typed for rule in matching),
+        tickets=tuple(sorted({rule.ticket for rule in matching if rule.ticket})),
+        hours=tuple(sorted({rule.hours for rule in matching if rule.hours})),
+        approve_within_s=min(_with_default(default.approve_within_s, (rule.approve_within_s for rule in matching))),
+        execute_within_s=min(_with_default(default.execute_within_s, (rule.execute_within_s for rule in matching))),
+        cooldown_s=max(rule.cooldown_s for rule in matching) if matching else 0,
+        escalate_to=next((rule.escalate_to for rule in matching if rule.escalate_to), None),
         seen_by=_viewer_groups(cluster, rules),
     )
 
 
 def _viewer_groups(cluster: ClusterName | None, rules: Sequence[Rule]) -> tuple[tuple[str, ...], ...]:
-    """Of each rule that keeps the requests of *cluster* to some groups, these."""
-    keeping = (rule for rule in rules if rule.groups and _matches(rule, VISIBILITY_ACTION, Risk.READ, cluster))
-    return tuple(sorted({tuple(sorted(rule.groups)) for rule in keeping}))
+    """Return the groups of each rule that restricts who may see the cluster's requests."""
+    restricting = (rule for rule in rules if rule.groups and _matches(rule, VISIBILITY_ACTION, Risk.READ, cluster))
+    return tuple(sorted({tuple(sorted(rule.groups)) for rule in restricting}))
 
 
 def _merge_quotas(default: ApprovalRequirements, rules: Sequence[Rule]) -> tuple[ApproverQuota, ...]:
-    """The most that any rule wants of each group; each of them takes somebody else than the requester, as the default."""
-    most: dict[str, int] = {}
+    """Take the highest count per group. Like the default, configured quotas exclude the requester."""
+    counts: dict[str, int] = {}
     for slot in (slot for rule in rules for slot in rule.approvals):
-        most[slot.group] = max(slot.count, most.get(slot.group, 0))
-    return tuple(ApproverQuota(group, count) for group, count in sorted(most.items())) or default.slots
+        counts[slot.group] = max(slot.count, counts.get(slot.group, 0))
+    return tuple(ApproverQuota(group, count) for group, count in sorted(counts.items())) or default.slots
 
 
 def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
@@ -161,9 +165,9 @@ def _with_default(default: int, values: Iterable[int | None]) -> list[int]:
 
 
 def authorize(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> None:
-    """Raise `Refused`, with the reason, unless *who* may ask for *command* on *cluster* (None: on no cluster yet).
+    """Raise `UserError` unless the user may issue the command. `cluster` is None if not yet resolved.
 
-    Every rule that speaks of the command must be met: a rule can only ask for more.
+    Every matching rule must be satisfied: rules can only restrict.
     """
     if who.standing not in ALLOWED_STATUSES:
         raise UserError(STATUS_REFUSALS[who.standing].format(name=who.name))
@@ -175,7 +179,7 @@ def authorize(who: User, command: Command, cluster: ClusterName | None, rules: S
 
 
 def is_authorized(who: User, command: Command, cluster: ClusterName | None, rules: Sequence[Rule]) -> bool:
-    """Whether `require` has nothing against it."""
+    """Return whether `authorize` accepts the command."""
     try:
         authorize(who, command, cluster, rules)
     except UserError:
@@ -184,7 +188,7 @@ def is_authorized(who: User, command: Command, cluster: ClusterName | None, rule
 
 
 def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> dict[ClusterName, Text]:
-    """The clusters on which *who* may not ask for *command*, each with the reason; of those that any rule names."""
+    """Return the clusters named in the rules on which the user may not issue the command, with the reasons."""
     found: dict[ClusterName, Text] = {}
     for name in sorted({ClusterName(name) for rule in rules for name in rule.clusters}):
         try:
@@ -195,15 +199,15 @@ def forbidden_clusters(who: User, command: Command, rules: Sequence[Rule]) -> di
 
 
 def requester_groups(action: str, verb: str, cluster: ClusterName | None, rules: Sequence[Rule]) -> set[str]:
-    """Return the groups that `require` consults for a command."""
+    """Return the groups that `authorize` consults for a command."""
     risk = RISKS.get((action, verb), Risk.DESTRUCTIVE)
     return {group for rule in rules if _matches(rule, action, risk, cluster) for group in rule.groups}
 
 
-def _not_in_group(who: User, rule: Rule) -> Text:
-    unknown = sorted(rule.groups & who.unknown_groups.keys())
+def _not_in_group(user: User, rule: Rule) -> Text:
+    unknown = sorted(rule.groups & user.unknown_groups.keys())
     if unknown:
-        groups, reason = ", ".join(unknown), who.unknown_groups[unknown[0]]
+        groups, reason = ", ".join(unknown), user.unknown_groups[unknown[0]]
         return permanent_group_error(groups, reason) or GROUP_UNKNOWN.format(groups=groups, reason=reason)
     return NOT_IN_GROUP.format(groups=", ".join(sorted(rule.groups)))
 

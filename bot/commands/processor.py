@@ -1,9 +1,4 @@
-"""MERGED
-
-Whether the nodes of a plan's steps would start them at all: by its own clock a node starts nothing later than a ticket says.
-
-The one path of every command: who, what, look, report. Defines the ports through which it has effects.
-"""
+"""Process a command from start to finish, and re-evaluate approved plans before and after they run."""
 
 from __future__ import annotations
 
@@ -28,51 +23,20 @@ from bot.core.plan import Plan
 from bot.core.step_ticket import START_WITHIN_S
 from bot.core.units import SECOND_US
 
-TRANSIT_MARGIN_S = 10  # what is on its way for that long must still be in time
-
-
-@dataclass(frozen=True)
-class ClockFacts:
-    clocks: PerNode[Clock] = NOT_QUERIED
-
-
-def check_clocks(look: FactCollector, nodes: Iterable[NodeName]) -> tuple[Finding, ...]:
-    """A blocking finding for each of *nodes* whose clock is so far ahead that it would refuse every step as too late.
-
-    A node that does not say it forbids nothing: its own look at the clock still comes before each step.
-    """
-    asked: ClockFacts = look.gather(ClockFacts, lambda _none: {"clocks": dict.fromkeys(nodes, Clock.ARGV)})
-    return tuple(_clock_finding(node, own) for node, own in asked.clocks.by_node.items() if _is_ahead(own))
-
-
-def _is_ahead(own: Clock) -> bool:
-    return own.offset_us - own.error_us >= (START_WITHIN_S - TRANSIT_MARGIN_S) * SECOND_US
-
-
-def _clock_finding(node: NodeName, own: Clock) -> Finding:
-    text = CLOCK_AHEAD.format(node=node, seconds=f"{own.offset_us / SECOND_US:.0f}", limit=START_WITHIN_S)
-    return blocker(text, SET_CLOCK.format(node=node))
-
-
-CLOCK_AHEAD = Text(
-    code="node.clock-ahead-of-bot",
-    en="The clock of {node} is {seconds} s ahead of the bot's: there every step would be too late, for {limit} s is what it has",
-    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : là, chaque étape arriverait trop tard, car elle a {limit} s",
-)
-SET_CLOCK = Text(
-    en="On {node}, and on the bot's own host, for either may be wrong: chronyc tracking; systemctl restart chrony",
-    fr="Sur {node}, et sur l'hôte du bot, car les deux peuvent se tromper : chronyc tracking ; systemctl restart chrony",
-)
+TRANSIT_MARGIN_S = 10  # a ticket must still be valid after this long in transit
 
 
 @dataclass(frozen=True)
 class Cluster:
-    """A configured cluster: its name here, its nodes, the channels where it is the default.
+    """A configured cluster and the connections to it.
 
-    *is_default*: it also is where the channel says nothing.
-    *hands*: what can change it; None where nothing may. *api*: a second way to see whether a node lives.
-    *secrets*: what steps may read from their standard input, a reference by each name.
-    *beside*: hosts that are none of its nodes, and that *nodes* and *hands* reach as well.
+    Attributes:
+        channels: The Slack channels in which this cluster is the default.
+        api: An optional second way to check whether a node is alive.
+        hands: The step executor; None if the cluster is read-only.
+        secrets: References, by name, to the secrets that steps may read from stdin.
+        is_default: Whether it is the default in all other channels.
+        beside: External hosts that `nodes` and `hands` can also reach.
     """
 
     name: ClusterName
@@ -87,7 +51,7 @@ class Cluster:
 
 @dataclass(frozen=True)
 class _Observation:
-    """A cluster, how it is looked at, and what was seen."""
+    """Gathered facts, with the cluster and collector they came from."""
 
     cluster: Cluster
     look: FactCollector
@@ -96,17 +60,20 @@ class _Observation:
 
 PlanFactory = Callable[[ApprovalRequirements], Plan]
 LocalHandler = Callable[[Command, User, str | None], Report | Text | LocalChange]
-"""Answers from what the bot itself keeps, given who asks and in which channel; a sentence is what became of an act."""
+"""Answer from the bot's own data, given the user and channel. A `Text` is the reply to an interaction."""
 LocalExecutor = Callable[[Plan], Report]
-"""Does what was approved of an own action, and tells it."""
+"""Execute an approved plan that involves no cluster, and report the result."""
 CollectorHook = Callable[[FactCollector, Callable[[FactCollector], Response]], FactCollector]
-"""Given a read's `Look` and a function that answers from any `Look`, return the `Look` to use."""
+"""Given a read's collector and a function that responds from any collector, return the collector to use."""
 
 
 @dataclass(frozen=True)
 class CommandProcessor:
-    """Everything a command needs that does not change while the bot runs. *own*: the actions that ask no node; a plan of
-    theirs has no cluster, and no steps: it is *carried_out*.
+    """The entry point for commands, bound to one configuration.
+
+    Attributes:
+        own: Handlers, by action name, for actions that query no node.
+        carried_out: Executors for those actions' plans, which have no cluster and no steps.
     """
 
     clusters: Mapping[ClusterName, Cluster]
@@ -116,7 +83,7 @@ class CommandProcessor:
     carried_out: Mapping[str, LocalExecutor] = field(default_factory=dict)
 
     def process(self, line: str, who: User, channel: str | None = None, track: CollectorHook | None = None) -> Response:
-        """Do what *who* typed in *channel*. A refusal is an answer; any exception is a bug."""
+        """Process a command line. Refusals are returned as responses; any exception is a bug."""
         try:
             command = parser.parse(line, self.actions)
         except UserError as refused:
@@ -124,67 +91,69 @@ class CommandProcessor:
                 line, refusal=refused.text, is_incomplete=isinstance(refused, parser.IncompleteCommandError)
             )
         where = self._cluster_name(command, channel)
-        named = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
+        base = Response(line, action=command.action.name, verb=command.verb.name, cluster=where)
         try:
-            answered = self._dispatch(named, command, who, channel, track)
+            response = self._dispatch(base, command, who, channel, track)
         except UserError as refused:
-            return _refusal(named, refused)
-        return replace(answered, report=add_suggestions(answered.report, self.actions)) if answered.report else answered
+            return _refusal(base, refused)
+        return replace(response, report=add_suggestions(response.report, self.actions)) if response.report else response
 
     def _dispatch(
-        self, named: Response, command: Command, who: User, channel: str | None, track: CollectorHook | None
+        self, base: Response, command: Command, user: User, channel: str | None, track: CollectorHook | None
     ) -> Response:
-        policy.authorize(who, command, None, self.rules)
+        policy.authorize(user, command, None, self.rules)
         if command.action.name in self.own:
-            return self._local_response(named, command, self.own[command.action.name](command, who, channel))
+            return self._local_response(base, command, self.own[command.action.name](command, user, channel))
         if field_types(command.verb.facts) == {}:
             facts = command.verb.facts()
-            return replace(named, report=command.verb.report(command.args, facts, facts))
+            return replace(base, report=command.verb.report(command.args, facts, facts))
         cluster = self.cluster_for(command.cluster, channel)
-        policy.authorize(who, command, cluster.name, self.rules)
-        look = self._collector(cluster, command)
-        answer_from = partial(self._gather_and_respond, named, command, cluster)
+        policy.authorize(user, command, cluster.name, self.rules)
+        collector = self._collector(cluster, command)
+        answer_from = partial(self._gather_and_respond, base, command, cluster)
         if track and command.verb.change is None:
-            look = track(look, answer_from)
-        return answer_from(look)
+            collector = track(collector, answer_from)
+        return answer_from(collector)
 
-    def _gather_and_respond(self, named: Response, command: Command, cluster: Cluster, look: FactCollector) -> Response:
+    def _gather_and_respond(
+        self, base: Response, command: Command, cluster: Cluster, collector: FactCollector
+    ) -> Response:
         try:
-            sight = _Observation(cluster, look, _gather(look, command))
-            answered = self._respond(named, command, sight)
+            observation = _Observation(cluster, collector, _gather(collector, command))
+            response = self._respond(base, command, observation)
         except UserError as refused:
-            answered = _refusal(named, refused)
-        return replace(answered, outputs=tuple(look.seen))
+            response = _refusal(base, refused)
+        return replace(response, outputs=tuple(collector.seen))
 
-    def _local_response(self, named: Response, command: Command, told: Report | Text | LocalChange) -> Response:
-        if isinstance(told, LocalChange):
-            planned = partial(planner.build_plan, command, "", told.line, told.facts)
-            return self._propose(named, command, told.facts, planned)
-        return replace(named, report=told) if isinstance(told, Report) else replace(named, said=told)
+    def _local_response(self, base: Response, command: Command, result: Report | Text | LocalChange) -> Response:
+        if isinstance(result, LocalChange):
+            make_plan = partial(planner.build_plan, command, "", result.line, result.facts)
+            return self._propose(base, command, result.facts, make_plan)
+        return replace(base, report=result) if isinstance(result, Report) else replace(base, said=result)
 
-    def _respond(self, named: Response, command: Command, sight: _Observation) -> Response:
+    def _respond(self, base: Response, command: Command, observation: _Observation) -> Response:
         if command.verb.change is not None:
-            planned = partial(self._build_plan, command, sight, named.line)
-            return self._propose(named, command, sight.facts, planned, sight.cluster.name)
-        return replace(named, report=command.verb.report(command.args, sight.facts, sight.facts))
+            make_plan = partial(self._build_plan, command, observation, base.line)
+            return self._propose(base, command, observation.facts, make_plan, observation.cluster.name)
+        return replace(base, report=command.verb.report(command.args, observation.facts, observation.facts))
 
     def _propose(
-        self, named: Response, command: Command, facts: Any, planned: PlanFactory, cluster: ClusterName | None = None
+        self, base: Response, command: Command, facts: Any, make_plan: PlanFactory, cluster: ClusterName | None = None
     ) -> Response:
-        demand = policy.requirements_for(command, cluster, self.rules)
-        require_reason_and_ticket(demand, command.reason, command.ticket)
-        found = planner.run_checks(command, facts)
-        if _has_blocker(found):
-            return replace(named, report=planner.blocked_report(command, found), blocked=True)
-        made = planned(demand)
-        if _has_blocker(made.findings):
-            return replace(named, report=planner.blocked_report(command, made.findings), blocked=True)
+        requirements = policy.requirements_for(command, cluster, self.rules)
+        require_reason_and_ticket(requirements, command.reason, command.ticket)
+        findings = planner.run_checks(command, facts)
+        if _has_blocker(findings):
+            return replace(base, report=planner.blocked_report(command, findings), blocked=True)
+        plan = make_plan(requirements)
+        if _has_blocker(plan.findings):
+            return replace(base, report=planner.blocked_report(command, plan.findings), blocked=True)
         if command.dry_run:
-            return replace(named, report=planner.dry_run_report(made, describe_approvers(demand)))
-        return replace(named, proposal=Proposal(made, demand, command.reason, command.ticket))
+            return replace(base, report=planner.dry_run_report(plan, describe_approvers(requirements)))
+        return replace(base, proposal=Proposal(plan, requirements, command.reason, command.ticket))
 
     def _cluster_name(self, command: Command, channel: str | None) -> ClusterName | None:
-        """The cluster that the command is about, for the ledger, also when it is refused."""
+        """Return the cluster to record in the ledger, even if the command is refused."""
         if command.action.name in self.own or field_types(command.verb.facts) == {}:
             return None
         try:
@@ -192,32 +161,43 @@ class CommandProcessor:
         except UserError:
             return None
 
-    def _build_plan(self, command: Command, sight: _Observation, line: str, demand: ApprovalRequirements) -> Plan:
-        """With the hosts of its steps, each on a connection that stands, and what forbids steps there whatever they do.
-        Raise `Unreachable` if one has no connection.
+    def _build_plan(
+        self, command: Command, observation: _Observation, line: str, requirements: ApprovalRequirements
+    ) -> Plan:
+        """Build the plan, and add secret references, host keys from live connections and clock checks.
+
+        Raises:
+            NodeUnreachableError: A step's node cannot be reached.
         """
-        cluster = sight.cluster
+        cluster = observation.cluster
         if cluster.hands is None:
             raise UserError(READ_ONLY_CLUSTER.format(cluster=cluster.name))
-        made = planner.build_plan(command, cluster.name, line, sight.facts, demand)
-        steps = tuple(_with_secret(step, cluster) for step in made.steps)
+        plan = planner.build_plan(command, cluster.name, line, observation.facts, requirements)
+        steps = tuple(_with_secret(step, cluster) for step in plan.steps)
         hosts = {node: cluster.hands.host(node) for node in sorted({step.on for step in steps})}
-        return replace(made, steps=steps, hosts=hosts, findings=(*check_clocks(sight.look, hosts), *made.findings))
+        return replace(
+            plan, steps=steps, hosts=hosts, findings=(*check_clocks(observation.look, hosts), *plan.findings)
+        )
 
     def replan(self, approved: Plan, demand: ApprovalRequirements) -> ReplanResult:
-        """Look at the same things now. Raise `Refused` if they cannot be seen."""
+        """Gather fresh facts and plan the command again. Raise `UserError` if the facts are unavailable."""
         if not approved.cluster:
             return ReplanResult(None, approved)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        look = self._collector(cluster, command)
-        facts = _gather(look, command)
-        found = planner.run_checks(command, facts)
-        if _has_blocker(found):
-            return ReplanResult(facts, replace(approved, findings=found))
-        return ReplanResult(facts, self._build_plan(command, _Observation(cluster, look, facts), approved.line, demand))
+        collector = self._collector(cluster, command)
+        facts = _gather(collector, command)
+        findings = planner.run_checks(command, facts)
+        if _has_blocker(findings):
+            return ReplanResult(facts, replace(approved, findings=findings))
+        return ReplanResult(
+            facts, self._build_plan(command, _Observation(cluster, collector, facts), approved.line, demand)
+        )
 
     def final_report(self, approved: Plan, before: Any) -> Report:
-        """What is to be told of *approved*, as the cluster is seen now; *before* None: that look was lost."""
+        """Report on an executed plan from fresh facts. `before` is None if the earlier facts were lost.
+
+        A plan without a cluster is executed by this call.
+        """
         if not approved.cluster:
             return self.carried_out[approved.action](approved)
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
@@ -227,7 +207,7 @@ class CommandProcessor:
         )
 
     def failure_report(self, approved: Plan, before: Any, number: int) -> Report | None:
-        """What is left when the step of that number did not succeed; None if the action has nothing to say of that."""
+        """Describe the state left by unsuccessful step `number`; return None if the action has no such report."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         left = planner.change_of(command).left
         if left is None:
@@ -236,54 +216,56 @@ class CommandProcessor:
         return add_suggestions(left(command.args, after if before is None else before, after, number), self.actions)
 
     def watch_s(self, approved: Plan) -> int:
-        """How long after its end it is watched; 0 also if there is no such command or cluster any more."""
+        """Return how long to check for drift after the run; 0 if the command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
         return planner.change_of(command).watch_s if command else 0
 
     def drift_report(self, approved: Plan) -> Report | None:
-        """What is wrong with what *approved* did, as the cluster is seen now. Raise `Refused` if it cannot be seen."""
+        """Report if the change no longer holds, else return None. Raise `UserError` if facts are unavailable."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
         change, args = planner.change_of(command), command.args
-        again = change.watch_further or (lambda args, facts, _rests_on: command.verb.further(args, facts))
-        look = self._collector(cluster, command)
-        told = change.watch(args, look.gather(command.verb.facts, lambda facts: again(args, facts, approved.rests_on)))
-        return add_suggestions(told, self.actions) if told else None
+        followups = change.watch_further or (lambda args, facts, _rests_on: command.verb.further(args, facts))
+        collector = self._collector(cluster, command)
+        result = change.watch(
+            args, collector.gather(command.verb.facts, lambda facts: followups(args, facts, approved.rests_on))
+        )
+        return add_suggestions(result, self.actions) if result else None
 
     def reminder_key(self, approved: Plan) -> str | None:
-        """What it did that people are reminded of; None if that is nothing, or nobody knows the command or cluster any more."""
+        """Return the plan's reminder key; None if it has none, or its command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
-        lasts = planner.change_of(command).lasts if command else None
-        return lasts.of(command.args) if command and lasts else None
+        spec = planner.change_of(command).lasts if command else None
+        return spec.of(command.args) if command and spec else None
 
     def reminder_report(self, approved: Plan) -> Report | None:
-        """What is told of it as the cluster is seen now; None: it is over. Raise `Refused` if that cannot be seen."""
+        """Return the reminder, or None if the condition has ended. Raise `UserError` if facts are unavailable."""
         command, cluster = self._parse(approved), self.clusters[ClusterName(approved.cluster)]
-        lasts = planner.change_of(command).lasts
-        told = (
-            lasts.remind(command.args, self._collector(cluster, command).gather(command.verb.facts)) if lasts else None
+        spec = planner.change_of(command).lasts
+        result = (
+            spec.remind(command.args, self._collector(cluster, command).gather(command.verb.facts)) if spec else None
         )
-        return add_suggestions(told, self.actions) if told else None
+        return add_suggestions(result, self.actions) if result else None
 
     def demand_now(self, approved: Plan) -> ApprovalRequirements | None:
-        """What the rules of now want for it; None if there is no such command or cluster any more."""
+        """Return the requirements under the current policy; None if the command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
         return policy.requirements_for(command, _cluster_of(approved), self.rules) if command else None
 
     def may_ask(self, who: User, approved: Plan) -> bool:
-        """Whether the rules of now let *who* ask for it; of what there is no more they say nothing."""
+        """Return whether the current policy lets the user request the plan; True if its command or cluster is gone."""
         command = self._parse_if_valid(approved)
         return command is None or policy.is_authorized(who, command, _cluster_of(approved), self.rules)
 
     def channel_of(self, approved: Plan, here: str | None) -> str:
-        """Where its card is shown: where it was asked, if that is one of its cluster's channels. Raise `Refused`."""
-        of_it = [cluster for name, cluster in self.clusters.items() if approved.cluster in {name, ""}]
-        channels = frozenset[str]().union(*(cluster.channels for cluster in of_it))
+        """Choose one of the cluster's channels for the card, preferring `here`. Raise `UserError` if it has none."""
+        candidates = [cluster for name, cluster in self.clusters.items() if approved.cluster in {name, ""}]
+        channels = frozenset[str]().union(*(cluster.channels for cluster in candidates))
         if not channels:
             raise UserError(NO_CHANNEL.format(cluster=approved.cluster))
         return here if here is not None and here in channels else min(channels)
 
     def settle_s(self, approved: Plan) -> int:
-        """How long it may take to come to rest; 0 also if there is no such command or cluster any more."""
+        """Return how long the cluster may take to settle; 0 if the command or cluster no longer exists."""
         command = self._parse_if_valid(approved)
         return planner.change_of(command).settle_s if command else 0
 
@@ -291,7 +273,7 @@ class CommandProcessor:
         return parser.parse(approved.line, self.actions)
 
     def _parse_if_valid(self, approved: Plan) -> Command | None:
-        """None if there is no such command or cluster any more."""
+        """Parse the plan's command line; return None if the command or cluster no longer exists."""
         try:
             return self._parse(approved) if approved.cluster in {"", *self.clusters} else None
         except UserError:
@@ -302,7 +284,11 @@ class CommandProcessor:
         return FactCollector(cluster.nodes, cluster.api, command.verb.on(command.args), cluster.beside, others)
 
     def cluster_for(self, name: ClusterName | None, channel: str | None) -> Cluster:
-        """The one named, else the channel's, else the default, else the only one. Raise `Refused` if that is none or several."""
+        """Return the named cluster, else the channel's, else the default, else the only one.
+
+        Raises:
+            UserError: The name is unknown or the choice is ambiguous.
+        """
         if name is not None:
             if name not in self.clusters:
                 raise UserError(NO_SUCH_CLUSTER.format(name=name, known=", ".join(self.clusters)))
@@ -319,7 +305,7 @@ def _cluster_of(approved: Plan) -> ClusterName | None:
 
 
 def _with_secret(step: Step, cluster: Cluster) -> Step:
-    """Its secret by the reference that stands in the configuration. Raise `Refused` if none does."""
+    """Replace the step's secret name with its configured reference, or raise `UserError` if there is none."""
     if not step.secret:
         return step
     if step.secret not in cluster.secrets:
@@ -327,16 +313,39 @@ def _with_secret(step: Step, cluster: Cluster) -> Step:
     return replace(step, secret=cluster.secrets[step.secret])
 
 
-def _has_blocker(found: Sequence[Finding]) -> bool:
-    return any(finding.blocks for finding in found)
+def _has_blocker(findings: Sequence[Finding]) -> bool:
+    return any(finding.blocks for finding in findings)
 
 
-def _gather(look: FactCollector, command: Command) -> Any:
-    return look.gather(command.verb.facts, partial(command.verb.further, command.args))
+def _gather(collector: FactCollector, command: Command) -> Any:
+    return collector.gather(command.verb.facts, partial(command.verb.further, command.args))
 
 
-def _refusal(named: Response, refused: UserError) -> Response:
-    return replace(named, refusal=refused.text, unknown=isinstance(refused, NodeUnreachableError))
+def _refusal(base: Response, refused: UserError) -> Response:
+    return replace(base, refusal=refused.text, unknown=isinstance(refused, NodeUnreachableError))
+
+
+@dataclass(frozen=True)
+class ClockFacts:
+    clocks: PerNode[Clock] = NOT_QUERIED
+
+
+def check_clocks(look: FactCollector, nodes: Iterable[NodeName]) -> tuple[Finding, ...]:
+    """Return a blocker for each node whose clock is so far ahead that it would reject every ticket as expired.
+
+    An unreadable clock does not block, because the node still checks the deadline before each step.
+    """
+    facts: ClockFacts = look.gather(ClockFacts, lambda _none: {"clocks": dict.fromkeys(nodes, Clock.ARGV)})
+    return tuple(_clock_finding(node, clock) for node, clock in facts.clocks.by_node.items() if _is_ahead(clock))
+
+
+def _is_ahead(clock: Clock) -> bool:
+    return clock.offset_us - clock.error_us >= (START_WITHIN_S - TRANSIT_MARGIN_S) * SECOND_US
+
+
+def _clock_finding(node: NodeName, clock: Clock) -> Finding:
+    text = CLOCK_AHEAD.format(node=node, seconds=f"{clock.offset_us / SECOND_US:.0f}", limit=START_WITHIN_S)
+    return blocker(text, SET_CLOCK.format(node=node))
 
 
 NO_SUCH_CLUSTER = Text(
@@ -356,4 +365,15 @@ NO_SECRET = Text(
 READ_ONLY_CLUSTER = Text(
     en="Nothing here may change the cluster {cluster}: it is only read",
     fr="Rien ici ne peut changer le cluster {cluster} : il est seulement lu",
+)
+
+
+CLOCK_AHEAD = Text(
+    code="node.clock-ahead-of-bot",
+    en="The clock of {node} is {seconds} s ahead of the bot's: there every step would be too late, for {limit} s is what it has",
+    fr="L'horloge de {node} avance de {seconds} s sur celle du bot : là, chaque étape arriverait trop tard, car elle a {limit} s",
+)
+SET_CLOCK = Text(
+    en="On {node}, and on the bot's own host, for either may be wrong: chronyc tracking; systemctl restart chrony",
+    fr="Sur {node}, et sur l'hôte du bot, car les deux peuvent se tromper : chronyc tracking ; systemctl restart chrony",
 )

@@ -1,4 +1,4 @@
-"""How a command ended, as values: a report, a refusal, or a change that people are asked to approve."""
+"""The results of processing a command: a report, a refusal or a proposed change."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from bot.core.plan import Plan
 
 @dataclass(frozen=True)
 class Proposal:
-    """A change that no check forbids: what would run, and what it needs before it may."""
+    """A plan that passed its checks, with its approval requirements (`demand`)."""
 
     plan: Plan
     demand: ApprovalRequirements
@@ -25,9 +25,11 @@ class Proposal:
 
 @dataclass(frozen=True)
 class LocalChange:
-    """A change of what the bot itself keeps, in which no node takes part. *facts*: those of its verb.
+    """A requested operation on the bot's own data that needs approval and involves no node.
 
-    *line*: what was typed, with every moment as it was meant then.
+    Attributes:
+        line: The command line, with relative times resolved.
+        facts: The facts for its subcommand.
     """
 
     line: str
@@ -36,7 +38,7 @@ class LocalChange:
 
 @dataclass(frozen=True)
 class ReplanResult:
-    """A second look: the facts, and the plan that would be made of them now."""
+    """Fresh facts and the plan built from them."""
 
     facts: Any
     plan: Plan
@@ -44,11 +46,15 @@ class ReplanResult:
 
 @dataclass(frozen=True)
 class Response:
-    """How one command ended: with a report, or with the reason it was refused. *outputs*: all that nodes said.
+    """The result of a command.
 
-    *proposal*: what people are asked to approve. *blocked*: the report says why a check forbids it. *said*: what
-    became of an act on a request. *is_incomplete*: refused for want of words only, which a form can ask for.
-    *is_interim*: the command is still running, and its final answer follows.
+    Attributes:
+        outputs: Digests of everything read from nodes.
+        proposal: The change to submit for approval.
+        blocked: Whether a check blocked the change; `report` explains why.
+        said: The reply to an interaction with a request.
+        is_incomplete: Whether it was refused only for missing arguments, which a form can ask for.
+        is_interim: Whether the command is still running and a final response follows.
     """
 
     line: str
@@ -58,7 +64,7 @@ class Response:
     verb: str | None = None
     cluster: ClusterName | None = None
     outputs: tuple[OutputDigest, ...] = ()
-    unknown: bool = False  # refused because no node could be asked
+    unknown: bool = False  # refused because no node could be reached
     proposal: Proposal | None = None
     blocked: bool = False
     said: Text | None = None

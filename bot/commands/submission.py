@@ -1,4 +1,4 @@
-"""From a proposal to a request that people are asked to approve. Pure."""
+"""Turn a proposal into a pending request."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ from bot.core.units import SECOND_US
 
 @dataclass(frozen=True)
 class Submission:
-    """A new request, and where its cards are put up: channels, and people to whom one goes directly."""
+    """A new request and the channels and users (`places`) that receive its card."""
 
     request: Request
     places: tuple[str, ...]
 
 
 def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str, channel: str, at_us: int) -> Request:
-    """*id_*: `[a-z0-9-]`, for it names units on nodes. *channel*: where its card is shown."""
+    """Build a request whose card goes to `channel`. `id_` must match `[a-z0-9-]+`: it names systemd units."""
     text = proposal.plan.text
     return Request(
         id=id_,
@@ -47,7 +47,7 @@ def build_request(proposal: Proposal, asked: InboundCommand, who: User, id_: str
 
 
 def creation_event(request: Request) -> Event:
-    """What the ledger says of a new request: all that people are shown, in the bytes that they approve."""
+    """Build the ledger event for a new request, with the exact plan text that approvers vote on."""
     detail: dict[str, Json] = {
         "plan": request.plan_text,
         "name": request.name,

@@ -1,6 +1,6 @@
-"""The buttons of a finding whose fix, and of a next step that, names a command of ours: the first that can be asked for as it stands. Pure.
+"""Derive buttons from the /pve-cluster commands mentioned in a report's fixes and next steps.
 
-So a sentence that says what to do is enough, and no finding tells people to type what the bot can be asked for.
+Actions only have to write the sentence, and users do not have to retype the command.
 """
 
 from __future__ import annotations
@@ -14,11 +14,11 @@ from bot.core.action import Action, Finding, Report
 from bot.core.i18n import Text, UserError
 
 _COMMAND = re.compile(rf"{SLASH} ((?:[^,;:()!?“”\n]|[,:](?=\S))*)")
-_PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: to be filled in by whoever types it
+_PLACEHOLDER = re.compile(r"[A-Z…{]")  # NODE, KEY=VALUE…: for the user to fill in
 
 
 def add_suggestions(report: Report, actions: Mapping[str, Action]) -> Report:
-    """*report*, each finding with the command that its fix names, where it has none yet; and those of its next steps."""
+    """Fill in `Report.asks`, and `Finding.ask` where it is empty."""
     findings = tuple(_with_suggestion(found, actions) for found in report.findings)
     steps = dict.fromkeys(extract_command(step, actions) for step in report.next)
     has_button = {"", *(found.ask for found in findings)}
@@ -32,25 +32,25 @@ def _with_suggestion(found: Finding, actions: Mapping[str, Action]) -> Finding:
 
 
 def extract_command(fix: Text, actions: Mapping[str, Action]) -> str:
-    """The first command of *fix* as it is typed after /pve-cluster; "" where there is none, or it is not whole."""
+    """Return the first command in the text, without /pve-cluster; empty if there is none or it is incomplete."""
     found = _COMMAND.search(fix.render("en"))
     return _longest_command(found[1].split(), actions) if found else ""
 
 
-def _longest_command(typed: list[str], actions: Mapping[str, Action]) -> str:
-    """What of *typed* is a command: prose may follow it, and a sentence may end with it."""
-    for count in range(len(typed), 0, -1):
-        line = " ".join(typed[:count]).rstrip(".")
+def _longest_command(tokens: list[str], actions: Mapping[str, Action]) -> str:
+    """Return the longest prefix that is a command, ignoring any prose or full stop after it."""
+    for count in range(len(tokens), 0, -1):
+        line = " ".join(tokens[:count]).rstrip(".")
         if _is_command(line, actions):
-            return "" if _is_incomplete(typed[:count], typed[count:], actions) else line
+            return "" if _is_incomplete(tokens[:count], tokens[count:], actions) else line
     return ""
 
 
-def _is_incomplete(typed: list[str], after: list[str], actions: Mapping[str, Action]) -> bool:
-    """Whether what follows is still of the command, and is for a person to complete."""
-    if not after or typed[-1].endswith("."):
+def _is_incomplete(tokens: list[str], after: list[str], actions: Mapping[str, Action]) -> bool:
+    """Return whether the following tokens belong to the command and need the user to complete them."""
+    if not after or tokens[-1].endswith("."):
         return False
-    verbs = {verb.name.split()[0] for verb in actions[typed[0]].verbs} if len(typed) == 1 else set()
+    verbs = {verb.name.split()[0] for verb in actions[tokens[0]].verbs} if len(tokens) == 1 else set()
     return after[0].rstrip(".") in verbs or _PLACEHOLDER.search(after[0]) is not None
 
 

@@ -1,4 +1,4 @@
-"""From a line as Slack or a phone delivers it to the words that were meant, or a refusal."""
+"""Split a command line into tokens, undoing Slack's markup and the smart punctuation of phones."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _LONG_DASHES = re.compile(r"(?<!\S)-*[\u2012-\u2015]+-*(?=\w)")
 _BLANKS = str.maketrans(
     {
         **dict.fromkeys("\t\n\r\u2028\u2029", " "),
-        **dict.fromkeys("\u200b\u200c\u200d\u2060\ufeff\u00ad\ufe0e\ufe0f", ""),  # they show nothing
+        **dict.fromkeys("\u200b\u200c\u200d\u2060\ufeff\u00ad\ufe0e\ufe0f", ""),  # invisible
     }
 )
 _ASCII_PUNCTUATION = str.maketrans(
@@ -41,24 +41,24 @@ _ALLOWED = re.compile(r"[A-Za-z0-9_.:/,=@+\[\]'\" -]")
 
 
 def truncate_line(line: str) -> str:
-    """*line* as it is kept: one too long for a command only as far as it is needed to refuse it, with its true length."""
+    """Shorten an overlong line for storage, keeping its original length and enough text for it to be refused."""
     return line if len(line) <= MAX_LINE_LENGTH else f"{line[:MAX_LINE_LENGTH]}… [{len(line)}]"
 
 
 def tokenize(line: str) -> list[str]:
-    """Split *line* into words. Raise `Refused` for what no command can hold: nothing is contacted then."""
+    """Split a line into tokens. Raise `UserError` for excess length, forbidden characters or an open quote."""
     if len(line) > MAX_LINE_LENGTH:
         marked = _TRUNCATED.search(line)
         raise UserError(TOO_LONG.format(length=marked[1] if marked else len(line), most=MAX_LINE_LENGTH))
     text = _unwrap_links(strip_formatting(_normalize_whitespace(line)))
-    found, at = [], 0
-    for one in sorted((*find_reasons(text), *find_filters(text)), key=lambda one: one.start):
-        if one.start < at:  # within another
+    tokens, at = [], 0
+    for span in sorted((*find_reasons(text), *find_filters(text)), key=lambda span: span.start):
+        if span.start < at:  # nested in the previous span
             continue
-        _require_visible(one.own)  # they go nowhere but to people and the ledger
-        found += [*_split(text[at : one.start]), *one.words]
-        at = one.end
-    return found + _split(text[at:])
+        _require_visible(span.own)  # free text is only displayed and logged
+        tokens += [*_split(text[at : span.start]), *span.words]
+        at = span.end
+    return tokens + _split(text[at:])
 
 
 def _split(text: str) -> list[str]:
@@ -77,7 +77,7 @@ def _require_allowed(plain: str) -> None:
 
 
 def _require_visible(free: str) -> None:
-    """What people say in their own words may hold any letter, but nothing that hides or turns round what is read."""
+    """Reject characters that could hide or reorder free text. Any visible character is allowed."""
     for character in free:
         if _is_invisible(character):
             raise UserError(_character_error(character))

@@ -1,9 +1,4 @@
-"""MERGED
-
-What each argument of a verb is called where people fill it in.
-
-How a verb is typed: its words in order and its options, read off the fields of its arguments.
-"""
+"""Derive a subcommand's parameters, usage line and form labels from its arguments dataclass."""
 
 from __future__ import annotations
 
@@ -18,8 +13,101 @@ from bot.core.i18n import Text
 from bot.core.introspect import field_types
 
 
+@dataclass(frozen=True)
+class Parameter:
+    """A positional argument or option.
+
+    Attributes:
+        kind: The type that converts a token to a value, or raises `UserError`.
+        takes_rest: Whether it consumes all remaining tokens, converting each.
+    """
+
+    name: str
+    kind: Any
+    optional: bool
+    takes_rest: bool = False
+
+    @property
+    def option(self) -> str:
+        return "--" + self.name.replace("_", "-")
+
+    @property
+    def metavar(self) -> str:
+        """The placeholder in usage lines: the type's `SHOWN`, such as KEY=VALUE, or else the parameter name."""
+        return str(getattr(self.kind, "SHOWN", self.name.upper()))
+
+    @property
+    def is_flag(self) -> bool:
+        return self.kind is bool
+
+
+def positionals(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(verb, field) for field in fields(verb.args) if not field.kw_only)
+
+
+def options(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    return tuple(_parameter(verb, field) for field in fields(verb.args) if field.kw_only)
+
+
+def usage(action: Action, verb: AnySubcommand) -> str:
+    """Return the syntax that follows /pve-cluster, with optional parts in brackets."""
+    named = [action.name, *_subcommand_words(action, verb)]
+    words = [_format_positional(parameter) for parameter in positionals(verb)]
+    return " ".join([*named, *words, *_option_usage((*options(verb), *common_options(verb)))])
+
+
+def _format_positional(parameter: Parameter) -> str:
+    shown = parameter.metavar + "…" * parameter.takes_rest
+    return f"[{shown}]" if parameter.optional else shown
+
+
+def common_options(verb: AnySubcommand) -> tuple[Parameter, ...]:
+    """Return `--reason`, `--ticket` and `--dry-run` for a change, and nothing for a read."""
+    return COMMON_OPTIONS if verb.change is not None else ()
+
+
+def _subcommand_words(action: Action, subcommand: AnySubcommand) -> list[str]:
+    if subcommand.name == action.name or subcommand.is_bare:
+        return []
+    return [
+        f"[{subcommand.name}]"
+        if subcommand is action.verbs[0] and all(w.optional for w in positionals(subcommand))
+        else subcommand.name
+    ]
+
+
+def _option_usage(words: Iterable[Parameter]) -> Iterator[str]:
+    """Format the options, showing only the first and last of a series such as `--link0` to `--link7`."""
+    for _, run in groupby(words, key=lambda parameter: parameter.name.rstrip("0123456789")):
+        first, *others = map(_format_option, run)
+        yield from (first, *others) if len(others) < 2 else (first, "…", others[-1])
+
+
+def _format_option(parameter: Parameter) -> str:
+    typed = parameter.option if parameter.is_flag else f"{parameter.option} {parameter.metavar}"
+    return f"[{typed}]" if parameter.optional else typed
+
+
+COMMON_OPTIONS = (Parameter("reason", str, True), Parameter("ticket", str, True), Parameter("dry_run", bool, True))
+
+
+def _parameter(subcommand: AnySubcommand, field: Field[Any]) -> Parameter:
+    optional = field.default is not MISSING or field.default_factory is not MISSING
+    hint = field_types(subcommand.args)[field.name]
+    if get_origin(hint) is tuple:
+        return Parameter(field.name, get_args(hint)[0], optional, takes_rest=True)
+    return Parameter(field.name, _unwrap_optional(hint), optional)
+
+
+def _unwrap_optional(hint: Any) -> Any:
+    """Return `X` for `X | None`."""
+    if get_origin(hint) in {Union, UnionType}:
+        return next(kind for kind in get_args(hint) if kind is not type(None))
+    return hint
+
+
 def field_label(name: str) -> Text:
-    """Of the argument *name*; of numbered ones, as `link0`, with the number. Raise `KeyError` where nobody has named it."""
+    """Return an argument's form label, numbered for names like `link0`. Raise `KeyError` if it has none."""
     plain = name.rstrip("0123456789")
     return (
         FIELD_LABELS[name] if name == plain else NUMBERED.format(label=FIELD_LABELS[plain], number=name[len(plain) :])
@@ -82,90 +170,3 @@ FIELD_LABELS: Mapping[str, Text] = {
     "who": Text(en="Who", fr="Qui"),
     "public": Text(en="For all in the channel", fr="Pour tout le canal"),
 }
-
-
-@dataclass(frozen=True)
-class Parameter:
-    """One argument of a verb. *kind* makes its value of a typed word, or raises `Refused`.
-
-    *takes_rest*: it is made of all words that are left, each by *kind*.
-    """
-
-    name: str
-    kind: Any
-    optional: bool
-    takes_rest: bool = False
-
-    @property
-    def option(self) -> str:
-        return "--" + self.name.replace("_", "-")
-
-    @property
-    def metavar(self) -> str:
-        """In a usage: what its kind calls itself (`SHOWN`), as in KEY=VALUE, else the name."""
-        return str(getattr(self.kind, "SHOWN", self.name.upper()))
-
-    @property
-    def is_flag(self) -> bool:
-        return self.kind is bool
-
-
-def positionals(verb: AnySubcommand) -> tuple[Parameter, ...]:
-    return tuple(_parameter(verb, field) for field in fields(verb.args) if not field.kw_only)
-
-
-def options(verb: AnySubcommand) -> tuple[Parameter, ...]:
-    return tuple(_parameter(verb, field) for field in fields(verb.args) if field.kw_only)
-
-
-def usage(action: Action, verb: AnySubcommand) -> str:
-    """What to type after /pve-cluster; what is in brackets may be left out."""
-    named = [action.name, *_subcommand_words(action, verb)]
-    words = [_format_positional(word) for word in positionals(verb)]
-    return " ".join([*named, *words, *_option_usage((*options(verb), *common_options(verb)))])
-
-
-def _format_positional(word: Parameter) -> str:
-    shown = word.metavar + "…" * word.takes_rest
-    return f"[{shown}]" if word.optional else shown
-
-
-def common_options(verb: AnySubcommand) -> tuple[Parameter, ...]:
-    """The options that every change has: why, for which ticket, or only to see what would be asked."""
-    return COMMON_OPTIONS if verb.change is not None else ()
-
-
-def _subcommand_words(action: Action, verb: AnySubcommand) -> list[str]:
-    if verb.name == action.name or verb.is_bare:
-        return []
-    return [f"[{verb.name}]" if verb is action.verbs[0] and all(w.optional for w in positionals(verb)) else verb.name]
-
-
-def _option_usage(words: Iterable[Parameter]) -> Iterator[str]:
-    """Of numbered ones, as `--link0` to `--link7`, only the first and the last."""
-    for _, run in groupby(words, key=lambda word: word.name.rstrip("0123456789")):
-        first, *others = map(_format_option, run)
-        yield from (first, *others) if len(others) < 2 else (first, "…", others[-1])
-
-
-def _format_option(word: Parameter) -> str:
-    typed = word.option if word.is_flag else f"{word.option} {word.metavar}"
-    return f"[{typed}]" if word.optional else typed
-
-
-COMMON_OPTIONS = (Parameter("reason", str, True), Parameter("ticket", str, True), Parameter("dry_run", bool, True))
-
-
-def _parameter(verb: AnySubcommand, field: Field[Any]) -> Parameter:
-    optional = field.default is not MISSING or field.default_factory is not MISSING
-    hint = field_types(verb.args)[field.name]
-    if get_origin(hint) is tuple:
-        return Parameter(field.name, get_args(hint)[0], optional, takes_rest=True)
-    return Parameter(field.name, _unwrap_optional(hint), optional)
-
-
-def _unwrap_optional(hint: Any) -> Any:
-    """`X` of `X | None`."""
-    if get_origin(hint) in {Union, UnionType}:
-        return next(kind for kind in get_args(hint) if kind is not type(None))
-    return hint

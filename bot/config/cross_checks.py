@@ -1,4 +1,7 @@
-"""Where two places of config.toml must agree. Looked at as written, so that it is told with every other mistake."""
+"""Consistency checks between parts of config.toml.
+
+They read the raw document, so that their errors can be reported together with schema errors.
+"""
 
 from __future__ import annotations
 
@@ -14,8 +17,8 @@ from bot.core.time_windows import windows_overlap
 
 ACCOUNT = re.compile(r"(?:(E\w+)/)?(T\w+)/([UW]\w+)")
 ANYONE = "*"
-RESERVED_PREFIX = "@"  # demands name who asked `@requester`
-# What a rule can ask for; one that asks for nothing protects nothing.
+RESERVED_PREFIX = "@"  # as in the special group `@requester`
+# A rule must set at least one of these, or it has no effect.
 REQUIREMENT_KEYS = (
     "groups",
     "approvals",
@@ -32,7 +35,7 @@ _TRANSPORT_SECRETS = {"socket": "app_token", "http": "signing_secret"}
 
 
 def cross_check(document: Mapping[str, Any]) -> Iterator[Text]:
-    """Raise nothing, whatever *document* holds: a value of another type is somebody else's mistake to tell."""
+    """Yield every inconsistency. Never raises: values of the wrong type are left to schema validation."""
     yield from _check_transport(document)
     for name, cluster in _tables(document, "clusters"):
         yield from _check_nodes(f"clusters.{name}.nodes", cluster)
@@ -51,7 +54,7 @@ def cross_check(document: Mapping[str, Any]) -> Iterator[Text]:
 
 
 def _check_signing_key(document: Mapping[str, Any]) -> Iterator[Text]:
-    """A place for checkpoints, and nobody to sign them: nothing would ever be there."""
+    """Reject checkpoint destinations without a signing key, since they would never receive anything."""
     audit = document.get("audit")
     if isinstance(audit, Mapping) and "key" not in audit:
         for name in ("channel", "file", "webhook"):
@@ -60,7 +63,7 @@ def _check_signing_key(document: Mapping[str, Any]) -> Iterator[Text]:
 
 
 def check_action_names(document: Mapping[str, Any], actions: Collection[str]) -> Iterator[Text]:
-    """A rule for an action that nobody can type protects nothing, and says nothing of it."""
+    """Reject rules for unknown actions, which would silently protect nothing."""
     for number, rule in enumerate(_list(document, "policy")):
         for name in sorted(set(_strings(rule, "actions")) - set(actions)):
             near = get_close_matches(name.lower(), sorted(actions), n=1)
@@ -87,7 +90,7 @@ def _check_nodes(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
 
 
 def _check_qnetd_host(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
-    """A QDevice on a node of its own cluster would fall with it, and its host is asked other things than a node."""
+    """Reject a QDevice host that is a cluster node: they would fail together, and are queried differently."""
     qnetd = cluster.get("qnetd")
     if not isinstance(qnetd, Mapping):
         return
@@ -98,7 +101,7 @@ def _check_qnetd_host(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
 
 
 def _check_jump_hosts(document: Mapping[str, Any]) -> Iterator[Text]:
-    """Every `jump` must name a jump host, and no jump host may be reached through itself."""
+    """Reject unknown jump hosts and loops."""
     ssh = document.get("ssh")
     hosts = dict(_tables(ssh, "jump_hosts")) if isinstance(ssh, Mapping) else {}
     tables = {"ssh": ssh, **{f"ssh.jump_hosts.{name}": table for name, table in hosts.items()}}
@@ -121,20 +124,20 @@ def _jump(table: object) -> str:
 
 
 def _check_watch_channel(key: str, cluster: Mapping[str, Any]) -> Iterator[Text]:
-    """A watch that has nobody to tell."""
+    """Reject health monitoring that has no channel to notify."""
     watch = cluster.get("watch")
     if isinstance(watch, Mapping) and "channel" not in watch and not cluster.get("channels"):
         yield NO_WATCH_CHANNEL.format(key=key)
 
 
 def _check_shared_nodes(document: Mapping[str, Any]) -> Iterator[Text]:
-    """One change at a time runs on a cluster; a node that is in two of them could be changed by two."""
+    """Reject a node listed in two clusters. Locks are per cluster, so two changes could run on it at once."""
     owners: dict[tuple[object, object], str] = {}
     for name, cluster in _tables(document, "clusters"):
         for node in (node for node in _list(cluster, "nodes") if isinstance(node, Mapping)):
-            place = _endpoint(node)
-            if owners.setdefault(place, name) != name:
-                yield SHARED.format(key=f"clusters.{name}.nodes", word=place[0], other=owners[place])
+            endpoint = _endpoint(node)
+            if owners.setdefault(endpoint, name) != name:
+                yield SHARED.format(key=f"clusters.{name}.nodes", word=endpoint[0], other=owners[endpoint])
 
 
 def _endpoint(host: Mapping[str, Any]) -> tuple[str, str]:
@@ -142,24 +145,24 @@ def _endpoint(host: Mapping[str, Any]) -> tuple[str, str]:
 
 
 def _check_single_default(document: Mapping[str, Any]) -> Iterator[Text]:
-    """A command that names no cluster cannot mean two."""
+    """Reject more than one default cluster."""
     first, *others = [name for name, cluster in _tables(document, "clusters") if cluster.get("default") is True] or [""]
     for name in others:
         yield SHARED.format(key=f"clusters.{name}", word="default", other=first)
 
 
 def _check_references(document: Mapping[str, Any]) -> Iterator[Text]:
-    """Names that nothing defines: a rule for a group that does not exist would lock people out, or let them in."""
+    """Reject undefined names and empty rules. A misspelled group could lock people out or let them in."""
     for number, rule in enumerate(_list(document, "policy")):
         for key in ("groups", "clusters"):
             defined = dict(_tables(document, key))
             yield from _unknown_names(f"policy[{number}].{key}", _strings(rule, key), defined)
         if isinstance(rule, Mapping) and not any(rule.get(key) for key in REQUIREMENT_KEYS):
             yield EMPTY_RULE.format(key=f"policy[{number}].groups")
-        named = [one.get("group") for one in _list(rule, "approvals") if isinstance(one, Mapping)]
+        named = [entry.get("group") for entry in _list(rule, "approvals") if isinstance(entry, Mapping)]
         yield from _unknown_groups(f"policy[{number}].approvals", [name for name in named if name != ANYONE], document)
-        told = [rule.get("escalate_to")] if isinstance(rule, Mapping) else []
-        yield from _unknown_groups(f"policy[{number}].escalate_to", told, document)
+        escalation = [rule.get("escalate_to")] if isinstance(rule, Mapping) else []
+        yield from _unknown_groups(f"policy[{number}].escalate_to", escalation, document)
     audit = document.get("audit")
     if isinstance(audit, Mapping):
         yield from _unknown_groups("audit.owners", [audit.get("owners")], document)
@@ -171,57 +174,60 @@ def _check_references(document: Mapping[str, Any]) -> Iterator[Text]:
         yield from _unknown_groups("break_glass.group", [glass.get("group")], document)
     people = dict(_tables(document, "people"))
     for name, group in _tables(document, "groups"):
-        by_name = [one for one in _strings(group, "people") if not ACCOUNT.fullmatch(one)]
+        by_name = [entry for entry in _strings(group, "people") if not ACCOUNT.fullmatch(entry)]
         yield from _unknown_names(f"groups.{name}.people", by_name, people)
 
 
 def _check_reserved_names(document: Mapping[str, Any]) -> Iterator[Text]:
-    """What would be taken for everybody, or for who asked: a rule could then ask for less than there is without it."""
+    """Reject group names that mean "anyone" or "the requester", with which a rule could weaken the default."""
     for name, _ in _tables(document, "groups"):
         if name == ANYONE or name.startswith(RESERVED_PREFIX):
             yield RESERVED.format(key="groups", name=name)
 
 
 def _check_escalations(document: Mapping[str, Any]) -> Iterator[Text]:
-    """One group is told when nobody answers; of two rules for one request, either would be silently dropped."""
-    for (first, one), (number, other) in _overlapping_rules(document, "escalate_to"):
-        if one != other:
-            yield ESCALATION_CONFLICT.format(key=f"policy[{number}].escalate_to", word=one, other=f"policy[{first}]")
+    """Reject overlapping rules with different escalation groups, since only one would be notified."""
+    for (first, earlier), (number, other) in _overlapping_rules(document, "escalate_to"):
+        if earlier != other:
+            yield ESCALATION_CONFLICT.format(
+                key=f"policy[{number}].escalate_to", word=earlier, other=f"policy[{first}]"
+            )
 
 
 def _check_time_windows(document: Mapping[str, Any]) -> Iterator[Text]:
-    """All rules for a request must allow the moment; of two that never do, nothing would ever run."""
-    for (first, one), (number, other) in _overlapping_rules(document, "hours", is_sure=True):
-        with suppress(ValueError):  # no hours: told where they are read
-            if not windows_overlap(one, other):
-                yield DISJOINT_WINDOWS.format(key=f"policy[{number}].hours", word=one, other=f"policy[{first}]")
+    """Reject overlapping rules whose time windows are disjoint, since their requests could never run."""
+    for (first, earlier), (number, other) in _overlapping_rules(document, "hours", is_sure=True):
+        with suppress(ValueError):  # schema validation reports invalid windows
+            if not windows_overlap(earlier, other):
+                yield DISJOINT_WINDOWS.format(key=f"policy[{number}].hours", word=earlier, other=f"policy[{first}]")
 
 
 RuleValue = tuple[int, str]
-"""The number of a rule, and what it says."""
+"""A rule's index and its value for one key."""
 
 
 def _overlapping_rules(
     document: Mapping[str, Any], key: str, *, is_sure: bool = False
 ) -> Iterator[tuple[RuleValue, RuleValue]]:
-    """What two rules say under *key* that may both speak of one request. *is_sure*: not where one names actions and the
-    other risks, for no such action may have such a risk.
+    """Yield the values of `key` for each pair of rules that may match the same request.
+
+    With `is_sure`, skip pairs in which one selects by action and the other by risk: they may never both match.
     """
     rules = [(number, rule) for number, rule in enumerate(_list(document, "policy")) if isinstance(rule, Mapping)]
-    saying = [(number, rule) for number, rule in rules if isinstance(rule.get(key), str) and rule[key]]
-    for (first, one), (number, other) in combinations(saying, 2):
-        if _may_overlap(one, other) and not (is_sure and _use_different_selectors(one, other)):
-            yield (first, one[key]), (number, other[key])
+    with_key = [(number, rule) for number, rule in rules if isinstance(rule.get(key), str) and rule[key]]
+    for (first, earlier), (number, other) in combinations(with_key, 2):
+        if _may_overlap(earlier, other) and not (is_sure and _use_different_selectors(earlier, other)):
+            yield (first, earlier[key]), (number, other[key])
 
 
-def _use_different_selectors(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
-    named = [{key for key in ("actions", "risks") if rule.get(key)} for rule in (one, other)]
+def _use_different_selectors(earlier: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
+    named = [{key for key in ("actions", "risks") if rule.get(key)} for rule in (earlier, other)]
     return bool(named[0] and named[1]) and named[0] != named[1]
 
 
-def _may_overlap(one: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
-    """Nothing named is everything."""
-    named = [(set(_strings(one, key)), set(_strings(other, key))) for key in ("actions", "clusters", "risks")]
+def _may_overlap(earlier: Mapping[str, Any], other: Mapping[str, Any]) -> bool:
+    """Return whether two rules' selectors intersect. An empty selector matches everything."""
+    named = [(set(_strings(earlier, key)), set(_strings(other, key))) for key in ("actions", "clusters", "risks")]
     return all(mine & theirs or not (mine and theirs) for mine, theirs in named)
 
 
@@ -236,7 +242,7 @@ def _unknown_names(key: str, names: Sequence[str], defined: Mapping[str, object]
 
 
 def _check_unique(document: Mapping[str, Any], table: str, keys: Sequence[str]) -> Iterator[Text]:
-    """What says who is meant, a person's account or a cluster's channel, cannot mean two."""
+    """Reject an identifier with two owners, such as an account of two people or a channel of two clusters."""
     owners: dict[str, str] = {}
     for name, owner in _tables(document, table):
         for word in (word for key in keys for word in _strings(owner, key)):

@@ -1,4 +1,4 @@
-"""A mistake in config.toml in words: the key, what is wrong, what to do. Never the value: it may be a secret."""
+"""Turn pydantic errors into messages that name the key and the fix. The value is omitted: it may be a secret."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""config.toml as a frozen `Config`; every mistake in the file is reported at once, by key."""
+"""Load config.toml into a frozen `Config`, reporting all errors at once, and resolve secret references."""
 
 from __future__ import annotations
 
@@ -38,10 +38,12 @@ from bot.config.user_files import read_text
 from bot.core.i18n import Text, UserError
 from bot.core.names import ClusterName, Secret
 
-CREDENTIALS = "/run/credentials/pve-cluster-bot.service"  # so that commands beside the service find its own
+CREDENTIALS = "/run/credentials/pve-cluster-bot.service"  # lets CLI commands find the service's credentials
 
 
 class Config(Table):
+    """The validated configuration. Relative paths are resolved against `folder`."""
+
     slack: SlackTable
     http: HttpTable = HttpTable()
     database: DatabaseTable = DatabaseTable()
@@ -60,7 +62,7 @@ class Config(Table):
 
 
 class ConfigError(UserError):
-    """The configuration cannot be used; *mistakes* says everything that is wrong with it."""
+    """The configuration is invalid. `mistakes` lists every error."""
 
     def __init__(self, mistakes: tuple[Text, ...]) -> None:
         super().__init__(mistakes[0])
@@ -68,7 +70,7 @@ class ConfigError(UserError):
 
 
 def load(path: Path, actions: Collection[str] | None = None) -> Config:
-    """Raise `BadConfig` with every mistake in the file. *actions*: those that a rule may speak of, if that is known."""
+    """Load a file, or raise `ConfigError`. If `actions` is given, policy rules may name only those."""
     try:
         text = read_text(path)
         document = tomllib.loads(text)
@@ -91,24 +93,26 @@ def _syntax_error(text: str, error: tomllib.TOMLDecodeError) -> Text | str:
 
 
 def parse(document: Mapping[str, Any], folder: Path, actions: Collection[str] | None = None) -> Config:
-    """Raise `BadConfig` with every mistake. Relative paths are taken from *folder*."""
-    mistakes: list[Text] = []
+    """Validate a TOML document, or raise `ConfigError`. Relative paths are resolved against `folder`."""
+    errors: list[Text] = []
     try:
         config = Config.model_validate({"ssh": {}, **document, "folder": folder}, context={"folder": folder})
     except ValidationError as error:
-        mistakes += [describe_error(one, Config) for one in error.errors(include_input=False, include_url=False)]
-    mistakes += cross_check(document)
-    mistakes += check_action_names(document, actions) if actions is not None else ()
-    if mistakes:
-        raise ConfigError(tuple(mistakes))
+        errors += [describe_error(detail, Config) for detail in error.errors(include_input=False, include_url=False)]
+    errors += cross_check(document)
+    errors += check_action_names(document, actions) if actions is not None else ()
+    if errors:
+        raise ConfigError(tuple(errors))
     return config
 
 
 def resolve_secret(reference: str, folder: Path) -> Secret:
-    """The first line of what *reference* points to, as it is: a password may begin and end with blanks.
+    """Return the first line of the referenced secret, unstripped: a password may start or end with spaces.
 
-    Of several references, each on its line as NAME=REFERENCE, lines NAME=SECRET.
-    Raise `BadConfig` if there is nothing.
+    Lines of the form NAME=REFERENCE resolve to lines of NAME=SECRET.
+
+    Raises:
+        ConfigError: The secret is missing or empty.
     """
     if NAMED_REFERENCES.fullmatch(reference):
         named = (line.partition("=") for line in reference.splitlines())
@@ -117,7 +121,7 @@ def resolve_secret(reference: str, folder: Path) -> Secret:
     places = {"file": folder, "credential": Path(os.environ.get("CREDENTIALS_DIRECTORY", CREDENTIALS))}
     try:
         value = os.environ[name] if kind == "env" else read_text(places[kind] / name)
-    except (KeyError, OSError, ValueError):  # ValueError: not UTF-8, or a name that no file can have
+    except (KeyError, OSError, ValueError):  # ValueError: invalid UTF-8 or file name
         raise ConfigError((NO_SECRET.format(reference=reference),)) from None
     first = value.partition("\n")[0].removesuffix("\r")
     if not first.strip():
@@ -126,17 +130,17 @@ def resolve_secret(reference: str, folder: Path) -> Secret:
 
 
 def resolve_token(reference: str, folder: Path) -> Secret:
-    """As `secret`, for what no service ever gave out with blanks around it: they came in by copying."""
+    """Resolve a secret and strip surrounding whitespace, which in a token is always a copying error."""
     return Secret(resolve_secret(reference, folder).reveal().strip())
 
 
 def database_url(config: Config) -> str:
-    """The URL itself, its reference resolved; an SQLite file is relative to the configuration."""
+    """Return the resolved URL of the configured database."""
     return resolve_database_url(config.database.url, config.folder)
 
 
 def resolve_database_url(url: str, folder: Path) -> str:
-    """The same of any *url* of a database, or reference to one."""
+    """Resolve a database URL or a reference to one. A relative SQLite path is taken from `folder`."""
     if REFERENCE.fullmatch(url):
         url = resolve_token(url, folder).reveal()
     scheme, slashes, rest = url.partition(":///")
@@ -146,7 +150,7 @@ def resolve_database_url(url: str, folder: Path) -> str:
 
 
 def secret_references(config: Config) -> Iterator[tuple[str, str]]:
-    """The key and the reference of every secret that is used, for `check`."""
+    """Yield the key and reference of every secret in use, for `check`."""
     slack = config.slack
     other = ("app_token", slack.app_token) if slack.transport == "socket" else ("signing_secret", slack.signing_secret)
     yield from ((f"slack.{key}", value) for key, value in (("bot_token", slack.bot_token), other) if value)

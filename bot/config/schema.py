@@ -1,9 +1,4 @@
-"""MERGED
-
-The values of config.toml that are more than words and numbers: each is taken as it is meant, or refused.
-
-The tables of config.toml, each checked by itself: what may stand under which key.
-"""
+"""The pydantic models and value types for the tables of config.toml."""
 
 from __future__ import annotations
 
@@ -24,9 +19,9 @@ from bot.core.names import NodeName
 from bot.ledger.query import Scope
 
 REFERENCE = re.compile(r"(env|file|credential):(.+)", re.DOTALL)
-# Several of them, of which a step reads all: one on each line, by the name that it has there.
+# Several secrets for one step, as lines of NAME=REFERENCE.
 NAMED_REFERENCES = re.compile(r"(?:[A-Za-z_]\w*=(?:env|file|credential):[^\n]+(?:\n(?!$)|$))+", re.ASCII)
-# As SQLAlchemy finds a password before the host, and libpq one among the parameters.
+# SQLAlchemy accepts a password before the host, and libpq as a query parameter.
 _HOLDS_PASSWORD = re.compile(r"[\w+]+://[^:/]*:[^@]+@|[?&](ssl)?password=")
 
 
@@ -49,7 +44,7 @@ def _validate_account(value: str) -> str:
 
 
 def name_validator(kind: type[str]) -> AfterValidator:
-    """Takes a value as *kind* does, and refuses it in its words."""
+    """Build a validator that converts a value to `kind` and reports that type's own error message."""
 
     def checked(value: str) -> str:
         try:
@@ -61,18 +56,18 @@ def name_validator(kind: type[str]) -> AfterValidator:
 
 
 def _resolve_path(value: Path, info: ValidationInfo) -> Path:
-    """A path is relative to the file it stands in, not to where the bot was started."""
+    """Resolve a path against the configuration file's directory, not the working directory."""
     folder: Path = info.context["folder"] if info.context else Path()
     try:
         path = folder / value.expanduser()
-    except RuntimeError:  # ~NAME, and nobody is called so here
+    except RuntimeError:  # ~NAME with an unknown user
         raise PydanticCustomError("no_home", "") from None
     if "\0" in str(path):
         raise PydanticCustomError("no_path", "")
     return path
 
 
-REPEATED_GROUP = re.compile(r"\)[*+{]")  # takes exponential time on what nearly fits
+REPEATED_GROUP = re.compile(r"\)[*+{]")  # can cause exponential backtracking
 
 
 def _validate_pattern(value: str) -> str:
@@ -119,7 +114,7 @@ class Table(BaseModel):
 
 
 class SlackTable(Table):
-    """`[slack]`: how to reach Slack, and who speaks which language there."""
+    """`[slack]`: the connection to Slack and the default language."""
 
     transport: Literal["socket", "http"] = "socket"
     bot_token: SecretRef
@@ -131,7 +126,7 @@ class SlackTable(Table):
 
 
 class HttpTable(Table):
-    """`[http]`: where /healthz, /readyz, /metrics and, over HTTP, Slack's requests are served."""
+    """`[http]`: the listener for /healthz, /readyz, /metrics and Slack's HTTP transport."""
 
     host: str = "127.0.0.1"
     port: Annotated[int, Field(ge=0, le=65535)] = 8080
@@ -149,7 +144,7 @@ Fingerprints = frozenset[Annotated[str, Field(pattern=r"^SHA256:[A-Za-z0-9+/]{43
 
 
 class JumpHostTable(Table):
-    """`[ssh.jump_hosts.<name>]`: login settings default to those of `[ssh]`. *jump*: the hop before this one."""
+    """`[ssh.jump_hosts.<name>]`: login settings default to those of `[ssh]`. `jump`: the hop before this one."""
 
     host: Host
     port: SshPort = 22
@@ -162,7 +157,7 @@ class JumpHostTable(Table):
 
 
 class SshTable(Table):
-    """`[ssh]`: the login on the nodes, unless a cluster says otherwise."""
+    """`[ssh]`: the default SSH settings for all clusters."""
 
     user: str = "root"
     key: FilePath = Field(default=Path("id_ed25519"), validate_default=True)
@@ -179,7 +174,7 @@ class SshTable(Table):
 
 
 class ClusterSshTable(Table):
-    """`[clusters.<name>.ssh]`: what differs from `[ssh]` for this cluster."""
+    """`[clusters.<name>.ssh]`: per-cluster overrides of `[ssh]`."""
 
     user: str | None = None
     key: FilePath | None = None
@@ -190,7 +185,7 @@ class ClusterSshTable(Table):
 
 
 class NodeTable(Table):
-    """One of a cluster's `nodes`. *fingerprints* pins its host keys: `SHA256:…` as ssh-keygen -l prints them."""
+    """One of a cluster's `nodes`. `fingerprints` pins its host keys: `SHA256:…` as ssh-keygen -l prints them."""
 
     name: Node
     host: Host
@@ -199,7 +194,7 @@ class NodeTable(Table):
 
 
 class QnetdTable(Table):
-    """`[clusters.<name>.qnetd]`: the login on the QDevice's host; what is not given is as for the cluster's nodes."""
+    """`[clusters.<name>.qnetd]`: the QDevice host. SSH settings default to those of the cluster."""
 
     name: Node
     host: Host
@@ -214,7 +209,7 @@ class QnetdTable(Table):
 
 
 class ApiTable(Table):
-    """`[clusters.<name>.api]`: a Proxmox VE API token, a second way to see whether a node lives."""
+    """`[clusters.<name>.api]`: a Proxmox VE API token, used as a second liveness check."""
 
     token_id: Annotated[str, Field(pattern=r"^[^@!\s]+@[^@!\s]+![A-Za-z][\w.-]+$")]
     token_secret: SecretRef
@@ -222,9 +217,11 @@ class ApiTable(Table):
 
 
 class WatchTable(Table):
-    """`[clusters.<name>.watch]`: how often it is looked at, and who is told what is worse than before.
+    """`[clusters.<name>.watch]`: health monitoring.
 
-    *channel*: without it the cluster's own. *hours*: when a message may begin there, "" for always.
+    Attributes:
+        channel: Where incidents are posted; defaults to the cluster's channel.
+        hours: The time window in which new incidents may be posted; empty for always.
     """
 
     channel: Annotated[str, Field(pattern=r"^[CG][A-Z0-9]+$")] | None = None
@@ -238,13 +235,15 @@ OneLine = Annotated[SecretRef, Field(pattern=r"^[^\n]+$")]
 
 
 class ClusterTable(Table):
-    """`[clusters.<name>]`: its nodes, and the Slack channels where it is meant when none is named.
+    """`[clusters.<name>]`: one cluster.
 
-    *default*: also where the channel says nothing.
-    *root_password*: of root on its nodes, for a `join` without `--use_ssh`.
-    *watch*: whether it is looked at all the time.
-    *acme*: what ACME's DNS plugins need to know, by their ids and the names that the values have there.
-    *qnetd*: the QDevice's host, for `qdevice setup --prepare` and `qdevice remove --server`.
+    Attributes:
+        channels: The Slack channels in which this cluster is the default.
+        default: Whether it is the default in all other channels.
+        root_password: The nodes' root password, for `join` without `--use_ssh`.
+        qnetd: The QDevice host, for `qdevice setup --prepare` and `qdevice remove --server`.
+        watch: Enables health monitoring.
+        acme: Credentials of ACME DNS plugins, by plugin ID and variable name.
     """
 
     nodes: tuple[NodeTable, ...]
@@ -276,9 +275,12 @@ PublicKey = Annotated[str, Field(pattern=r"^([0-9a-f]{64}|[A-Za-z0-9+/]{43}=)$")
 
 
 class ReadingTable(Table):
-    """`[audit.reading]`: who reads how much of the ledger: `own`, `clusters` or `all`. *groups*: in the place of *everybody*.
+    """`[audit.reading]`: read access to the ledger.
 
-    *timezone*: of those for whom Slack says none.
+    Attributes:
+        everybody: The default scope.
+        groups: Scopes that replace the default for members of a group.
+        timezone: The time zone for users who have none in Slack.
     """
 
     everybody: Scope = Scope.CLUSTERS
@@ -287,10 +289,12 @@ class ReadingTable(Table):
 
 
 class AuditTable(Table):
-    """`[audit]`: who signs the ledger, and where its checkpoints go beside the database.
+    """`[audit]`: checkpoint signing, and optional external copies to a `channel`, `file` or `webhook`.
 
-    *key*: 32 bytes in base64, on one line; without it nothing is signed. *former_keys*: public keys that signed before.
-    *channel*, *file*, *webhook*: each optional. *owners*: the group whose people may run `audit recover`.
+    Attributes:
+        key: The signing key, 32 bytes in base64 on one line. Without it nothing is signed.
+        former_keys: The public keys of earlier signing keys.
+        owners: The group that may run `audit recover`.
     """
 
     key: SecretRef | None = None
@@ -307,7 +311,7 @@ FeedFormat = Literal["jsonl", "ocsf", "cef"]
 
 
 class SyslogTable(Table):
-    """`[syslog.<name>]`: a receiver of the ledger's events, over TLS. *certificate*, *key*: ours, where it wants one."""
+    """`[syslog.<name>]`: a TLS receiver of ledger events. `certificate` and `key` are for client authentication."""
 
     host: Host
     port: Annotated[int, Field(ge=1, le=65535)] = 6514
@@ -318,27 +322,25 @@ class SyslogTable(Table):
 
 
 class WebhookTable(Table):
-    """`[webhook.<name>]`: a URL to which the ledger's events are posted. *authorization*: the header's whole value."""
+    """`[webhook.<name>]`: a URL that ledger events are posted to. `authorization` is the full header value."""
 
     url: SecretRef
     form: FeedFormat = "jsonl"
     authorization: SecretRef | None = None
 
 
-DEFAULT_REQUIREMENTS = ApprovalRequirements(
-    ()
-)  # a rule only ever asks for more: for less time than there is without it
+DEFAULT_REQUIREMENTS = ApprovalRequirements(())  # rules may shorten these time limits, never extend them
 
 
 class ApprovalTable(Table):
-    """One of a policy's `approvals`: so many people of that group; `*` is any full member but the requester."""
+    """An entry of a policy's `approvals`. The group `*` means any full member except the requester."""
 
     group: str
     count: Annotated[int, Field(ge=1, le=20)] = 1
 
 
 class PolicyTable(Table):
-    """One `[[policy]]`: what it speaks of (nothing named: everything), which groups may then ask, what it takes."""
+    """A `[[policy]]` entry. See `bot.commands.policy.Rule` for the meaning of the fields."""
 
     actions: frozenset[str] = frozenset()
     clusters: frozenset[str] = frozenset()
@@ -359,14 +361,14 @@ Hours = Annotated[float, Field(gt=0, le=24 * 365)]
 
 
 class RemindersTable(Table):
-    """`[reminders]`: when people are told that what was asked for still lasts, as a node's maintenance; hours after its run."""
+    """`[reminders]`: when to remind users of a temporary state such as maintenance, in hours after the run."""
 
     first_h: Hours = 8
     then_every_h: Hours = 24
 
 
 class BreakGlassTable(Table):
-    """`[break_glass]`: who may run their own request alone, at night; without it, nobody. *channel*: who is told."""
+    """`[break_glass]`: the group that may self-approve in an emergency, and the channel alerted. Off if absent."""
 
     group: str
     channel: str

@@ -1,11 +1,4 @@
-"""MERGED
-
-The contract: what an action declares, and the values that pass through it. No effects here.
-
-A change as the module beside its action declares it: what every one of them has goes by the same name there.
-
-What facts may hold that no node of the cluster is asked: hosts beside it, and other clusters.
-"""
+"""The API for writing actions: what an action declares, and the values it receives and returns."""
 
 from __future__ import annotations
 
@@ -23,12 +16,17 @@ from bot.core.redact import redact
 A = TypeVar("A")
 F = TypeVar("F")
 T = TypeVar("T")
+
+A_contra = TypeVar("A_contra", contravariant=True)
+F_contra = TypeVar("F_contra", contravariant=True)
+
+
 READ_TIMEOUT_S = 20
 Json: TypeAlias = "str | int | bool | list[Json] | dict[str, Json] | None"
 
 
 class Risk(StrEnum):
-    """How much a verb can hurt; `policy.py` says which is which and what each level requires."""
+    """How much damage a subcommand can do. `bot.commands.policy` assigns risks and their requirements."""
 
     READ = "read"
     CHANGE = "change"
@@ -36,7 +34,7 @@ class Risk(StrEnum):
 
 
 class Severity(StrEnum):
-    """How good the news is: decides the mark in front of a headline or a finding."""
+    """The severity of a report or finding, which selects its icon."""
 
     GOOD = "good"
     NOTE = "note"
@@ -47,9 +45,11 @@ class Severity(StrEnum):
 
 @dataclass(frozen=True)
 class CommandResult:
-    """What one remote command answered. *sent_at_us*: Unix time in microseconds by this machine's clock.
+    """The result of a remote command.
 
-    *key*: the public key with which the bot logged in there, as a line of authorized_keys has it, without its comment.
+    Attributes:
+        sent_at_us: When it was sent, in Unix microseconds by the bot's clock.
+        key: The public key the bot logged in with, in authorized_keys format without the comment.
     """
 
     node: NodeName
@@ -64,7 +64,7 @@ class CommandResult:
 
 @dataclass(frozen=True)
 class RemoteCommand:
-    """One read to run on one node. *timeout_s* is in seconds and holds on the node too."""
+    """A read-only command for one node. The timeout is also enforced on the node."""
 
     node: NodeName
     argv: tuple[str, ...]
@@ -72,18 +72,18 @@ class RemoteCommand:
 
 
 class NodeUnreachableError(UserError):
-    """A node did not answer: no connection, no login, an unknown host key, or too late."""
+    """A node did not respond: the connection, login or host key check failed, or it timed out."""
 
 
 class ParseError(BotError, ValueError):
-    """A node answered something its parser does not understand; the message names the line, is short, and quotes no secret."""
+    """A node's output could not be parsed. The message should name the line; it is redacted and truncated."""
 
     def __init__(self, why: str) -> None:
         super().__init__(truncate(redact(why), 300))
 
 
 class Fact(Protocol):
-    """A question to a node: the command, and how its output is read. `parse` raises `Unreadable` for what it cannot read."""
+    """Information read from a node: `ARGV` is the command, and `parse` reads its output or raises `ParseError`."""
 
     ARGV: ClassVar[tuple[str, ...]]
 
@@ -92,7 +92,7 @@ class Fact(Protocol):
 
 
 class ApiFact(Protocol):
-    """Something a node's API can be asked, if a token is configured: the path, and how its JSON is read."""
+    """Information read from `PATH` of a node's API, if a token is configured."""
 
     PATH: ClassVar[str]
 
@@ -102,28 +102,36 @@ class ApiFact(Protocol):
 
 @dataclass(frozen=True)
 class PerNode(Generic[T]):
-    """A fact asked of every node; *silent* are those that gave no usable answer, and why."""
+    """A fact read from several nodes.
+
+    Attributes:
+        by_node: The parsed results.
+        silent: The error for each node that gave no usable result.
+    """
 
     by_node: Mapping[NodeName, T]
     silent: Mapping[NodeName, Text]
 
     @property
     def any(self) -> T | None:
-        """The answer of the first node that gave one."""
+        """The first node's result, or None if no node gave one."""
         return next(iter(self.by_node.values()), None)
 
 
 FollowupReads: TypeAlias = Mapping[str, Mapping[NodeName, tuple[str, ...]]]
-"""What to ask when the other facts are known: commands by field and node."""
+"""Commands to run once the first facts are known, by field name and node."""
 NOT_QUERIED: PerNode[Any] = PerNode({}, {})
-"""The default of a field that only `Verb.further` asks for."""
+"""The default of a facts field that only `Subcommand.further` fills in."""
 
 
 @dataclass(frozen=True)
 class Finding:
-    """One thing a check saw; a blocking one forbids the action. *fix* says what to do about it.
+    """One result of a check.
 
-    *ask*: the command of ours that would mend it, as it is typed after /pve-cluster; "" for none.
+    Attributes:
+        fix: What the user should do about it.
+        blocks: Whether it prevents the change.
+        ask: A suggested command that fixes it, without the leading /pve-cluster.
     """
 
     level: Severity
@@ -139,18 +147,20 @@ class Finding:
 
 
 def blocker(text: Text, fix: Text | None = None, ask: str = "") -> Finding:
-    """What forbids an action."""
+    """Build a finding that prevents the change."""
     return Finding(Severity.BAD, text, fix, blocks=True, ask=ask)
 
 
 @dataclass(frozen=True)
 class Step:
-    """One remote command of a plan, run at most once. *timeout_s* is in seconds.
+    """A remote command in a plan, run at most once.
 
-    *guard* is a shell script that runs on the node right before, in the same remote step: unless it exits with 0, the
-    command never runs. *secret*: what the command reads from its standard input, by its name in the cluster's table of
-    the configuration; in a plan, by the reference that stands there. *marker*: what it must have printed to have
-    succeeded, for commands that exit with 0 when they fail.
+    Attributes:
+        on: The node to run it on.
+        guard: A shell script run immediately before, in the same unit. The command runs only if it exits with 0.
+        secret: The secret to pass on stdin. Actions give its name in the cluster's configuration; the stored plan has
+            the reference configured under that name.
+        marker: Output required for success, for commands that exit with 0 even on failure.
     """
 
     on: NodeName
@@ -164,7 +174,7 @@ class Step:
 
 @dataclass(frozen=True)
 class Votes:
-    """The quorum in numbers. *survives*: how many more voters may fail, whichever they are."""
+    """Quorum figures. `survives` is how many more voters may fail in the worst case."""
 
     present: int
     expected: int
@@ -178,7 +188,7 @@ Cell: TypeAlias = str | Text
 
 @dataclass(frozen=True)
 class Table:
-    """Rows of cells under column heads; every row is as long as *columns*."""
+    """A table in a report. Every row has one cell per column."""
 
     columns: tuple[Text, ...]
     rows: tuple[tuple[Cell, ...], ...]
@@ -191,7 +201,7 @@ class Table:
 
 @dataclass(frozen=True)
 class CodeBlock:
-    """Lines to show as they are, in a fixed-width font: a file, a log, a drawing."""
+    """Preformatted text, such as a file, log or diagram."""
 
     title: Text
     lines: str | Text
@@ -199,10 +209,16 @@ class CodeBlock:
 
 @dataclass(frozen=True)
 class Report:
-    """What the person is told, in the order it is shown. *data* is the same for a program (`do --json`).
+    """The output of a command, with fields in display order.
 
-    *asks*: the commands of ours that *next* names, as `Finding.ask`. *turns*: to the pages before and after this one, and to others like it. *is_public*: for all who read there, not for who asked alone.
-    *enclosed*: the files that come with it.
+    Attributes:
+        pairs: Labelled values.
+        next: Suggested next steps.
+        data: The machine-readable form, for `do --json`.
+        asks: The commands mentioned in `next`, in the format of `Finding.ask`.
+        turns: Buttons for paging and related reports.
+        is_public: Whether the whole channel sees it, not only the requester.
+        enclosed: The attached files.
     """
 
     level: Severity
@@ -221,10 +237,11 @@ class Report:
 
 @dataclass(frozen=True, kw_only=True)
 class ReminderSpec(Generic[A, F]):
-    """What a verb did that lasts until somebody ends it, and of which people are reminded now and then.
+    """Periodic reminders about a state that persists until someone ends it. Both functions are pure.
 
-    *of*: the same word for two that do the same; the newest counts. *remind*: what is told while the cluster says that it
-    lasts; None: it is over, for good. Raise `Refused` where nobody can say. Both are pure.
+    Attributes:
+        of: Returns a key for the state. Of several requests with the same key, only the newest is tracked.
+        remind: Returns the reminder, or None to end reminders for good. Raises `UserError` if the state is unknown.
     """
 
     of: Callable[[A], str]
@@ -233,18 +250,25 @@ class ReminderSpec(Generic[A, F]):
 
 @dataclass(frozen=True, kw_only=True)
 class Change(Generic[A, F]):
-    """What a verb that changes a cluster declares beside its report. Every function here is pure.
+    """The declaration of a subcommand that changes a cluster. Its functions are pure and take (args, facts).
 
-    *words*: what will be done, in one sentence. *check* returns all findings; a blocking one refuses the request.
-    *rests_on*: the facts on which an approval rests, with `cluster` and `config_version` at least; when they are no
-    longer the same, the request is superseded. *votes*: before and after. *confirm*: what an approver must type,
-    "" for nothing. *statement*: a question that an approver must answer in words, None for none.
-    After the last step the cluster is looked at until the report is good, for *settle_s* seconds at most. *left*: what
-    is told when the step of that number (from 0) did not succeed, or was not begun after others were, on the facts before
-    and now: what is left, what to do. It is told when two looks say the same, after as many seconds at the latest.
-    For *watch_s* seconds after it ended the cluster is looked at now and then, also where it is not known to have
-    succeeded; the first report of *watch* is told. *watch_further*: what is then asked in place of `Verb.further`, given
-    what the approval rested on; None for nothing else. *lasts*: what people are reminded of, None for nothing.
+    Attributes:
+        words: Summarizes the change in one sentence.
+        check: Returns all findings. A blocking one refuses the request.
+        plan: Returns the steps.
+        rests_on: Returns the preconditions, including at least `cluster` and `config_version`. If they change before
+            the run, the request is superseded.
+        undo: Describes how to revert the change.
+        votes: Returns the quorum before and after.
+        confirm: Returns the word that approvers must type, if any.
+        statement: Returns a question that approvers must answer, if any.
+        settle_s: How long to poll after the last step for the report to turn good.
+        left: Builds the failure report from (args, facts before, facts now, step index) when that step failed, or was
+            not started after others ran. It is sent once two polls agree, or after `settle_s`.
+        watch_s: How long to check for drift after the run, even if it is not known to have succeeded.
+        watch: Returns a report if there is drift. Only the first is sent.
+        watch_further: Replaces `Subcommand.further` in drift checks, and also receives the approved preconditions.
+        lasts: The reminders to send, if any.
     """
 
     words: Callable[[A, F], Text]
@@ -265,14 +289,17 @@ class Change(Generic[A, F]):
 
 @dataclass(frozen=True, kw_only=True)
 class Subcommand(Generic[A, F]):
-    """One thing the bot can do. Every function here is pure: values in, values out.
+    """One operation of an action. All its functions are pure.
 
-    The fields of *args* are the words after the verb, in order; its keyword-only fields are the `--options`
-    (a `bool` one is a flag). The fields of *facts* are what is looked at: `EachNode[T]` of every node, a plain `T`
-    of the first node that answers. *on* narrows both to some nodes; None means all. *change* is None for a read.
-    *is_bare*: meant when the words after the action are no verb's name, as in `expected 3`.
-    *further*: what can be asked only when those are known, by field and node; these fields are `EachNode[T]` with
-    `NOT_ASKED` as their default, and T needs no ARGV.
+    Attributes:
+        args: A dataclass of the positional arguments. Keyword-only fields are `--options`, or flags if `bool`.
+        facts: A dataclass of what to read: `PerNode[T]` from every node, plain `T` from the first that responds.
+        report: Builds the report from (args, facts before, facts after). A read gets the same facts twice.
+        on: Returns the nodes to read from, or None for all.
+        further: Returns follow-up reads that depend on the first facts. Their fields are `PerNode[T]` with the
+            default `NOT_QUERIED`, and `T` needs no `ARGV`.
+        change: The change it makes; None for a read.
+        is_bare: Whether it is selected by arguments without a subcommand name, as in `expected 3`.
     """
 
     name: str
@@ -291,9 +318,11 @@ AnySubcommand: TypeAlias = Subcommand[Any, Any]
 
 @dataclass(frozen=True, kw_only=True)
 class Action:
-    """One word after /pve-cluster, and its verbs. The first verb is meant when none is typed.
+    """A top-level command of /pve-cluster.
 
-    *help* is shown by `help NAME`: what the verbs are for, what really runs behind them, what to beware of.
+    Attributes:
+        verbs: The subcommands. The first is the default.
+        help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
     """
 
     name: str
@@ -304,20 +333,16 @@ class Action:
 
 @dataclass(frozen=True)
 class NoArgs:
-    """For a verb that takes no words."""
+    """The arguments of a subcommand that takes none."""
 
 
 @dataclass(frozen=True)
 class NoFacts:
-    """For a verb that looks at no node."""
-
-
-A_contra = TypeVar("A_contra", contravariant=True)
-F_contra = TypeVar("F_contra", contravariant=True)
+    """The facts of a subcommand that queries no node."""
 
 
 class ChangeModule(Protocol[A_contra, F_contra]):
-    """The functions of such a module; `Change` says what each is for."""
+    """A module whose functions are named after the `Change` fields they fill."""
 
     def words(self, args: A_contra, facts: F_contra, /) -> Text: ...
     def plan(self, args: A_contra, facts: F_contra, /) -> tuple[Step, ...]: ...
@@ -327,20 +352,20 @@ class ChangeModule(Protocol[A_contra, F_contra]):
 
 
 def change_from_module(by: ChangeModule[A, F], check: Callable[[A, F], list[Finding]]) -> Change[A, F]:
-    """What else it has is put in with `replace`."""
+    """Build a `Change` from a module's functions. Set other fields with `dataclasses.replace`."""
     return Change(words=by.words, check=check, plan=by.plan, rests_on=by.rests_on, undo=by.undo, votes=by.votes)
 
 
 class ExternalHosts(tuple[NodeName, ...]):
-    """As a field of facts: the hosts that the configuration names beside the nodes of a cluster, none of them a node.
+    """A facts field listing the cluster's configured hosts that are not nodes, such as the QDevice host.
 
-    They are asked nothing but what is further, and may have steps.
+    Only follow-up reads and steps can target them.
     """
 
     __slots__ = ()
 
 
 class OtherClusters(tuple[str, ...]):
-    """As a field of facts: the names of the other clusters in the configuration. Nothing is asked for them."""
+    """A facts field listing the names of the other configured clusters. It causes no read."""
 
     __slots__ = ()

@@ -1,4 +1,4 @@
-"""What an answer has beside its words: buttons to more of it, and files. Pure."""
+"""Navigation buttons and files that accompany a report."""
 
 from __future__ import annotations
 
@@ -14,9 +14,11 @@ MAX_ALT_LENGTH = 1_000  # Slack: files.getUploadURLExternal
 
 @dataclass(frozen=True)
 class NavButton:
-    """A button under an answer for more of it. *line*: the command of ours, as it is typed after /pve-cluster.
+    """A button below a report that runs a related command.
 
-    *has_form*: its words are first shown in a form, to be changed.
+    Attributes:
+        line: The command, without the leading /pve-cluster.
+        has_form: Whether to open a form for editing the arguments first.
     """
 
     label: Text
@@ -26,10 +28,15 @@ class NavButton:
 
 @dataclass(frozen=True)
 class Attachment:
-    """Files that follow an answer, made by *maker* when they are sent, *of* a plain value: JSON, in each language.
+    """Files that follow a report, generated when they are sent.
 
-    *comment*: what is said with them. *instead*: what is said in their place, given {why}. *alt*: a picture in words.
-    *channel*: where all may see them; "" for who asked alone.
+    Attributes:
+        maker: The generator to use.
+        of: The generator's input, as JSON in each language.
+        comment: The message sent with the files.
+        instead: The message sent if they are unavailable, with a `{why}` placeholder.
+        alt: The alt text of a picture.
+        channel: The channel to share them in; empty to send them only to the requester.
     """
 
     maker: AttachmentType
@@ -41,7 +48,7 @@ class Attachment:
 
 
 def picture_attachment(drawn: Text, alt: Text, comment: Text, channel: str = "") -> Attachment:
-    """*drawn*: the value of a picture, as JSON in each language. *alt*: all that it shows, in words."""
+    """Build a picture attachment from its JSON specification (`drawn`) and a complete description (`alt`)."""
     in_words = per_language(lambda language: truncate(alt.render(language), MAX_ALT_LENGTH))
     return Attachment("picture", drawn, comment, NO_PICTURE, in_words, channel)
 

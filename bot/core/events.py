@@ -1,4 +1,4 @@
-"""One thing that happened, for the audit ledger: its kind, its canonical text, its place in the hash chain. Pure."""
+"""Audit events, their canonical JSON form and the hash that chains them."""
 
 from __future__ import annotations
 
@@ -15,13 +15,13 @@ MAX_INT = 2**53 - 1
 
 
 class EventType(StrEnum):
-    """Everything that is ever recorded; a closed list, others script against it."""
+    """Every type of ledger event. The values are a public interface."""
 
     LEDGER_STARTED = "ledger.started"
-    LEDGER_UPGRADED = "ledger.upgraded"  # its database was brought to the tables of a newer version
-    LEDGER_COPIED = "ledger.copied"  # all before this was brought here from another database
-    LEDGER_MOVED = "ledger.moved"  # it goes on in another database, and no bot starts on this one
-    LEDGER_REOPENED = "ledger.reopened"  # it was moved, but goes on here nevertheless
+    LEDGER_UPGRADED = "ledger.upgraded"  # the database schema was migrated
+    LEDGER_COPIED = "ledger.copied"  # all earlier events were copied from another database
+    LEDGER_MOVED = "ledger.moved"  # continues in another database; the bot refuses to start on this one
+    LEDGER_REOPENED = "ledger.reopened"  # a moved database is in use again
     BOT_STARTED = "bot.started"
     BOT_STOPPED = "bot.stopped"
     COMMAND_RECEIVED = "command.received"
@@ -29,22 +29,22 @@ class EventType(StrEnum):
     COMMAND_REFUSED = "command.refused"
     COMMAND_FAILED = "command.failed"
     CONFIG_CHANGED = "config.changed"
-    CONFIG_REFUSED = "config.refused"  # a bot at work was told to take one that it cannot work with
+    CONFIG_REFUSED = "config.refused"  # a reload was rejected
     POLICY_CHANGED = "policy.changed"
-    PERSON_LINKED = "person.linked"  # to other accounts or logins than before
+    PERSON_LINKED = "person.linked"  # a person's accounts or logins changed
     AUDIT_READ = "audit.read"
     AUDIT_EXPORTED = "audit.exported"
     AUDIT_KEY_CHANGED = "audit.key_changed"  # checkpoints are signed by this key from now on
-    AUDIT_FOUND_BROKEN = "audit.found_broken"  # a row is not as it was written: nothing is signed
-    AUDIT_RECOVERED = "audit.recovered"  # an older database is in use, and somebody took responsibility for that
-    AUDIT_HELD = "audit.held"  # nothing of this is taken out of the database until it is released
+    AUDIT_FOUND_BROKEN = "audit.found_broken"  # a row was altered; signing stops
+    AUDIT_RECOVERED = "audit.recovered"  # an owner accepted a restored, older database
+    AUDIT_HELD = "audit.held"  # a hold prevents removal from the database until released
     AUDIT_RELEASED = "audit.released"
     AUDIT_PRUNED = "audit.pruned"  # the oldest events are in a sealed file, and no longer in the database
     REQUEST_CREATED = "request.created"
     REQUEST_REFUSED = "request.refused"
     REQUEST_APPROVED = "request.approved"
     REQUEST_DENIED = "request.denied"
-    REQUEST_EXPLAINED = "request.explained"  # why it was denied or stopped, said afterwards
+    REQUEST_EXPLAINED = "request.explained"  # a reason for a denial or stop was added later
     REQUEST_CANCELLED = "request.cancelled"
     REQUEST_EXPIRED = "request.expired"
     REQUEST_SUPERSEDED = "request.superseded"
@@ -54,26 +54,26 @@ class EventType(StrEnum):
     VOTE_REFUSED = "vote.refused"
     RUN_CLAIMED = "run.claimed"
     RUN_STOPPING = "run.stopping"
-    RUN_STARTED = "run.started"  # a step, before its first remote byte
-    RUN_FINISHED = "run.finished"  # a step
+    RUN_STARTED = "run.started"  # written before a step is sent to its node
+    RUN_FINISHED = "run.finished"  # a step ended
     RUN_SUCCEEDED = "run.succeeded"
     RUN_FAILED = "run.failed"
     RUN_ABORTED = "run.aborted"
     RUN_INDETERMINATE = "run.indeterminate"
     RUN_RECONCILED = "run.reconciled"
-    RUN_UNDONE = "run.undone"  # watched afterwards, it was seen not to hold
-    RUN_REMINDED = "run.reminded"  # what it did lasts until somebody ends it, and was seen to last
-    RUN_OVER = "run.over"  # that was seen to be over
-    OUTPUT_ERASED = "output.erased"  # what steps printed is gone; their events stay
+    RUN_UNDONE = "run.undone"  # a drift check found that the change no longer holds
+    RUN_REMINDED = "run.reminded"  # a temporary state, such as maintenance, is still active
+    RUN_OVER = "run.over"  # that temporary state has ended
+    OUTPUT_ERASED = "output.erased"  # step output was deleted; the events remain
     BREAKGLASS_OPENED = "breakglass.opened"
     BREAKGLASS_REVIEWED = "breakglass.reviewed"
-    INCIDENT_BEGAN = "incident.began"  # the watch saw, twice, that something is worse than it was
-    INCIDENT_OVER = "incident.over"  # and, twice, that it is no longer so
+    INCIDENT_BEGAN = "incident.began"  # the health monitor saw a problem in two polls
+    INCIDENT_OVER = "incident.over"  # the problem was absent in two polls
 
 
 @dataclass(frozen=True)
 class Event:
-    """*actor* is `TEAM/USER`, `os/LOGIN` or `bot`; *outcome* is one word; *detail* holds the rest, no floats."""
+    """An audit event. `actor` is `TEAM/USER`, `os/LOGIN` or `bot`; `outcome` is one word; `detail` has no floats."""
 
     kind: EventType
     actor: str
@@ -85,13 +85,13 @@ class Event:
 
 
 def canonical(body: Mapping[str, Json]) -> str:
-    """The one text of *body*: RFC 8785 without floats. Raise `TypeError` or `ValueError` for what it cannot hold."""
+    """Serialize as canonical JSON (RFC 8785 without floats). Raise `TypeError` or `ValueError` if impossible."""
     _require_canonical(body)
     return json.dumps(body, sort_keys=True, separators=(",", ":"), ensure_ascii=True, allow_nan=False)
 
 
 def chain_hash(previous: str, body: str) -> str:
-    """The hash of a row: it binds the text and, through *previous*, every row before it."""
+    """Return a ledger row's hash, which covers its body and, through `previous`, every earlier row."""
     return sha256(b"pve-audit/1\0" + bytes.fromhex(previous) + sha256(body.encode()).digest()).hexdigest()
 
 

@@ -1,4 +1,4 @@
-"""What people say in their own words: how much is kept of it, and where it is in a line, however it is quoted."""
+"""Find `--reason` values in a command line in any quoting style, and limit the length of free text."""
 
 from __future__ import annotations
 
@@ -9,11 +9,11 @@ from dataclasses import dataclass
 
 from bot.core.i18n import Text, UserError
 
-MAX_FREE_TEXT_LENGTH = 3000  # of one reason or statement; what an input of Slack's takes at most
+MAX_FREE_TEXT_LENGTH = 3000  # the limit of a Slack text input
 _DASH = "[-\u2010-\u2015\u2212\ufe63\uff0d]"
 _DOUBLE = '["\u201c-\u201f\u00ab\u00bb\u2033]'
 _SINGLE = "['\u2018-\u201b\u2032\u2039\u203a]"
-_NO_OPTION = rf"(?:(?!\s{_DASH}{{1,2}}\w).)*?"  # a quote that is not closed must not take the options that follow
+_NO_OPTION = rf"(?:(?!\s{_DASH}{{1,2}}\w).)*?"  # an unclosed quote must not swallow later options
 _SHELL = r"""(?:'[^']*'|"(?:\\.|[^"\\])*")+"""  # also as shlex.join writes it: 'don'"'"'t'
 _QUOTED = (
     _SHELL,
@@ -21,10 +21,10 @@ _QUOTED = (
     "\u00ab[^\u00ab\u00bb]*\u00bb",
     "\u201e[^\u201c-\u201e]*[\u201c\u201d]",
     f"{_DOUBLE}{_NO_OPTION}{_DOUBLE}",
-    f"{_SINGLE}{_NO_OPTION}{_SINGLE}",  # ends before a space: \u2018l\u2019h\u00f4te\u2019 is one
-    r"[\w%+=:,./@][\w%+=:,./@-]*",  # as shlex.join leaves it
+    f"{_SINGLE}{_NO_OPTION}{_SINGLE}",  # must end before a space, so it may contain apostrophes
+    r"[\w%+=:,./@][\w%+=:,./@-]*",  # a word that shlex.join leaves unquoted
 )
-# What stands behind --reason; or all of one shell word, as '--reason=\u2026'.
+# Matches the value after --reason, or a fully quoted '--reason=…'.
 _REASON = re.compile(
     rf"(?<!\S)(?:{_DASH}+reason(?P<glue>\s*=\s*|\s+)(?P<said>{'|'.join(_QUOTED)})"
     rf"|(?=[\"']{_DASH}+reason=)(?P<word>{_SHELL}))(?!\S)",
@@ -34,7 +34,7 @@ _REASON = re.compile(
 
 @dataclass(frozen=True)
 class FreeTextSpan:
-    """*words*: as a command line has them; *own*: the value among them. *start*, *end*: where in the line it stood."""
+    """Free text found at `line[start:end]`. `words` are its tokens for the parser; `own` is the unquoted value."""
 
     words: tuple[str, ...]
     own: str
@@ -43,18 +43,18 @@ class FreeTextSpan:
 
 
 def require_short(*own: str) -> None:
-    """Raise `Refused` for more than is kept of what somebody says."""
+    """Raise `UserError` if any text is longer than `MAX_FREE_TEXT_LENGTH`."""
     longest = max(map(len, own))
     if longest > MAX_FREE_TEXT_LENGTH:
         raise UserError(TOO_LONG.format(length=longest, most=MAX_FREE_TEXT_LENGTH))
 
 
 def find_reasons(line: str) -> Iterator[FreeTextSpan]:
-    """Each reason in *line*, in order; one whose quote is not closed is none."""
+    """Yield each `--reason` in order, skipping any with an unclosed quote."""
     for match in _REASON.finditer(line):
-        option, glue, own = _split_option(match)
-        words = (f"{option}={own}",) if "=" in glue and own else (option, own)
-        yield FreeTextSpan(words, own, match.start(), match.end())
+        option, separator, value = _split_option(match)
+        words = (f"{option}={value}",) if "=" in separator and value else (option, value)
+        yield FreeTextSpan(words, value, match.start(), match.end())
 
 
 def _split_option(match: re.Match[str]) -> tuple[str, str, str]:

@@ -1,10 +1,6 @@
-"""MERGED
+"""User-facing text in English and French, with numbers, plurals and dates formatted by CLDR rules.
 
-Numbers, plurals and dates as each language writes them: the rules of Unicode's CLDR, by Babel. Pure.
-
-Babel is imported where it is first needed: it takes a tenth of a second, which not every command line owes.
-
-Words for people: every sentence exists in English and in French.
+Babel is imported lazily, because it adds 0.1 s to startup and many CLI commands do not need it.
 """
 
 from __future__ import annotations
@@ -22,46 +18,20 @@ from bot.core.errors import BotError
 _LOCALES = {"en": "en_001", "fr": "fr"}
 
 
-def format_number(value: float, language: str) -> str:
-    """To the tenth, if there are any: `5`, `5.2`, `5,2`."""
-    from babel.numbers import format_decimal
-
-    return format_decimal(value, "#,##0.#", _LOCALES[language])
-
-
-def plural_form(n: int, forms: Sequence[str], language: str) -> str:
-    """The one of *forms*, singular and plural, that goes with *n*."""
-    from babel import Locale
-
-    return forms[Locale.parse(_LOCALES[language]).plural_form(n) != "one"]
-
-
-def format_date(at: datetime, parts: str, language: str) -> str:
-    """*parts*: those of it that are said, `MMMd` for 18 Dec."""
-    from babel.dates import format_skeleton
-
-    return format_skeleton(parts, at, locale=_LOCALES[language])
-
-
-def format_date_range(first: datetime, last: datetime, language: str) -> str:
-    """From one day to the other, and what both have in common once."""
-    from babel.dates import format_interval
-
-    return format_interval(first, last, "yMMMd", locale=_LOCALES[language])
-
-
 Language = Literal["en", "fr"]
 _LONE_SURROGATES = re.compile("[\ud800-\udfff]")
-_NO_BREAK_POSITIONS = re.compile(r"(?<=«) | (?=[:?!»])")  # a semicolon may stand between two commands to copy
+_NO_BREAK_POSITIONS = re.compile(r"(?<=«) | (?=[:?!»])")  # not before ";", which may separate shell commands
 
 
 @dataclass(frozen=True)
 class Text:
-    """One sentence in both languages; its {names} are filled in later, by the edge that shows it.
+    """A message template in both languages, rendered when the reader's language is known.
 
-    `{n} {n:vote|votes}`: the word in the form that goes with the number. What is no whole number is shown to the tenth.
-    *is_literal*: shown to the letter, for it may hold a line to copy; else French gets its no-break spaces here.
-    *code*: the stable name of the message, such as `ha.master-stale`. Every text that a finding states has one.
+    `{n:vote|votes}` selects the plural form for `n`. Floats are shown with at most one decimal.
+
+    Attributes:
+        is_literal: Whether to omit French no-break spaces, for text that may contain a command to copy.
+        code: The stable name of the message, such as `ha.master-stale`. The text of every finding has one.
     """
 
     en: str
@@ -75,14 +45,15 @@ class Text:
             raise ValueError(f"the two languages do not name the same values: {self.en!r}")
 
     def format(self, **values: object) -> Text:
-        """A value may be a `Text` itself: it is shown in the same language as the sentence."""
+        """Return a copy with placeholder values bound. A `Text` value is rendered in the same language."""
         return replace(self, values={**self.values, **values})
 
     def with_code(self, code: str) -> Text:
-        """Return this text under *code*, for a text that is composed at run time or wraps another."""
+        """Return this text under `code`, for a text that is composed at run time or wraps another."""
         return replace(self, code=code)
 
     def render(self, language: Language) -> str:
+        """Return the message in one language, with its placeholders filled in."""
         template = self.fr if language == "fr" else self.en
         if language == "fr" and not self.is_literal:
             template = _NO_BREAK_POSITIONS.sub("\N{NO-BREAK SPACE}", template)
@@ -90,7 +61,7 @@ class Text:
 
 
 class UserError(BotError):
-    """A reason to stop that the person should read; any other exception is a bug."""
+    """An expected failure whose `text` is shown to the user."""
 
     def __init__(self, text: Text) -> None:
         super().__init__(text.render("en"))
@@ -98,22 +69,22 @@ class UserError(BotError):
 
 
 def verbatim(words: str) -> Text:
-    """A text that reads alike in both languages: a name, a number, a command."""
+    """Wrap a string that needs no translation, such as a name, number or command."""
     return Text("{words}", "{words}", {"words": words})
 
 
 def literal(en: str, fr: str) -> Text:
-    """A text that is already filled in: what it says is shown as it is, braces too."""
+    """Wrap already rendered translations, which are shown unchanged, braces included."""
     return Text(_escape_braces(en), _escape_braces(fr), is_literal=True)
 
 
 def per_language(said: Callable[[Language], str]) -> Text:
-    """What *said* says in each language, as it is."""
+    """Build a literal text by calling a function once for each language."""
     return literal(said("en"), said("fr"))
 
 
 def join_texts(texts: Iterable[Text], between: str) -> Text:
-    """One after the other, each with its own values."""
+    """Join texts with a separator. Each keeps its own values."""
     values = {f"text{number}": text for number, text in enumerate(texts)}
     template = _escape_braces(between).join(f"{{{name}}}" for name in values)
     return Text(template, template, values)
@@ -124,12 +95,40 @@ def _escape_braces(words: str) -> str:
 
 
 def pluralize(n: int, *, en: tuple[str, str], fr: tuple[str, str]) -> Text:
-    """`1 vote`, `2 votes`: each language's own singular and plural, the number before it."""
+    """Return a count with its singular or plural noun: `1 vote`, `2 votes`."""
     return Text(f"{{n}} {{n:{'|'.join(en)}}}", f"{{n}} {{n:{'|'.join(fr)}}}", {"n": n})
 
 
+def format_number(value: float, language: str) -> str:
+    """Format with at most one decimal: `5`, `5.2`, `5,2`."""
+    from babel.numbers import format_decimal
+
+    return format_decimal(value, "#,##0.#", _LOCALES[language])
+
+
+def plural_form(n: int, forms: Sequence[str], language: str) -> str:
+    """Choose the singular or plural from `forms` for the number `n`."""
+    from babel import Locale
+
+    return forms[Locale.parse(_LOCALES[language]).plural_form(n) != "one"]
+
+
+def format_date(at: datetime, parts: str, language: str) -> str:
+    """Format a date by a CLDR skeleton (`parts`), such as `MMMd` for 18 Dec."""
+    from babel.dates import format_skeleton
+
+    return format_skeleton(parts, at, locale=_LOCALES[language])
+
+
+def format_date_range(first: datetime, last: datetime, language: str) -> str:
+    """Format a range of days without repeating a shared month or year."""
+    from babel.dates import format_interval
+
+    return format_interval(first, last, "yMMMd", locale=_LOCALES[language])
+
+
 def replace_surrogates(words: str) -> str:
-    """What is no character, as a byte of a node's file that is not UTF-8, becomes the replacement character."""
+    """Replace lone surrogates, such as those from invalid UTF-8 in a node's file, with U+FFFD."""
     return _LONE_SURROGATES.sub("\N{REPLACEMENT CHARACTER}", words)
 
 

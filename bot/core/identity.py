@@ -1,4 +1,4 @@
-"""Who somebody is: accounts, the person behind them, and what lets them use the bot. Pure."""
+"""Accounts, the users behind them and their group memberships."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.core.i18n import Language, Text, UserError
 
 
 class MembershipStatus(StrEnum):
-    """What an account is in the workspace; only a full member may use the bot."""
+    """An account's status in the workspace. In Slack, only full members may use the bot."""
 
     MEMBER = "member"
     GUEST = "guest"
@@ -18,13 +18,13 @@ class MembershipStatus(StrEnum):
     BOT = "bot"
     DEACTIVATED = "deactivated"
     EXTERNAL = "external"
-    OPERATOR = "operator"  # a person at the server's shell (`do`), mapped by [people]
-    UNMAPPED = "unmapped"  # a login at the server's shell that [people] does not know: may only read
+    OPERATOR = "operator"  # a CLI user (`do`) listed in [people]
+    UNMAPPED = "unmapped"  # a CLI user not listed in [people]; read-only
 
 
 @dataclass(frozen=True)
 class Account:
-    """One Slack account, or one OS login (*team* is then `os`). A name is never an identifier."""
+    """A Slack account, or an OS login if `team` is `os`. Display names are never used as identifiers."""
 
     team: str
     user: str
@@ -36,10 +36,13 @@ class Account:
 
 @dataclass(frozen=True)
 class User:
-    """An account as it was found just now. *person* is the same for all accounts of one human.
+    """The result of looking up an account.
 
-    *unknown_groups*: those of which nobody said now who is in them, and why. *zone*: their time zone, as
-    `Europe/Paris`, "" where nobody says.
+    Attributes:
+        person: An identifier shared by all accounts of one person.
+        standing: The membership status.
+        unknown_groups: Groups whose membership could not be read, each with the error.
+        zone: The time zone, such as `Europe/Paris`; empty if unknown.
     """
 
     account: Account
@@ -57,12 +60,12 @@ class User:
 
 
 def assume_unknown_groups(who: User) -> User:
-    """As they are if they are in every group of which nobody says who is in it."""
+    """Return the user as a member of every group that could not be read."""
     return replace(who, groups=who.groups | who.unknown_groups.keys())
 
 
 def check_membership(holds: Callable[..., bool], *people: User) -> bool:
-    """Whether it *holds* of them. Raise `Refused` if that hangs on a group of which nobody says now who is in it."""
+    """Evaluate `holds(*people)`, raising `UserError` if the result depends on a group that could not be read."""
     if holds(*people):
         return True
     if holds(*map(assume_unknown_groups, people)):

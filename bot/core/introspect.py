@@ -1,9 +1,4 @@
-"""MERGED
-
-What was typed, from the arguments that it was read as: to be typed again.
-
-The types of a class's fields, looked up once: annotations are words, which Python compiles anew at each look.
-"""
+"""Dataclass introspection: cached field types, and turning parsed arguments back into a command line."""
 
 from __future__ import annotations
 
@@ -11,9 +6,18 @@ from collections.abc import Iterator, Mapping
 from dataclasses import Field, fields
 from typing import Any, get_type_hints
 
+_FIELD_TYPES: dict[type, Mapping[str, Any]] = {}
+
+
+def field_types(kind: type) -> Mapping[str, Any]:
+    """Return a class's type hints by field name. Cached, because string annotations are compiled on every lookup."""
+    if kind not in _FIELD_TYPES:
+        _FIELD_TYPES[kind] = get_type_hints(kind)
+    return _FIELD_TYPES[kind]
+
 
 def format_command(action: str, args: Any) -> str:
-    """The whole command, with the words of *args*, a verb's, and its options as far as they were not left out."""
+    """Rebuild the full slash command from a subcommand's arguments, omitting defaults."""
     in_order = sorted(fields(args), key=lambda field: bool(field.kw_only))
     given = [(field, getattr(args, field.name)) for field in in_order]
     words = (word for field, value in given if value != field.default for word in _field_tokens(field, value))
@@ -28,17 +32,7 @@ def _field_tokens(field: Field[Any], value: object) -> Iterator[str]:
 
 
 def argument_tokens(value: object) -> tuple[str, ...]:
-    """The words of one argument as they were typed: none of one that was left out, several of a last one that repeats."""
+    """Return the tokens of an argument: none for None, one per item for a tuple."""
     if value is None:
         return ()
     return tuple(map(str, value)) if isinstance(value, tuple) else (str(value),)
-
-
-_FIELD_TYPES: dict[type, Mapping[str, Any]] = {}
-
-
-def field_types(kind: type) -> Mapping[str, Any]:
-    """By the name of the field."""
-    if kind not in _FIELD_TYPES:
-        _FIELD_TYPES[kind] = get_type_hints(kind)
-    return _FIELD_TYPES[kind]

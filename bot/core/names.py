@@ -1,4 +1,4 @@
-"""Names that are safe to put in a command line, because they were checked when they came in."""
+"""Validated value types that are safe to put in a command line, and a string type for secrets."""
 
 from __future__ import annotations
 
@@ -12,9 +12,9 @@ _CLUSTER = re.compile(r"[a-zA-Z0-9]([a-zA-Z0-9-]{0,13}[a-zA-Z0-9])?")
 
 
 class NodeName(str):
-    """A node's host name: one DNS label, so never an option and never shell syntax (`pve-node`, JSONSchema.pm).
+    """A node's host name: one DNS label, so never an option or shell syntax (`pve-node`, JSONSchema.pm).
 
-    Raise `Refused` if *name* is anything else.
+    Raises `UserError` if invalid.
     """
 
     def __new__(cls, name: str) -> Self:
@@ -24,7 +24,7 @@ class NodeName(str):
 
 
 class ClusterName(str):
-    """A cluster's name: as `pvecm create` takes it, 15 characters at most. Raise `Refused` if *name* is not one."""
+    """A name that `pvecm create` accepts, of at most 15 characters. Raises `UserError` if invalid."""
 
     def __new__(cls, name: str) -> Self:
         if not _CLUSTER.fullmatch(name):
@@ -33,7 +33,7 @@ class ClusterName(str):
 
 
 class Number(int):
-    """A whole number from 1 on, written in digits. Raise `Refused` if *word* is none."""
+    """A positive integer of at most six digits. Raises `UserError` if invalid."""
 
     def __new__(cls, word: str) -> Self:
         if not (word.isascii() and word.isdecimal() and 1 <= len(word) <= 6 and int(word) >= 1):
@@ -42,7 +42,7 @@ class Number(int):
 
 
 class Topic(str):
-    """A word to look up in the help. Raise `Refused` if it is more than a word."""
+    """A one-word help topic. Raises `UserError` if invalid."""
 
     def __new__(cls, word: str) -> Self:
         if not _HOST_LABEL.fullmatch(word):
@@ -51,7 +51,7 @@ class Topic(str):
 
 
 class Secret(str):
-    """A value that no repr, log or error shows; `reveal()` is the one way to it, for the edge that sends it."""
+    """A string that is masked in reprs, logs and errors. Call `reveal()` only where the value is needed."""
 
     def __repr__(self) -> str:
         return "***"
@@ -67,7 +67,7 @@ class Secret(str):
 
 
 def truncate(word: str, most: int = 60) -> str:
-    """What is repeated back to a person of what they typed: enough to recognise it, never 100 kB."""
+    """Shorten to `most` characters with an ellipsis, for example to quote user input in a message."""
     return word if len(word) <= most else word[: most - 1] + "…"
 
 

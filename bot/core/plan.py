@@ -1,4 +1,4 @@
-"""What was approved, as bytes: everything a person is shown and a node is sent, in one canonical text. Pure."""
+"""The plan that users approve, and its canonical text: everything shown to approvers and sent to nodes."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ VERSION = 1
 
 @dataclass(frozen=True)
 class Host:
-    """Where steps run, as it was when the plan was made: *login* as `user@host:port`, *fingerprint* of its host key."""
+    """A node's login (`user@host:port`) and host key fingerprint at planning time."""
 
     login: str
     fingerprint: str
@@ -26,7 +26,16 @@ class Host:
 
 @dataclass(frozen=True)
 class Plan:
-    """*rests_on*: the facts that must still hold. *confirm*: what an approver types. *statement*: what they answer."""
+    """A fully specified change. The field names are stored keys.
+
+    Attributes:
+        line: The command line.
+        verb: The subcommand's name.
+        words: A one-sentence summary.
+        rests_on: The preconditions that must still hold when it runs.
+        confirm: The word that approvers must type, if any.
+        statement: The question that approvers must answer, if any.
+    """
 
     cluster: str
     line: str
@@ -46,17 +55,17 @@ class Plan:
 
     @property
     def text(self) -> str:
-        """The one text of this plan: the same in every language, for every reader."""
+        """The canonical JSON form, which contains both languages and is the same for every reader."""
         return canonical({"v": VERSION, **_encode_plan(self)})
 
 
 def hash_plan(text: str) -> str:
-    """What a button carries and a vote names."""
+    """Return the hash by which buttons and votes refer to a plan's text."""
     return sha256(text.encode()).hexdigest()
 
 
 def parse_plan(text: str) -> Plan:
-    """The plan of a stored text; `read(text).text == text`. Raise `ValueError` if it is of another version."""
+    """Decode a plan so that `parse_plan(text).text == text`. Raise `ValueError` for an unknown version."""
     document = json.loads(text)
     if document.pop("v") != VERSION:
         raise ValueError("a plan of another version")
@@ -99,11 +108,17 @@ def _encode_step(step: Step) -> Json:
     }
 
 
-def _encode_finding(found: Finding) -> Json:
-    fix = _encode_text(found.fix) if found.fix else None
+def _encode_finding(finding: Finding) -> Json:
+    fix = _encode_text(finding.fix) if finding.fix else None
     # Plans stored without codes must serialize to the same bytes, or their hashes would change.
-    code: dict[str, Json] = {"code": found.code} if found.code else {}
-    return {"level": str(found.level), "text": _encode_text(found.text), "fix": fix, "blocks": found.blocks, **code}
+    code: dict[str, Json] = {"code": finding.code} if finding.code else {}
+    return {
+        "level": str(finding.level),
+        "text": _encode_text(finding.text),
+        "fix": fix,
+        "blocks": finding.blocks,
+        **code,
+    }
 
 
 def _encode_votes(votes: Votes | None) -> Json:
@@ -111,26 +126,26 @@ def _encode_votes(votes: Votes | None) -> Json:
 
 
 def _decode_plan(document: dict[str, Any]) -> Plan:
-    made = {
+    decoded = {
         "risk": Risk(document["risk"]),
         "words": literal(**document["words"]),
         "undo": literal(**document["undo"]),
         "statement": literal(**document["statement"]) if document["statement"] else None,
         "steps": tuple(_decode_step(step) for step in document["steps"]),
-        "findings": tuple(_decode_finding(found) for found in document["findings"]),
+        "findings": tuple(_decode_finding(finding) for finding in document["findings"]),
         "hosts": {NodeName(node): Host(**host) for node, host in document["hosts"].items()},
         "before": Votes(**document["before"]) if document["before"] else None,
         "after": Votes(**document["after"]) if document["after"] else None,
     }
-    return Plan(**{**document, **made})
+    return Plan(**{**document, **decoded})
 
 
 def _decode_step(step: dict[str, Any]) -> Step:
-    made = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
-    return Step(**{**step, **made})
+    decoded = {"on": NodeName(step["on"]), "title": literal(**step["title"]), "argv": tuple(step["argv"])}
+    return Step(**{**step, **decoded})
 
 
-def _decode_finding(found: dict[str, Any]) -> Finding:
-    fix = literal(**found["fix"]) if found["fix"] else None
-    text = literal(**found["text"]).with_code(found.get("code", ""))
-    return Finding(Severity(found["level"]), text, fix, found["blocks"])
+def _decode_finding(finding: dict[str, Any]) -> Finding:
+    fix = literal(**finding["fix"]) if finding["fix"] else None
+    text = literal(**finding["text"]).with_code(finding.get("code", ""))
+    return Finding(Severity(finding["level"]), text, fix, finding["blocks"])

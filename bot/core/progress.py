@@ -17,7 +17,7 @@ _listener: ContextVar[Listener | None] = ContextVar("progress_listener", default
 
 
 def report(notice: Text) -> None:
-    """Pass *notice* to this thread's listener, if any. A notice that cannot be stored does not fail the command."""
+    """Pass `notice` to this thread's listener, if any. A notice that cannot be stored does not fail the command."""
     if listener := _listener.get():
         with suppress(UserError):
             listener(notice)

@@ -1,7 +1,7 @@
-"""One step on one node, run at most once: what is sent, what the node knows of it, and what that proves. Pure.
+"""Run-once tickets for steps, and interpretation of the status that a node keeps for them.
 
-The recipe (design: "Exactly once on the node"): a transient systemd unit burns its own ticket before it acts, so what
-the node has kept tells whoever asks later what became of it.
+A transient systemd unit consumes its ticket before running the command. The state left on the node therefore lets any
+worker determine the outcome later. See docs/run-once.md.
 """
 
 from __future__ import annotations
@@ -13,18 +13,21 @@ from enum import StrEnum
 
 from bot.core.names import NodeName, Secret
 
-NODE_STATE_DIR = "/var/lib/pve-cluster-bot"  # on the node (docs/run-once.md)
-START_WITHIN_S = 60  # well below the grace after which an outcome is called unknown (follow.py)
+NODE_STATE_DIR = "/var/lib/pve-cluster-bot"  # see docs/run-once.md
+START_WITHIN_S = 60  # well below the step monitor's grace period for declaring an outcome unknown
 _ID = re.compile(r"[a-z0-9-]{1,60}")
 _RESULT = re.compile(r"(?P<why>[a-z-]+)(?: (?P<code>exited|killed|dumped) (?P<status>[A-Z0-9+-]{1,12}))?")
 
 
 @dataclass(frozen=True)
 class StepTicket:
-    """*id*: request and step, the same whoever runs it. *fingerprint*: the host key that the approved plan names.
+    """A single-use authorization to run one step on one node.
 
-    *not_after_s*: Unix seconds; by its own clock the node starts nothing later. So a worker that slept cannot start
-    what others have given up.
+    Attributes:
+        id: Derived from the request and step number, so it is the same for every worker.
+        fingerprint: The host key in the approved plan.
+        not_after_s: The start deadline in Unix seconds, by the node's clock. It keeps a stalled worker from starting
+            a step that others have given up on.
     """
 
     id: str
@@ -46,15 +49,20 @@ def ticket_id(request_id: str, number: int) -> str:
 
 
 def unit_name(id_: str) -> str:
-    """The systemd unit of the ticket *id_*."""
+    """Return the name of the ticket's systemd unit."""
     return f"pve-cluster-bot-{id_}"
 
 
 @dataclass(frozen=True)
 class StepStatus:
-    """What a node knows of a ticket. *spent*: it was burnt. *result*: what systemd wrote at its end, "" for nothing yet.
+    """A ticket's state on its node.
 
-    *is_active*: its unit exists and has not ended. *out*, *err*: what it printed so far, capped.
+    Attributes:
+        spent: Whether the ticket has been consumed.
+        is_active: Whether its unit exists and has not finished.
+        result: The result that systemd recorded; empty until the unit ends.
+        out: Standard output so far, capped in length.
+        err: Standard error so far, capped in length.
     """
 
     boot_id: str
@@ -66,29 +74,29 @@ class StepStatus:
 
 
 class StepOutcome(StrEnum):
-    """What became of a step."""
+    """The outcome of a step."""
 
     ACTIVE = "active"
     SUCCEEDED = "succeeded"
     FAILED = "failed"
     TIMED_OUT = "timed_out"
-    REFUSED = "refused"  # its guard said no: the command never ran
-    NEVER = "never"  # the ticket is whole and no unit is there: burn it, and it never will
+    REFUSED = "refused"  # the guard failed, so the command never ran
+    NEVER = "never"  # unused ticket and no unit; invalidating the ticket makes this final
     UNKNOWN = "unknown"
 
 
 @dataclass(frozen=True)
 class StepResult:
-    """*exit*: where the command ended by itself and not with 0."""
+    """A step's outcome (`fate`), with the exit code if the command exited by itself."""
 
     fate: StepOutcome
     exit: int | None = None
 
 
 def interpret_status(trace: StepStatus, started_boot_id: str) -> StepResult:
-    """What *trace* proves of a step that was started while the node ran as *started_boot_id* ("": not known).
+    """Determine a step's outcome from its status and the node's boot ID at the start (empty if unknown).
 
-    A node that has booted since and kept no result may have died in the middle: unknown, never "never ran".
+    A node that rebooted without recording a result may have crashed mid-step, so the outcome is UNKNOWN, not NEVER.
     """
     if trace.result:
         return _parse_result(trace.result)
@@ -100,14 +108,14 @@ def interpret_status(trace: StepStatus, started_boot_id: str) -> StepResult:
 
 
 def _parse_result(result: str) -> StepResult:
-    found = _RESULT.fullmatch(result.strip())
-    if found is None:
+    match = _RESULT.fullmatch(result.strip())
+    if match is None:
         return StepResult(StepOutcome.UNKNOWN)
-    why, code, status = found["why"], found["code"], found["status"]
-    if why == "exit-code" and code == "exited" and status.isdecimal():
+    reason, code, status = match["why"], match["code"], match["status"]
+    if reason == "exit-code" and code == "exited" and status.isdecimal():
         return StepResult(StepOutcome.FAILED, int(status))
     # systemd.exec(5), $SERVICE_RESULT: `exit-code` without a code is a guard's (ExecStartPre), the command never began.
-    return _RESULTS.get((why, code is not None), StepResult(StepOutcome.UNKNOWN))
+    return _RESULTS.get((reason, code is not None), StepResult(StepOutcome.UNKNOWN))
 
 
 _RESULTS: Mapping[tuple[str, bool], StepResult] = {

@@ -1,4 +1,4 @@
-"""When something is allowed: `Mon-Fri 08:00-18:00 Europe/Paris`, or `Sat 22:00-04:00 Europe/Paris` over the night. Pure."""
+"""Weekly time windows, such as `Mon-Fri 08:00-18:00 Europe/Paris` or `Sat 22:00-04:00 Europe/Paris`."""
 
 from __future__ import annotations
 
@@ -20,9 +20,7 @@ _FORM = re.compile(
 
 @dataclass(frozen=True)
 class TimeWindow:
-    """*days*: 0 is Monday. On each of them from *start*, included, to *end*, not included; that is on the next day where it
-    is not later than *start*.
-    """
+    """The interval [start, end) on each of `days` (0 is Monday). It runs into the next day if end <= start."""
 
     days: frozenset[int]
     start: time
@@ -30,28 +28,28 @@ class TimeWindow:
     zone: ZoneInfo
 
     def contains(self, at_us: int) -> bool:
-        there = datetime.fromtimestamp(at_us / 1e6, UTC).astimezone(self.zone)
-        day, now = there.weekday(), there.time()
+        local = datetime.fromtimestamp(at_us / 1e6, UTC).astimezone(self.zone)
+        day, now = local.weekday(), local.time()
         if self.start < self.end:
             return day in self.days and self.start <= now < self.end
         return (day in self.days and now >= self.start) or ((day - 1) % 7 in self.days and now < self.end)
 
 
 def parse(words: str) -> TimeWindow:
-    """Raise `ValueError` if *words* is not of the form above."""
-    found = _FORM.fullmatch(words)
-    if found is None:
+    """Parse a time window, or raise `ValueError`."""
+    match = _FORM.fullmatch(words)
+    if match is None:
         raise ValueError(f"not hours, as in “Mon-Fri 08:00-18:00 Europe/Paris”: {words!r}")
-    first = DAYS.index(found["first"])
-    last = DAYS.index(found["last"] or found["first"])
+    first = DAYS.index(match["first"])
+    last = DAYS.index(match["last"] or match["first"])
     days = frozenset((first + n) % 7 for n in range((last - first) % 7 + 1))
-    if found["from"] == found["to"]:
+    if match["from"] == match["to"]:
         raise ValueError(f"ends when it begins: {words!r}")
-    start, end = (time.fromisoformat(clock) for clock in (found["from"], found["to"].replace("24:00", "00:00")))
+    start, end = (time.fromisoformat(clock) for clock in (match["from"], match["to"].replace("24:00", "00:00")))
     try:
-        return TimeWindow(days, start, end, ZoneInfo(found["zone"]))
+        return TimeWindow(days, start, end, ZoneInfo(match["zone"]))
     except (ZoneInfoNotFoundError, ValueError, OSError):
-        raise ValueError(f"no such time zone: {found['zone']!r}") from None
+        raise ValueError(f"no such time zone: {match['zone']!r}") from None
 
 
 def is_within(words: str, at_us: int) -> bool:
@@ -59,11 +57,11 @@ def is_within(words: str, at_us: int) -> bool:
 
 
 def windows_open_between(every: Iterable[str], from_us: int, until_us: int) -> bool:
-    """Whether all of them allow some moment from *from_us*, included, to *until_us*, not included: looked at by the minute."""
-    hours = [parse(words) for words in every]
-    return any(all(one.contains(at_us) for one in hours) for at_us in range(from_us, until_us, MINUTE_US))
+    """Return whether all windows are open together at some time in [from_us, until_us), sampled by the minute."""
+    windows = [parse(words) for words in every]
+    return any(all(window.contains(at_us) for window in windows) for at_us in range(from_us, until_us, MINUTE_US))
 
 
 def windows_overlap(one: str, other: str) -> bool:
-    """Whether some moment of a week is allowed by both; in winter, for not all clocks change on the same day."""
+    """Return whether two windows overlap. Uses a January week, since zones change to DST on different days."""
     return windows_open_between((one, other), MONDAY_US, MONDAY_US + WEEK_US)

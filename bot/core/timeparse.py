@@ -1,9 +1,4 @@
-"""MERGED
-
-The words for times, in English and in French, without accents: a closed list. Pure.
-
-When somebody means: `yesterday`, `2h`, `la semaine dernière`, a date, in English and in French. Pure.
-"""
+"""Parse and format times: `yesterday`, `2h`, `la semaine dernière` or a date, from a fixed vocabulary."""
 
 from __future__ import annotations
 
@@ -73,7 +68,7 @@ AGO = re.compile(
 
 @dataclass(frozen=True)
 class RelativeTime:
-    """So many of a unit before now; months and years as the calendar has them. *typed*: as somebody said it."""
+    """An amount of time before now, with calendar months and years. `typed` is the original text."""
 
     count: int
     unit: str
@@ -81,12 +76,12 @@ class RelativeTime:
 
     @classmethod
     def of(cls, found: re.Match[str]) -> RelativeTime:
-        """Of what `AGO` found."""
+        """Build from a match of `AGO`."""
         count = 1 if found["count"] in _ONE else int(found["count"])
         return cls(count, UNITS[found["unit"]], found[0])
 
     def before(self, now: datetime) -> datetime:
-        """Raise `OverflowError` or `ValueError` for what is before the first year."""
+        """Subtract from `now`. Raise `OverflowError` or `ValueError` if the result is before year 1."""
         if self.unit not in {"months", "years"}:
             return now - timedelta(**{self.unit: self.count})
         months = now.year * 12 + now.month - 1 - self.count * (12 if self.unit == "years" else 1)
@@ -95,13 +90,13 @@ class RelativeTime:
 
 
 def calendar_words() -> list[str]:
-    """All that are understood as they are, for who typed nearly one of them."""
+    """Return the fixed phrases to offer as spelling suggestions."""
     return [*NOW, *DAYS, *PERIODS, *(name for name in WEEKDAYS if len(name) > 3)]
 
 
 TIMESTAMP_PATTERN = re.compile(r"\b\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC\b", re.ASCII)
 _TIMESTAMP_FORMAT = "%Y-%m-%d %H:%M:%S UTC"
-MAX_TIME_US = 2**63 - 1  # of what a database can count
+MAX_TIME_US = 2**63 - 1  # the largest database integer
 _TIME = r"(?P<hour>\d{1,2})(?::|h)(?P<minute>\d{2})(?::(?P<second>\d{2})(?:[.,]\d{1,6})?)?"
 _ZONE = r"(?P<zone>z|[+-]\d{2}:?\d{2})?"
 _AT_END = re.compile(rf"(?:^|(?P<glue>t|(?<=\d)t|\s+(?:at |a )?)){_TIME}{_ZONE}$")
@@ -117,7 +112,7 @@ _ASCII_EQUIVALENTS = str.maketrans({"\N{RIGHT SINGLE QUOTATION MARK}": "'", "\u0
 
 @dataclass(frozen=True)
 class TimeRange:
-    """From *start_us*, included, to *end_us*, not included; an instant begins where it ends. Unix microseconds."""
+    """The interval [start_us, end_us) in Unix microseconds. For an instant, both are equal."""
 
     start_us: int
     end_us: int
@@ -125,7 +120,7 @@ class TimeRange:
 
 @dataclass(frozen=True)
 class Calendar:
-    """*now*: the wall clock there, without a zone. *zone* None: that of this machine."""
+    """The reference for relative times: the naive local time `now` in `zone` (None for the system's zone)."""
 
     now: datetime
     zone: tzinfo | None = None
@@ -135,7 +130,7 @@ class Calendar:
         return cls(local_time(now_us, zone), zone)
 
     def to_us(self, wall: datetime) -> int:
-        """The calendar's first and last days are before and after all that is recorded."""
+        """Convert a local time to Unix microseconds, clamped to the range from 0 to `MAX_TIME_US`."""
         try:
             return max(0, int((wall if wall.tzinfo else wall.replace(tzinfo=self.zone)).timestamp() * 1_000_000))
         except (ValueError, OverflowError):
@@ -143,17 +138,17 @@ class Calendar:
 
 
 def local_time(at_us: int, zone: tzinfo | None) -> datetime:
-    """The wall clock of *zone* at that moment."""
+    """Return the naive local time in `zone`."""
     return datetime.fromtimestamp(at_us / 1_000_000, UTC).astimezone(zone).replace(tzinfo=None)
 
 
 def format_timestamp(at_us: int) -> str:
-    """As people read it: by the cluster's clocks, and in Slack each in their own zone."""
+    """Format a time in UTC for messages. The Slack views convert this form to each reader's time zone."""
     return datetime.fromtimestamp(at_us // 1_000_000, UTC).strftime(_TIMESTAMP_FORMAT)
 
 
 def parse_timestamp(words: str) -> int | None:
-    """What `moment` made *words* of; None for a time that no clock shows."""
+    """Parse the output of `format_timestamp`; return None if it is not a valid time."""
     try:
         return int(datetime.strptime(words, _TIMESTAMP_FORMAT).replace(tzinfo=UTC).timestamp()) * 1_000_000
     except ValueError:
@@ -161,7 +156,7 @@ def parse_timestamp(words: str) -> int | None:
 
 
 def format_iso_utc(at_us: int) -> str:
-    """To the second, as `span` reads it in every zone."""
+    """Format a time to the second, so that `parse_time_range` reads it identically in every zone."""
     try:
         return datetime.fromtimestamp(at_us // 1_000_000, UTC).strftime("%Y-%m-%dT%H:%M:%SZ")
     except (ValueError, OverflowError, OSError):
@@ -169,67 +164,67 @@ def format_iso_utc(at_us: int) -> str:
 
 
 def fold(words: str) -> str:
-    """Without accents, capitals and blanks that make no difference: “La semaine dernière” is `la semaine derniere`."""
+    """Normalize accents, case and whitespace: “La semaine dernière” becomes `la semaine derniere`."""
     plain = unicodedata.normalize("NFKD", words.translate(_ASCII_EQUIVALENTS))
     return " ".join("".join(c for c in plain if not unicodedata.combining(c)).lower().split())
 
 
 def parse_time_range(words: str, calendar: Calendar) -> TimeRange:
-    """What *words* mean there. Raise `Refused`, with the nearest that is understood, for what is no time."""
-    meant = fold(words)
-    for understood in (_parse_instant, _parse_period, _parse_day):
-        found = understood(meant, calendar)
+    """Parse a time expression, or raise `UserError` with the closest known phrase."""
+    normalized = fold(words)
+    for parser in (_parse_instant, _parse_period, _parse_day):
+        found = parser(normalized, calendar)
         if found is not None:
             return found
-    raise UserError(_unknown_time_message(words, meant))
+    raise UserError(_unknown_time_message(words, normalized))
 
 
-def _parse_instant(meant: str, calendar: Calendar) -> TimeRange | None:
-    if meant in NOW:
+def _parse_instant(normalized: str, calendar: Calendar) -> TimeRange | None:
+    if normalized in NOW:
         return _instant_range(calendar, calendar.now)
-    ago = AGO.fullmatch(meant)
+    ago = AGO.fullmatch(normalized)
     if ago:
         return _instant_range(calendar, _resolve_relative(calendar, RelativeTime.of(ago)))
-    timed = _AT_END.search(meant)
+    timed = _AT_END.search(normalized)
     if timed is None:
         return None
-    day = meant[: timed.start()].strip()
+    day = normalized[: timed.start()].strip()
     on = _parse_date(day, calendar.now) if day else calendar.now.date()
     if on is None:
         raise UserError(_unknown_time_message(day, day))
     return _instant_range(calendar, datetime.combine(on, _parse_time(timed), _parse_zone(timed["zone"])))
 
 
-def _parse_period(meant: str, calendar: Calendar) -> TimeRange | None:
-    if meant not in PERIODS:
+def _parse_period(normalized: str, calendar: Calendar) -> TimeRange | None:
+    if normalized not in PERIODS:
         return None
-    length, back = PERIODS[meant]
+    length, back = PERIODS[normalized]
     start = _period_start(calendar.now.date(), length, back)
     return _day_range(calendar, start, _period_start(start, length, -1))
 
 
-def _parse_day(meant: str, calendar: Calendar) -> TimeRange | None:
-    day = _parse_date(meant, calendar.now)
+def _parse_day(normalized: str, calendar: Calendar) -> TimeRange | None:
+    day = _parse_date(normalized, calendar.now)
     return None if day is None else _day_range(calendar, day, _add_days(day, 1))
 
 
-def _parse_date(meant: str, now: datetime) -> date | None:
-    """Raise `Refused` for a day that no calendar has."""
-    if meant in DAYS:
-        return now.date() + timedelta(days=DAYS[meant])
-    name = meant.removeprefix("last ").removesuffix(" dernier")
+def _parse_date(normalized: str, now: datetime) -> date | None:
+    """Parse a date, or return None if the text is not one. Raise `UserError` for an impossible date."""
+    if normalized in DAYS:
+        return now.date() + timedelta(days=DAYS[normalized])
+    name = normalized.removeprefix("last ").removesuffix(" dernier")
     if name in WEEKDAYS:
         back = (now.weekday() - WEEKDAYS[name]) % 7
-        return now.date() - timedelta(days=back or (7 if name != meant else 0))
+        return now.date() - timedelta(days=back or (7 if name != normalized else 0))
     for form in (_ISO, _EUROPEAN, _NAMED, _NAMED_FIRST):
-        found = form.fullmatch(meant)
+        found = form.fullmatch(normalized)
         if found and ("name" not in found.groupdict() or found["name"] in MONTHS):
-            return _calendar_day(found, now, meant)
+            return _calendar_day(found, now, normalized)
     return None
 
 
-def _calendar_day(found: re.Match[str], now: datetime, meant: str) -> date:
-    """Without a year: the last time that there was that day."""
+def _calendar_day(found: re.Match[str], now: datetime, normalized: str) -> date:
+    """Build a date from a match. Without a year, use its most recent occurrence."""
     month = MONTHS[found["name"]] if "name" in found.groupdict() else int(found["month"])
     try:
         if found["year"]:
@@ -237,7 +232,7 @@ def _calendar_day(found: re.Match[str], now: datetime, meant: str) -> date:
         this = date(now.year, month, int(found["day"]))
         return this if this <= now.date() else this.replace(year=now.year - 1)
     except ValueError:
-        raise UserError(NO_SUCH_DAY.format(word=truncate(meant))) from None
+        raise UserError(NO_SUCH_DAY.format(word=truncate(normalized))) from None
 
 
 def _parse_time(found: re.Match[str]) -> time:
@@ -259,8 +254,8 @@ def _parse_zone(word: str | None) -> tzinfo | None:
 
 
 def _resolve_relative(calendar: Calendar, ago: RelativeTime) -> datetime:
-    """Raise `Refused` for more than a calendar has."""
-    # Hours that went by, also where the clock was changed meanwhile; days are the calendar's.
+    """Return the time that long ago, or raise `UserError` if it is out of range."""
+    # Units up to hours are elapsed time, even across a DST change. Days and longer follow the calendar.
     is_short = ago.unit in {"hours", "minutes", "seconds"}
     try:
         return ago.before(calendar.now.replace(tzinfo=calendar.zone).astimezone(UTC) if is_short else calendar.now)
@@ -269,7 +264,7 @@ def _resolve_relative(calendar: Calendar, ago: RelativeTime) -> datetime:
 
 
 def _period_start(day: date, length: PeriodUnit, back: int) -> date:
-    """The first day of the period in which *day* is, or of the one so many before it."""
+    """Return the first day of the period that is `back` periods before the one containing `day`."""
     match length:
         case "week":
             return day - timedelta(days=day.weekday() + 7 * back)
@@ -290,13 +285,13 @@ def _instant_range(calendar: Calendar, wall: datetime) -> TimeRange:
 
 
 def _day_range(calendar: Calendar, first: date, after: date) -> TimeRange:
-    if after == first:  # the calendar ends
+    if after == first:  # date.max has no next day
         return TimeRange(MAX_TIME_US, MAX_TIME_US)
     return TimeRange(*(calendar.to_us(datetime.combine(day, time())) for day in (first, after)))
 
 
-def _unknown_time_message(words: str, meant: str) -> Text:
-    near = get_close_matches(meant, calendar_words(), n=1, cutoff=0.6)
+def _unknown_time_message(words: str, normalized: str) -> Text:
+    near = get_close_matches(normalized, calendar_words(), n=1, cutoff=0.6)
     hint = DID_YOU_MEAN.format(near=near[0]) if near else EXAMPLES
     return NO_TIME.format(word=truncate(words), hint=hint)
 

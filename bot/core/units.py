@@ -1,4 +1,4 @@
-"""Units. Whatever ends in `_us` is in microseconds; a time is counted from 1970, UTC."""
+"""Time units. Names ending in `_us` are in microseconds; timestamps count from the Unix epoch."""
 
 from __future__ import annotations
 

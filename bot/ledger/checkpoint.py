@@ -1,4 +1,4 @@
-"""A signed statement of what the whole ledger was at one moment (Ed25519 over the root of its tree). Pure."""
+"""Checkpoints, which are Ed25519 signatures over the ledger's Merkle root, and their keys and receipts."""
 
 from __future__ import annotations
 
@@ -25,8 +25,9 @@ KEY_BYTES = 32
 
 @dataclass(frozen=True)
 class Checkpoint:
-    """The first *size* rows of the ledger of *deployment*. *root*, *head_hash*: hex. *number* counts checkpoints, also
-    those in which nothing was new, so that none can be left out unseen.
+    """A commitment to the first `size` rows of a deployment's ledger. Hashes are in hex.
+
+    `number` increases with every checkpoint, even without new rows, so that a missing checkpoint is detectable.
     """
 
     deployment: str
@@ -39,20 +40,20 @@ class Checkpoint:
 
     @property
     def signed_bytes(self) -> bytes:
-        """The bytes under the signature."""
+        """The bytes that the signature covers."""
         return SIGNATURE_TAG + canonical({"v": 1, **asdict(self)}).encode()
 
 
 @dataclass(frozen=True)
 class SignedCheckpoint:
-    """*signature*: hex."""
+    """A checkpoint and its signature in hex."""
 
     checkpoint: Checkpoint
     signature: str
 
     @property
     def document(self) -> dict[str, Json]:
-        """As it stands in anchors, exports and receipts."""
+        """The JSON object used in anchors, exports and receipts."""
         return {"v": 1, **asdict(self.checkpoint), "signature": self.signature}
 
     @property
@@ -62,7 +63,7 @@ class SignedCheckpoint:
 
 @dataclass(frozen=True)
 class Receipt:
-    """That one row is in a signed checkpoint; with *prev_hash* and the text of the event anybody can verify it."""
+    """Proof that a row is included in a signed checkpoint. Anyone with the event's text can verify it."""
 
     seq: int
     prev_hash: str
@@ -72,28 +73,28 @@ class Receipt:
 
     @property
     def bytes(self) -> int:
-        """How many bytes the proof itself has."""
+        """The size of the inclusion proof."""
         return 32 * len(self.path)
 
     @property
     def document(self) -> dict[str, Json]:
-        own: dict[str, Json] = {"type": "receipt", "v": 1, "seq": self.seq, "prev_hash": self.prev_hash}
+        header: dict[str, Json] = {"type": "receipt", "v": 1, "seq": self.seq, "prev_hash": self.prev_hash}
         proof: dict[str, Json] = {"body_sha256": self.body_sha256, "path": [*self.path]}
-        return own | proof | {"checkpoint": self.signed.document}
+        return header | proof | {"checkpoint": self.signed.document}
 
 
 def parse_checkpoint(line: str) -> SignedCheckpoint:
-    """What `Signed.line` made. Raise `ValueError` if it is anything else."""
-    told = json.loads(line)
-    if not isinstance(told, dict) or told.pop("v", None) != 1:
+    """Parse `SignedCheckpoint.line`, or raise `ValueError`."""
+    document = json.loads(line)
+    if not isinstance(document, dict) or document.pop("v", None) != 1:
         raise ValueError("no checkpoint of version 1")
-    signature = told.pop("signature", None)
+    signature = document.pop("signature", None)
     kinds = {"number": int, "size": int, "at_us": int}
-    if told.keys() != {one.name for one in fields(Checkpoint)} or not isinstance(signature, str):
+    if document.keys() != {field.name for field in fields(Checkpoint)} or not isinstance(signature, str):
         raise ValueError("not the fields of a checkpoint")
-    if not all(type(value) is kinds.get(name, str) for name, value in told.items()):
+    if not all(type(value) is kinds.get(name, str) for name, value in document.items()):
         raise ValueError("not the values of a checkpoint")
-    return SignedCheckpoint(Checkpoint(**told), signature)
+    return SignedCheckpoint(Checkpoint(**document), signature)
 
 
 def key_id(public: bytes) -> str:
@@ -102,14 +103,14 @@ def key_id(public: bytes) -> str:
 
 @dataclass(frozen=True)
 class Signer:
-    """Holds the private key; no repr shows it. *former*: the public keys that signed before it."""
+    """The private signing key, which no repr reveals, and the public keys of its predecessors (`former`)."""
 
     key: Ed25519PrivateKey
     former: tuple[bytes, ...] = ()
 
     @classmethod
     def of(cls, secret: Secret, former: Iterable[bytes] = ()) -> Signer:
-        """Raise `Refused` unless *secret* is 32 bytes in base64 or hex, as `openssl rand -base64 32` makes them."""
+        """Load a key of 32 bytes in base64 or hex (`openssl rand -base64 32`), or raise `UserError`."""
         return cls(Ed25519PrivateKey.from_private_bytes(_decode_key(secret.reveal(), NOT_A_KEY)), tuple(former))
 
     @property
@@ -122,24 +123,24 @@ class Signer:
 
     @property
     def keyring(self) -> Keyring:
-        """Of the checkpoints that it goes on from."""
+        """The current and former public keys."""
         return Keyring.of([*self.former, self.public])
 
     def derive_key(self, label: bytes) -> bytes:
-        """Another key, for *label* alone: nobody finds this one by it."""
+        """Derive a separate key for the purpose `label`. It reveals nothing about the signing key."""
         return HKDF(SHA256(), KEY_BYTES, None, label).derive(self.key.private_bytes_raw())
 
     def sign(self, checkpoint: Checkpoint) -> SignedCheckpoint:
         return SignedCheckpoint(checkpoint, self.signature(checkpoint.signed_bytes))
 
     def signature(self, words: bytes) -> str:
-        """In hex. *words* begin with a tag of their own kind, so that none is taken for another."""
+        """Sign a message and return hex. The message must start with a domain separation tag."""
         return self.key.sign(words).hex()
 
 
 @dataclass(frozen=True)
 class Keyring:
-    """Public keys by their id: those whose signature counts."""
+    """The trusted public keys, by key ID."""
 
     keys: Mapping[str, bytes]
 
@@ -148,15 +149,15 @@ class Keyring:
         return cls({key_id(public): public for public in publics})
 
     def checkpoint_error(self, signed: SignedCheckpoint) -> str | None:
-        """What is wrong with the signature, or None."""
+        """Return why the checkpoint's signature is invalid, or None."""
         try:
             words = signed.checkpoint.signed_bytes
-        except (TypeError, ValueError):  # SQLite keeps anything in any column
+        except (TypeError, ValueError):  # SQLite allows any value in any column
             return "signature is wrong"
         return self.signature_error(signed.checkpoint.key_id, signed.signature, words)
 
     def signature_error(self, key_id: str, signature: str, words: bytes) -> str | None:
-        """The same of whatever else was signed."""
+        """Return why the signature of the message `words` is invalid, or None."""
         public = self.keys.get(key_id)
         if public is None:
             return "signed by an unknown key"
@@ -168,7 +169,7 @@ class Keyring:
 
 
 def parse_public_key(words: str) -> bytes:
-    """Of 32 bytes in base64 or hex. Raise `Refused` for anything else."""
+    """Decode 32 bytes from base64 or hex, or raise `UserError`."""
     return _decode_key(words, NOT_PUBLIC)
 
 

@@ -1,6 +1,6 @@
-"""What the configuration says, flat, and what changed in it since it was last recorded: as events of the ledger. Pure.
+"""Describe configuration changes as ledger events.
 
-Secrets stand in the configuration as references only, so there are none here.
+The configuration holds only references to secrets, so the events contain none.
 """
 
 from __future__ import annotations
@@ -13,11 +13,11 @@ from bot.core.events import Event, EventType
 
 FlatConfig = Mapping[str, str]
 POLICY_KEYS = ("policy", "groups", "break_glass", "audit.reading")
-EXCLUDED_KEYS = frozenset({"database.url"})  # where the ledger itself is, which may hold a name and a host
+EXCLUDED_KEYS = frozenset({"database.url"})  # may contain a user name and host
 
 
 def flatten(tables: Mapping[str, Json], prefix: str = "") -> dict[str, str]:
-    """Each value under its key, as `clusters.prod.nodes`; what is a list, as one."""
+    """Flatten nested tables to dotted keys such as `clusters.prod.nodes`. A list becomes one value."""
     found: dict[str, str] = {}
     for key, value in tables.items():
         name = f"{prefix}{key}"
@@ -29,36 +29,36 @@ def flatten(tables: Mapping[str, Json], prefix: str = "") -> dict[str, str]:
 
 
 def change_events(before: FlatConfig | None, now: FlatConfig, actor: str) -> Iterator[Event]:
-    """One event for what was set up, one for what people need and may, one for each person who is somebody else now.
+    """Yield a configuration event, a policy event if the policy changed, and one event per changed person.
 
-    *before* None: nothing was ever recorded. The first event holds all of *now*, for the next time.
+    `before` is None if nothing was recorded yet. The first event holds all of `now`, for the next comparison.
     """
     if before == now:
         return
     differing = _diff(before or {}, now)
-    own = {key: one for key, one in differing.items() if not key.startswith("people.") and not _is_policy(key)}
-    detail: dict[str, Json] = {"changed": _diff_detail(own), "now": dict(now), "is_first": before is None}
+    general = {key: item for key, item in differing.items() if not key.startswith("people.") and not _is_policy(key)}
+    detail: dict[str, Json] = {"changed": _diff_detail(general), "now": dict(now), "is_first": before is None}
     yield Event(EventType.CONFIG_CHANGED, actor, outcome="changed", detail=detail)
-    policy = {key: one for key, one in differing.items() if _is_policy(key)}
+    policy = {key: item for key, item in differing.items() if _is_policy(key)}
     if policy:
         yield Event(EventType.POLICY_CHANGED, actor, outcome="changed", detail={"changed": _diff_detail(policy)})
     for person in sorted({key.split(".")[1] for key in differing if key.startswith("people.")}):
-        theirs = {key: one for key, one in differing.items() if key.startswith(f"people.{person}.")}
+        theirs = {key: item for key, item in differing.items() if key.startswith(f"people.{person}.")}
         linked = any(new for _, new in theirs.values())
-        told: dict[str, Json] = {"person": person, "changed": _diff_detail(theirs)}
-        yield Event(EventType.PERSON_LINKED, actor, outcome="linked" if linked else "unlinked", detail=told)
+        person_detail: dict[str, Json] = {"person": person, "changed": _diff_detail(theirs)}
+        yield Event(EventType.PERSON_LINKED, actor, outcome="linked" if linked else "unlinked", detail=person_detail)
 
 
 def reassigned_clusters(before: FlatConfig, now: FlatConfig) -> dict[str, str]:
-    """Clusters with nodes that are another cluster's now, or their own under another name; and that one."""
+    """Map old cluster names to new ones where a cluster was renamed or a node now belongs to another."""
     new = _cluster_by_endpoint(now)
     return {old: new[place] for place, old in _cluster_by_endpoint(before).items() if new.get(place, old) != old}
 
 
 def _cluster_by_endpoint(stated: FlatConfig) -> dict[tuple[str, str], str]:
-    """The cluster that each node, by host and port, is in."""
+    """Map each node's host and port to its cluster."""
     found = (re.fullmatch(r"clusters\.([^.]+)\.nodes", key) for key in stated)
-    return {place: one[1] for one in found if one for place in _ENDPOINT.findall(stated[one[0]])}
+    return {endpoint: match[1] for match in found if match for endpoint in _ENDPOINT.findall(stated[match[0]])}
 
 
 _ENDPOINT = re.compile(r"host = ([^,}]*), name = [^,}]*, port = (\d+)")
@@ -70,7 +70,7 @@ def _diff(before: FlatConfig, now: FlatConfig) -> dict[str, tuple[str | None, st
 
 
 def _is_policy(key: str) -> bool:
-    return any(key == one or key.startswith(f"{one}.") for one in POLICY_KEYS)
+    return any(key == item or key.startswith(f"{item}.") for item in POLICY_KEYS)
 
 
 def _diff_detail(differing: Mapping[str, tuple[str | None, str | None]]) -> dict[str, Json]:
@@ -79,7 +79,7 @@ def _diff_detail(differing: Mapping[str, tuple[str | None, str | None]]) -> dict
 
 def _format_value(value: Json) -> str:
     if isinstance(value, list):
-        return "[" + ", ".join(_format_value(one) for one in value) + "]"
+        return "[" + ", ".join(_format_value(item) for item in value) + "]"
     if isinstance(value, dict):
-        return "{" + ", ".join(f"{key} = {_format_value(one)}" for key, one in sorted(value.items())) + "}"
+        return "{" + ", ".join(f"{key} = {_format_value(item)}" for key, item in sorted(value.items())) + "}"
     return str(value)

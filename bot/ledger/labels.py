@@ -1,4 +1,4 @@
-"""What each kind of event means, in a few words, for who reads one; `docs/audit.md` has them all too. Pure."""
+"""A short description of each event type. docs/audit.md lists them too."""
 
 from __future__ import annotations
 

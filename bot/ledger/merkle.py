@@ -1,6 +1,6 @@
-"""The tree over the ledger's rows (RFC 6962), and the proofs that one row is in it. Pure.
+"""The Merkle tree over ledger rows (RFC 6962) and its inclusion proofs.
 
-Nothing here needs all rows: a compact range (`Frontier`) of what was before, and the rows since, are enough.
+No operation needs all rows: a compact range (`Frontier`) and the rows added since are enough.
 """
 
 from __future__ import annotations
@@ -23,26 +23,27 @@ def node(left: bytes, right: bytes) -> bytes:
 
 @dataclass(frozen=True)
 class Frontier:
-    """All that the tree of the first *size* leaves must keep to grow: its whole subtrees, the largest first."""
+    """The roots of the complete subtrees over the first `size` leaves, largest first. Enough to extend the tree."""
 
     size: int = 0
     hashes: tuple[bytes, ...] = ()
 
     @classmethod
     def from_json(cls, size: int, text: str) -> Frontier:
-        """Of a JSON list of hashes in hex. Raise `ValueError` or `TypeError` unless there is one for each whole subtree:
-        the root alone has the right root too, but cannot grow.
+        """Parse a JSON list of hex hashes, one per complete subtree, or raise `ValueError` or `TypeError`.
+
+        The count matters: a list holding only the root gives the correct root but cannot be extended.
         """
         try:
-            hashes = tuple(bytes.fromhex(one) for one in json.loads(text))
+            hashes = tuple(bytes.fromhex(digest) for digest in json.loads(text))
         except RecursionError:
             raise ValueError("not a list of hashes") from None
-        if [len(one) for one in hashes] != [len(EMPTY)] * int.bit_count(size):
+        if [len(digest) for digest in hashes] != [len(EMPTY)] * int.bit_count(size):
             raise ValueError(f"not the hashes of a tree of {size}")
         return cls(size, hashes)
 
     def extended(self, leaves: Iterable[bytes]) -> Frontier:
-        """With those *leaves* (their hashes) after it."""
+        """Return the frontier after appending these leaf hashes."""
         level, old, new = [*leaves], [*self.hashes], list[bytes]()
         size, at = self.size + len(level), self.size
         while level:
@@ -71,24 +72,24 @@ def root(leaves: Iterable[bytes]) -> bytes:
 
 @dataclass(frozen=True)
 class AuditPaths:
-    """The audit paths of some leaves, in a tree of *size*: of all its nodes only those that they take, however large it is."""
+    """Inclusion proofs for selected leaves in a tree of `size`. Only the nodes they need are kept."""
 
     size: int
     nodes: Mapping[tuple[int, int], bytes]
 
     @classmethod
     def of(cls, before: Frontier, later: Iterable[bytes], size: int, indexes: Iterable[int]) -> AuditPaths:
-        """*indexes*: from 0, of leaves among *later*, which come right after *before*."""
+        """Build proofs for the leaves at `indexes` (from 0). They must be among `later`, the leaves after `before`."""
         taken = {place for index in indexes for place in _siblings(index, size)}
         return cls(size, {place: hash_ for place, hash_ in _nodes(before, later) if place in taken})
 
     def path(self, index: int) -> tuple[bytes, ...]:
-        """From the leaf up."""
+        """Return a leaf's sibling hashes, from the bottom up."""
         return tuple(self.nodes[place] for place in _siblings(index, self.size))
 
 
 def _siblings(index: int, size: int) -> Iterator[tuple[int, int]]:
-    """By level, from the leaves up, and place in it."""
+    """Yield the (level, position) of each sibling on a leaf's path, from the bottom up."""
     for level in range((size - 1).bit_length()):
         place = (index >> level) ^ 1
         if place <= (size - 1) >> level:
@@ -96,16 +97,16 @@ def _siblings(index: int, size: int) -> Iterator[tuple[int, int]]:
 
 
 def _nodes(before: Frontier, later: Iterable[bytes]) -> Iterator[tuple[tuple[int, int], bytes]]:
-    """Each as soon as it is whole; at the end those that hold the last leaves and have room for more."""
+    """Yield each node as its subtree is completed, then the incomplete nodes on the tree's right edge."""
     size, hashes = before.size, [*before.hashes]
     yield from _complete_subtrees(before)
     for hash_ in later:
-        level, whole = 0, hash_
-        yield (0, size), whole
+        level, subtree = 0, hash_
+        yield (0, size), subtree
         while size >> level & 1:
-            level, whole = level + 1, node(hashes.pop(), whole)
-            yield (level, size >> level), whole
-        hashes.append(whole)
+            level, subtree = level + 1, node(hashes.pop(), subtree)
+            yield (level, size >> level), subtree
+        hashes.append(subtree)
         size += 1
     rest = b""
     for level in range(size.bit_length()):

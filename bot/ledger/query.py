@@ -1,9 +1,4 @@
-"""MERGED
-
-What somebody wants to know of the ledger, how much of it they may read, and what is found. A port.
-
-How much of the ledger somebody may read. Pure.
-"""
+"""Audit queries, their results, read permissions and the interface for reading the ledger."""
 
 from __future__ import annotations
 
@@ -15,15 +10,23 @@ from typing import Literal, NamedTuple, Protocol
 from bot.core.action import Json
 from bot.core.units import SECOND_US
 
-QUARTER_US = 900 * SECOND_US  # no time zone begins its hour elsewhere
+QUARTER_US = 900 * SECOND_US  # every time zone offset is a multiple of 15 minutes
 FilterColumn = Literal["actor", "action", "cluster", "outcome"]
+
+
+class Scope(StrEnum):
+    """How much a user may read: their OWN events and requests, also those of their CLUSTERS, or ALL."""
+
+    OWN = "own"
+    CLUSTERS = "clusters"
+    ALL = "all"
 
 
 @dataclass(frozen=True)
 class ReadAccess:
-    """How far somebody's reading goes: the events of these accounts, and of these clusters.
+    """The events a user may read: those of `accounts` or `clusters`, or all if `is_all`.
 
-    *is_all*: everything, whatever else it names. *but*: the clusters of which nothing is read, whoever did it.
+    Events of the clusters in `but` are always excluded.
     """
 
     is_all: bool = False
@@ -42,9 +45,10 @@ FULL_ACCESS = ReadAccess(is_all=True)
 
 @dataclass(frozen=True)
 class AuditQuery:
-    """All that is given must hold; of several in one set, one. *since_us* is included, *until_us* is not.
+    """Event filters. Fields are combined with AND, and the values in a set with OR.
 
-    *kinds* and *actions* are one question: what. *text*: anywhere in the event, capitals or not.
+    `kinds` and `actions` form a single filter. `text` is a case-insensitive search of the whole event. `since_us` is
+    inclusive and `until_us` exclusive. `reach` limits the results to what the user may read.
     """
 
     actors: frozenset[str] = frozenset()
@@ -62,7 +66,7 @@ class AuditQuery:
 
 @dataclass(frozen=True)
 class Entry:
-    """One event as it is read. *body*: the text that was hashed. *detail*: of the body, empty where that is none."""
+    """A stored event. `body` is the hashed text; `detail` is parsed from it, and empty if it is corrupt."""
 
     seq: int
     at_us: int
@@ -80,9 +84,12 @@ class Entry:
 
 @dataclass(frozen=True)
 class Page:
-    """*entries*: the newest first. *older*, *newer*: the number to go on from, None where there is nothing more.
+    """A page of events, newest first.
 
-    *looked_back_us*: so far back was looked and no further, None where all was.
+    Attributes:
+        older: The sequence number to continue backwards from; None at the end.
+        newer: The sequence number to continue forwards from; None at the end.
+        looked_back_us: The earliest time searched; None if the search was complete.
     """
 
     entries: tuple[Entry, ...] = ()
@@ -92,7 +99,7 @@ class Page:
 
 
 class ActivityKey(NamedTuple):
-    """Who did what, in the quarter of an hour that began at *from_us*. *what*: the action, else the kind of event."""
+    """An actor and an action or event type (`what`), in the 15 minutes starting at `from_us`."""
 
     from_us: int
     actor: str
@@ -101,50 +108,42 @@ class ActivityKey(NamedTuple):
 
 @dataclass(frozen=True)
 class Activity:
-    """How often each deed was done. *looked_back_us*: so far back was looked and no further, None where all was."""
+    """Event counts (`deeds`). `looked_back_us` is the earliest time counted, or None if all events were."""
 
     deeds: Mapping[ActivityKey, int] = field(default_factory=dict)
     looked_back_us: int | None = None
 
 
 class LedgerReader(Protocol):
-    """The ledger, for those who ask. Nothing is checked here of who that is but by *reach*."""
+    """Read access to the ledger. It enforces no permissions other than `AuditQuery.reach`."""
 
     def page(
         self, inquiry: AuditQuery, *, before: int | None = None, after: int | None = None, limit: int = 10
     ) -> Page:
-        """The newest that fit. *before*, *after*: those older, or newer, than that event, and nearest to it."""
+        """Return the newest matches, or those immediately `before` or `after` a sequence number."""
 
     def count(self, inquiry: AuditQuery, most: int) -> int:
-        """How many there are, *most* + 1 for more than that. A search in texts counts as far back as it looks."""
+        """Count matches, up to `most + 1`. A text search counts only within its search horizon."""
 
     def extent(self, inquiry: AuditQuery, most: int) -> int | None:
-        """How many there are in all, *most* + 1 for more than that; None if it would take long to find out."""
+        """Count matches in the whole ledger, up to `most + 1`; return None if that would be slow."""
 
     def activity(self, inquiry: AuditQuery, most: int) -> Activity:
-        """Of the newest *most* events. A command counts when it ends."""
+        """Aggregate the newest `most` events. A command is counted when it ends."""
 
     def entry(self, seq: int) -> Entry | None: ...
 
     def story(self, request: str, limit: int) -> list[Entry]:
-        """All that is said of a request, in order."""
+        """Return a request's events, oldest first."""
 
     def problem(self, entry: Entry) -> str | None:
-        """What is wrong with it by itself and as the one after the one before it, or None."""
+        """Verify an entry and its link to the previous one; return the error or None."""
 
     def printed(self, entry: Entry) -> str | None:
-        """All that the step printed whose end it tells, "" for nothing, or where it was erased; None: it was altered."""
+        """Return the output of the step this entry ends: empty if none or erased, None if tampered with."""
 
     def known(self, what: FilterColumn) -> list[str]:
-        """All that were ever recorded."""
+        """Return the distinct values of a column."""
 
     def names(self, actors: Collection[str]) -> dict[str, str]:
-        """How each was called when they last did something, as far as that is recorded."""
-
-
-class Scope(StrEnum):
-    """OWN: one's own events and requests. CLUSTERS: also all of the clusters one may read of. ALL: everything."""
-
-    OWN = "own"
-    CLUSTERS = "clusters"
-    ALL = "all"
+        """Return the last recorded display name of each actor that has one."""

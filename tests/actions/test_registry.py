@@ -1,4 +1,4 @@
-"""What holds for all actions, present and future."""
+"""Invariants that every registered action must satisfy."""
 
 from __future__ import annotations
 

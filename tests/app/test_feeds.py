@@ -1,4 +1,4 @@
-"""A running bot sends its ledger to other systems, and says when it cannot."""
+"""A running bot forwards ledger events and reports delivery failures."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The one decision behind every door: who approves, what, and until when."""
+"""Who may approve a request, and until when."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The one decision behind every door: glass that is broken, and reviewed."""
+"""Break-glass approval and its review."""
 
 from dataclasses import replace
 from typing import Any

@@ -1,4 +1,4 @@
-"""The one decision behind every door: denied, cancelled, stopped, and settled when nobody knows."""
+"""Denying, cancelling, stopping and reconciling requests."""
 
 from dataclasses import replace
 

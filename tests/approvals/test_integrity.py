@@ -1,4 +1,4 @@
-"""What the ledger does not confirm is not run: a row that somebody changed, or wrote, in the database."""
+"""A request that the ledger does not confirm fails the integrity check."""
 
 from __future__ import annotations
 

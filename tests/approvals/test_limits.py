@@ -1,4 +1,4 @@
-"""Nobody floods the channel: what waits already is not asked twice, and not more than a handful."""
+"""Limits on duplicate and pending requests."""
 
 from __future__ import annotations
 

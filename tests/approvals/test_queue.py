@@ -1,4 +1,4 @@
-"""Whose turn it is: first approved, first run, one at a time on each cluster; runs that nobody works on first."""
+"""Queue order: orphaned runs first, then by approval time, one per cluster."""
 
 from __future__ import annotations
 

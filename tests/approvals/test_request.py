@@ -1,4 +1,4 @@
-"""The table of a request's life, and everything that must know each of its states."""
+"""The transition table, and the tables that must cover every state."""
 
 from pathlib import Path
 

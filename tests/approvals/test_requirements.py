@@ -1,4 +1,4 @@
-"""Who fills which place, and what a demand is as bytes."""
+"""Matching approvers to quotas, and serializing requirements."""
 
 from itertools import permutations
 

@@ -1,4 +1,4 @@
-"""Many people, and time, act on one request in any order: what must never be, never is. No database, no nodes."""
+"""Request invariants hold for any order of user actions and timers, without a database or nodes."""
 
 from dataclasses import replace
 
@@ -72,7 +72,7 @@ class OneRequest(RuleBasedStateMachine):
         if moved is not None:
             fields = {**fields, **moved.fields, "state": next_state(self.request.state, moved.move), "why": moved.why}
         votes = (*self.request.votes, vote) if vote else self.request.votes
-        self.request = replace(self.request, votes=votes, **fields)  # type: ignore[arg-type]  # by name
+        self.request = replace(self.request, votes=votes, **fields)  # type: ignore[arg-type]  # keyword arguments
         if not self.request.is_open:
             self.ended = self.request
 

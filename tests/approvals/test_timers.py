@@ -1,4 +1,4 @@
-"""What time does to a request."""
+"""Reminders, escalation and expiry."""
 
 import pytest
 from hypothesis import given

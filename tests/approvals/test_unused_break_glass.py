@@ -1,4 +1,4 @@
-"""A break-glass under which nothing was begun is in nobody's way: there is nothing to review."""
+"""A break-glass request that never started needs no review."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Whoever may not see the requests of a cluster decides nothing about them, whatever place is open."""
+"""Users who may not see a cluster's requests cannot act on them."""
 
 from __future__ import annotations
 

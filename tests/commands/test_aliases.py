@@ -1,4 +1,4 @@
-"""What French speakers type is what the grammar means, and no word of it is lost to another."""
+"""French keywords map to the right commands without collisions."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What bad input gets: one answer each, whole, and no node contacted. Forged and replayed requests: tests/app/web."""
+"""Invalid input gets one complete reply and contacts no node. See tests/app/web for forgery and replay."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field

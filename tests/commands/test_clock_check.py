@@ -1,4 +1,4 @@
-"""A node whose clock is so far ahead that it takes every step for too late is told before anybody is asked."""
+"""A node clock that is too far ahead blocks a change before approval."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The help is written from the actions, so every one of them must say what it is in both languages."""
+"""Generated help covers every action in both languages."""
 
 import re
 

@@ -1,4 +1,4 @@
-"""Lines as people type them: what was meant, and what is refused before anything is contacted."""
+"""Parsing and validation of command lines."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field

@@ -1,4 +1,4 @@
-"""Options under their old names, and places that take all words that are left."""
+"""Obsolete option names and variadic positional arguments."""
 
 from __future__ import annotations
 

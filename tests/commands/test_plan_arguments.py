@@ -1,6 +1,6 @@
-"""Whatever is typed after a verb that changes something: refused, or in the plan as it was typed, and nothing else is in it.
+"""An argument of a change is either refused or reaches the plan unchanged, with nothing injected.
 
-Down to the words of each step and of its guard: those that the plan of the example has, and new ones that are plain.
+Each token of a step or guard must come from the example's plan or be a plain word.
 """
 
 from __future__ import annotations

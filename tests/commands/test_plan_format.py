@@ -1,4 +1,4 @@
-"""A script that recurs in a plan is read once, and nothing of any step is lost by it."""
+"""Repeated scripts in a plan are abbreviated without losing information."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""From what was asked and seen to a plan, and whether it still stands later."""
+"""Building plans and detecting stale ones."""
 
 from dataclasses import dataclass, replace
 

@@ -1,4 +1,4 @@
-"""The one path of every command, with nodes that are values."""
+"""The command processor, with in-memory nodes."""
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace

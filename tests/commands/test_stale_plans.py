@@ -1,4 +1,4 @@
-"""What moves between approval and run supersedes every change of a QDevice, certificates, corosync, links, HA or guests: nothing of it is begun."""
+"""A cluster change between approval and execution supersedes the request before any step starts."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A finding whose fix names a command of ours has its button."""
+"""A fix that mentions a bot command gets a button."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A node that answers garbage: the parser names the line, and nothing else of the answer is lost."""
+"""Unparsable node output is reported by line, and the rest of the report survives."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass

@@ -1,4 +1,4 @@
-"""The configuration file: what is taken, what is refused, and that a secret never shows."""
+"""Loading and validating config.toml without revealing secrets."""
 
 import re
 import tomllib

@@ -1,4 +1,4 @@
-"""What the configuration points to: read from where it is said to be, and shown nowhere."""
+"""Secret references are resolved and their values never shown."""
 
 import tomllib
 from pathlib import Path

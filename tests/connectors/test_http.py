@@ -1,4 +1,4 @@
-"""A server that never stops talking, or sends elsewhere, holds nobody up."""
+"""HTTP posts are not held up by endless responses or redirects."""
 
 from __future__ import annotations
 

@@ -1,3 +1,5 @@
+"""Framing of batched SSH reads."""
+
 import pytest
 
 from bot.connectors.ssh.batch_protocol import (

@@ -1,4 +1,4 @@
-"""A reason is what the person wrote, whichever keyboard or shell put the quotes around it."""
+"""A reason is preserved in every quoting style."""
 
 from __future__ import annotations
 

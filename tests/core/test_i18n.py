@@ -1,4 +1,4 @@
-"""Words in two languages, and names that are safe."""
+"""Bilingual text and validated names."""
 
 import pytest
 from hypothesis import given

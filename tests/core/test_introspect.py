@@ -1,4 +1,4 @@
-"""What is to be typed again is what was typed."""
+"""Parsed arguments format back to the original command."""
 
 from __future__ import annotations
 

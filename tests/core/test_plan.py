@@ -1,4 +1,4 @@
-"""What is approved, as bytes."""
+"""Plan serialization and hashing."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""Nothing secret is left of what a program printed, and nothing is missing that an administrator reads it for."""
+"""Redaction removes secrets and keeps diagnostic output."""
 
 from __future__ import annotations
 

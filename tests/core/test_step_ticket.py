@@ -1,4 +1,4 @@
-"""What a node's trace of a ticket proves."""
+"""Interpreting a step's status on its node."""
 
 import pytest
 from hypothesis import given

@@ -1,4 +1,4 @@
-"""When something is allowed."""
+"""Parsing and matching time windows."""
 
 from datetime import UTC, datetime, timedelta
 from zoneinfo import ZoneInfo

@@ -1,4 +1,4 @@
-"""Words for times, in both languages, in the zone of who says them; and what is no time gets the nearest."""
+"""Parsing time expressions in both languages and the user's time zone."""
 
 from __future__ import annotations
 

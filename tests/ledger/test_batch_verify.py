@@ -1,4 +1,4 @@
-"""Many rows at once are taken for sound only if each by itself is."""
+"""Batch verification accepts rows only if each is intact."""
 
 from __future__ import annotations
 

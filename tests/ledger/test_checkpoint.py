@@ -1,4 +1,4 @@
-"""What a checkpoint says is what was signed, and nobody else's signature counts."""
+"""Checkpoint serialization, signing and key trust."""
 
 from __future__ import annotations
 
@@ -37,7 +37,7 @@ def test_what_is_signed_is_known_again_from_its_line() -> None:
 )
 def test_every_field_is_under_the_signature(changed: dict[str, object]) -> None:
     signed = SIGNER.sign(ONE)
-    forged = replace(signed, checkpoint=replace(ONE, **changed))  # type: ignore[arg-type]  # by name
+    forged = replace(signed, checkpoint=replace(ONE, **changed))  # type: ignore[arg-type]  # keyword arguments
     assert KEYS.checkpoint_error(forged) == "signature is wrong"
 
 

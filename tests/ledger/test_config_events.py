@@ -1,4 +1,4 @@
-"""What the configuration says, and which events tell of what changed in it."""
+"""Flattening the configuration and recording its changes as events."""
 
 from __future__ import annotations
 

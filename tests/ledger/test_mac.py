@@ -1,4 +1,4 @@
-"""Who can write to the database and cannot read the key of [audit] can neither ask for a change nor approve one."""
+"""Database write access without the audit key is not enough to request or approve a change."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The tree is that of RFC 6962, as a naive reading of its definition makes it, and its proofs prove what they say."""
+"""The Merkle tree and its proofs agree with a naive implementation of RFC 6962."""
 
 from __future__ import annotations
 

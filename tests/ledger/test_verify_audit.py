@@ -1,4 +1,4 @@
-"""An export is verified by its one file and a bare Python; whatever is changed in it is found, and said where."""
+"""The standalone verifier detects and locates tampering in an export."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The verifier says for which events an export is proof, and takes nothing in it that nobody signed."""
+"""The standalone verifier states what an export proves and rejects unsigned data."""
 
 from __future__ import annotations
 

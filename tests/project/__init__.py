@@ -1,0 +1,1 @@
+"""Tests of the project as a whole: documentation, packaging, scripts and source conventions."""

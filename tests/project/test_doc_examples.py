@@ -1,4 +1,4 @@
-"""What the documents show to be typed or written down is understood: by the bot, its command line and its configuration."""
+"""Command and configuration examples in the documentation are valid."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from bot.cli import app
 from bot.commands.help import with_help
 from bot.commands.parser import parse
 from bot.commands.policy import requirements_for
-from bot.config.loader import parse as configured
+from bot.config.loader import parse as parse_config
 from bot.core.names import ClusterName
 
 ROOT = Path(__file__).parents[2]
@@ -83,7 +83,7 @@ def with_piece(block: str) -> dict[str, Any]:
 
 @pytest.mark.parametrize(("page", "block"), PIECES)
 def test_each_piece_of_a_configuration_can_be_added_as_it_stands(page: str, block: str) -> None:
-    assert configured(with_piece(block), ROOT, ACTIONS).clusters
+    assert parse_config(with_piece(block), ROOT, ACTIONS).clusters
 
 
 def promises() -> list[tuple[str, str, str]]:
@@ -95,6 +95,6 @@ def promises() -> list[tuple[str, str, str]]:
 
 @pytest.mark.parametrize(("block", "typed", "who"), promises())
 def test_a_policy_asks_for_whom_the_page_says(block: str, typed: str, who: str) -> None:
-    rules = build_processor(configured(with_piece(block), ROOT), {}).rules
+    rules = build_processor(parse_config(with_piece(block), ROOT), {}).rules
     needed = requirements_for(parse(typed, ACTIONS), ClusterName("pve-prod"), rules)
     assert describe_approvers(needed).render("en") == who

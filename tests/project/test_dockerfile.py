@@ -1,4 +1,4 @@
-"""The Dockerfile, held to what can be held without an engine: its paths, its stages, its promises. `tests/lab/test_image.py` builds it."""
+"""Static checks of the Dockerfile. The lab tests build the image."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""What the documents say, held to what is there."""
+"""The documentation matches the repository."""
 
 import os
 import re

@@ -1,4 +1,4 @@
-"""What notes have wrong of a QDevice, certificates, corosync, links and moving guests: each is in the table of docs/actions.md, and a test holds what is done instead."""
+"""Each common misconception corrected in docs/actions.md has a test of the actual behavior."""
 
 from __future__ import annotations
 

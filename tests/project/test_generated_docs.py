@@ -1,4 +1,4 @@
-"""Pages that the code writes: the life of a request, every command."""
+"""The generated documentation pages are up to date."""
 
 from __future__ import annotations
 

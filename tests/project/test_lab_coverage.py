@@ -1,6 +1,4 @@
-"""Every verb that changes a cluster has a test on real nodes in which it does what it is for: the tables of the lab know
-only what forbids one, and how its steps fail. Needs no lab: it is looked whether the test is there.
-"""
+"""Every subcommand that changes a cluster has a lab test of its success path."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What monitoring is given beside the metrics: rules, a dashboard and a page, which name each other and nothing else."""
+"""Alert rules, the dashboard and the monitoring page agree with the metrics."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What a test has started ends with it, however the test ends."""
+"""Child processes end with the test run, however it ends."""
 
 import os
 import signal

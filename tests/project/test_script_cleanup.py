@@ -1,4 +1,4 @@
-"""What a script does when it is told to end is not ended with it."""
+"""A step script's cleanup survives the signal that triggers it."""
 
 from __future__ import annotations
 

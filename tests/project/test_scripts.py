@@ -1,4 +1,4 @@
-"""The scripts behind `make`, where they cannot do what they would: they say what is missing, why, and what to do."""
+"""The scripts behind `make` explain missing prerequisites."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""The site of the documentation: it is made without a warning, loads nothing from elsewhere, and has every command."""
+"""The documentation site builds without warnings, is self-contained and lists every command."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""All that people are told is there in both languages."""
+"""Every user-facing message exists in both languages."""
 
 from __future__ import annotations
 

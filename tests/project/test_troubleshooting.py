@@ -1,4 +1,4 @@
-"""The page on troubleshooting quotes the bot: what it quotes is what the bot says."""
+"""The troubleshooting page quotes the bot's actual messages."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What `pipx install` brings runs where nothing of the checkout is."""
+"""The installed wheel runs outside the checkout."""
 
 import re
 import subprocess

@@ -91,7 +91,7 @@ def asked_again(court: ApprovalHarness) -> None:
     """Apply the current policy."""
     court.judge.docket.file(
         Submission(make_request(id="abc-2", demand=OPS), ()), Event(EventType.COMMAND_ANSWERED, "bot")
-    )  # type: ignore[attr-defined]  # of the store
+    )
 
 
 def knows(court: ApprovalHarness, *people: User) -> None:

@@ -108,7 +108,7 @@ def notary(engine: Engine, clock: Clock, **places: object) -> Checkpointer:
         15 * MINUTE_US,
         CheckpointMessages(witness.anchored, witness.receipt, witness.broken),
         SqlLedger(engine, clock).record,
-        **places,  # type: ignore[arg-type]  # by name
+        **places,  # type: ignore[arg-type]  # keyword arguments
     )
 
 

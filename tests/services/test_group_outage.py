@@ -38,7 +38,7 @@ def a_court(engine: Engine) -> ApprovalHarness:
     court.rules.demand = two
     court.judge.docket.file(
         Submission(make_request(id="abc-2", demand=two), ()), Event(EventType.COMMAND_ANSWERED, "bot")
-    )  # type: ignore[attr-defined]  # of the store
+    )
     return court
 
 

@@ -1,4 +1,4 @@
-"""From a recorded command to its recorded answer, with a real database."""
+"""The inbox worker, from stored command to stored reply, on a real database."""
 
 import json
 from collections.abc import Iterator, Sequence

@@ -1,4 +1,4 @@
-"""Each destructive run has its receipt in its thread, once, however it ended."""
+"""Every destructive run gets exactly one receipt in its thread."""
 
 from __future__ import annotations
 

@@ -1,0 +1,1 @@
+"""Builders, fakes and harnesses shared by several test packages."""

@@ -1,4 +1,4 @@
-"""The judge on a real database, with people, rules and channels that are as a test says."""
+"""An `ApprovalService` on a real database, with fake users, policy and channels."""
 
 from __future__ import annotations
 
@@ -38,10 +38,10 @@ TWO = ApprovalRequirements((ApproverQuota(ANYONE, 2),))
 
 @dataclass
 class FakePolicy:
-    """A workflow as far as the judge and a sweep know it."""
+    """The part of `CommandProcessor` that the approval service and request timers use."""
 
     demand: ApprovalRequirements | None = TWO
-    askers: frozenset[str] = frozenset()  # the group of those who may ask, none for everybody
+    askers: frozenset[str] = frozenset()  # groups a requester must be in; empty for anyone
 
     def demand_now(self, _plan: Plan) -> ApprovalRequirements | None:
         return self.demand
@@ -52,7 +52,7 @@ class FakePolicy:
 
 @dataclass
 class FakeChannels:
-    """*shared*: with another organisation, by now."""
+    """A channel checker. `shared` holds the channels shared with another organization."""
 
     shared: set[str] = field(default_factory=set)
     asked: list[str] = field(default_factory=list)
@@ -89,13 +89,13 @@ class ApprovalHarness:
         return found
 
     def lose(self, id_: str = "abc-1") -> None:
-        """It ran, and nobody knows what became of it."""
+        """Move the request to the INDETERMINATE state."""
         for move in (Trigger.APPROVE, Trigger.CLAIM, Trigger.LOSE):
             self.judge.docket.change(id_, lambda _now, _at_us, move=move: RequestUpdate(moved=Transition(move)))  # type: ignore[misc]  # bound in the loop
 
 
 def make_harness(engine: Engine) -> ApprovalHarness:
-    """Alice has asked for what takes two others."""
+    """Build a harness with one request by Alice that needs two approvals."""
     docket = SqlRequestRepository(engine, count(NOON_US).__next__)
     docket.file(Submission(make_request(demand=TWO), ()), Event(EventType.COMMAND_ANSWERED, str(ALICE.account)))
     people = FakeDirectory({one.account.user: one for one in (ALICE, BOB, CAROL)})

@@ -1,4 +1,4 @@
-"""A request, a plan and the people around it, for tests of pure code."""
+"""Sample users, plans and requests."""
 
 from __future__ import annotations
 
@@ -57,7 +57,7 @@ def make_request(
     made: Plan | None = None,
     **fields: object,
 ) -> Request:
-    """Asked for by Alice at noon, one hour to approve."""
+    """Build a request that Alice made at noon, with one hour to approve it."""
     made = made or make_plan()
     values: dict[str, object] = {
         "id": "abc-1",
@@ -74,4 +74,4 @@ def make_request(
         "steps": tuple(StepRun(number) for number in range(len(made.steps))),
         **fields,
     }
-    return Request(state=state, demand=demand or ApprovalRequirements((ApproverQuota(ANYONE),)), **values)  # type: ignore[arg-type]  # by name
+    return Request(state=state, demand=demand or ApprovalRequirements((ApproverQuota(ANYONE),)), **values)  # type: ignore[arg-type]  # keyword arguments

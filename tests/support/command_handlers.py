@@ -1,4 +1,4 @@
-"""A clerk for commands that only read."""
+"""A command handler for read-only commands."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.services.inbox_worker import CommandHandler, Directory
 
 
 class Unused:
-    """What no read may touch."""
+    """A dependency that fails the test if it is used."""
 
     def __getattr__(self, name: str) -> Any:
         raise NotImplementedError(name)

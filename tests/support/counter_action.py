@@ -1,4 +1,4 @@
-"""Actions for tests that rest on one number of one node, and change it in steps."""
+"""A minimal change action whose only precondition is a number read from one node."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ class Facts:
 
 
 def counter_action(name: str, done: str, undo: str, steps: Callable[[int], tuple[Step, ...]]) -> Action:
-    """*done*: what its report says. *steps*: for the number as it was seen."""
+    """Build the action. `done` is its report's headline, and `steps` builds the plan from the number."""
     change = Change[NoArgs, Facts](
         words=lambda _args, _facts: verbatim(f"{name} it"),
         check=lambda _args, _facts: [],

@@ -1,4 +1,4 @@
-"""Asking for the one decision, and what is refused, for its tests."""
+"""Shortcuts for calling `decide` in tests."""
 
 from dataclasses import replace
 

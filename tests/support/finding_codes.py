@@ -9,7 +9,7 @@ import pytest
 
 from bot.core.action import Finding
 
-HELPERS = {__name__, "dataclasses", "bot.core.action"}  # replace() and no() act for their caller
+HELPERS = {__name__, "dataclasses", "bot.core.action"}  # replace() and blocker() act for their caller
 LOADER = "bot.core.plan"  # plans stored by 0.1.0 have no codes
 
 

@@ -1,4 +1,4 @@
-"""Runs a bot command through the real workflow against in-process nodes."""
+"""Run a command through the real `CommandProcessor` against in-process nodes."""
 
 import io
 from contextlib import redirect_stdout
@@ -52,7 +52,7 @@ class Result:
         return [finding.code for finding in self.findings if finding.level in {Severity.WARNING, Severity.BAD}]
 
     def finding(self, code):
-        """The only finding with *code*."""
+        """Return the only finding with `code`."""
         assert self.codes.count(code) == 1, (self.codes, self.text)
         return self.findings[self.codes.index(code)]
 
@@ -72,20 +72,20 @@ class _PlanningExecutor:
 
 
 def run(nodes, line, **cluster_options):
-    """Answer *line* from *nodes*. A change is planned but not executed."""
+    """Answer `line` from `nodes`. A change is planned but not executed."""
     cluster = Cluster(ClusterName("lab"), nodes, hands=_PlanningExecutor(), **cluster_options)
     return Result(CommandProcessor({cluster.name: cluster}, ACTIONS).process(line, ALICE))
 
 
 def ssh_failure(message, node, **values):
-    """What the SSH layer returns for *message*, one of `bot.connectors.ssh.messages`."""
+    """Build the error that the SSH connector returns for one of its messages."""
     return messages.unreachable_error(
         message, Login(node, 22, "root", Path("/etc/pve-cluster-bot/id_ed25519")), **values
     )
 
 
 def split_option(args, *names):
-    """Return the values of the option spelled as any of *names*, and the remaining arguments."""
+    """Return the values of the option spelled as any of `names`, and the remaining arguments."""
     values, remaining, args = [], [], iter(args)
     for arg in args:
         name, equals, value = arg.partition("=")

@@ -1,4 +1,4 @@
-"""An export of a real ledger, to be altered and verified."""
+"""An export of a real ledger that tests can tamper with and verify."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ Lines = list[dict[str, Any]]
 
 @dataclass(frozen=True)
 class ExportFixture:
-    """An export of some rows, and the checkpoints before it."""
+    """A ledger, its checkpoints and a directory to export them to."""
 
     engine: Engine
     folder: Path
@@ -54,20 +54,21 @@ class ExportFixture:
         self.path.write_text("".join(f"{json.dumps(one, separators=(',', ':'))}\n" for one in told))
 
     def altered(self, alter: Callable[[Lines], object]) -> tuple[int, str]:
-        """What is said of it once somebody did that to its lines."""
+        """Export, apply `alter` to the lines, and return the verifier's result."""
         told = self.write()
         alter(told)
         self.put(told)
         return self.here()
 
     def verify(self, *words: str) -> tuple[int, str]:
-        """By a bare Python, which sees nothing of this project."""
+        """Run the verifier as a standalone script in isolated mode."""
         argv = [sys.executable, "-I", verify_audit.__file__, str(self.path), *words]
         done = subprocess.run(argv, capture_output=True, text=True, check=False, cwd="/", env={"PATH": "/usr/bin:/bin"})
         assert done.stderr == ""
         return done.returncode, done.stdout.strip()
 
     def here(self, *anchors: Path, keys: tuple[str, ...] = (KEY,)) -> tuple[int, str]:
+        """Run the verifier in this process."""
         return verify_audit.verify(str(self.path), keys, [str(one) for one in anchors])
 
 
@@ -88,6 +89,6 @@ def first(told: Lines, kind: str = "event") -> dict[str, Any]:
 
 
 def rewrite_event(one: dict[str, Any], **values: object) -> None:
-    """By somebody who knows how a row is hashed."""
+    """Change an event's body and recompute its hash."""
     one["body"] = json.dumps({**json.loads(one["body"]), **values}, sort_keys=True, separators=(",", ":"))
     one["hash"] = verify_audit.chain_hash(one["prev_hash"], one["body"])

@@ -1,4 +1,4 @@
-"""A program of ours as a process of its own, forked from one that has the imports: with `python -m` they take most of the time."""
+"""Run the bot's programs in processes forked from a preloaded server, to skip the import time of `python -m`."""
 
 from __future__ import annotations
 
@@ -19,21 +19,19 @@ from typing import Self
 
 PR_SET_PDEATHSIG = 1  # prctl(2)
 FORKS = multiprocessing.get_context("forkserver")
-# What most programs begin with, and what they load later.
+# Preload what most commands import, including their lazy imports.
 FORKS.set_forkserver_preload(
     ["bot.cli", "bot.app.server", "bot.demo.run", "bot.store.admin.revisions", "bot.slack.api.check"]
 )
 
 
 class Program:
-    """As `subprocess.Popen` would begin `python -m MODULE WORDS`, in a session of its own. What it prints is added to the
-    files *out* and *err*.
-    """
+    """The equivalent of `python -m MODULE ARGS` in a new session, with output appended to `out` and `err`."""
 
     def __init__(self, module: str, *words: str, env: Mapping[str, str], out: Path, err: Path) -> None:
         self._process = FORKS.Process(target=_run_child, args=(module, words, dict(env), out, err))
         self._process.start()
-        # Whoever is interrupted before it has ended this does so on its way out: there it would wait for it for ever.
+        # Terminate the child at exit. Otherwise an interrupted test run would wait for it forever.
         util.Finalize(None, self.send_signal, (signal.SIGTERM,), exitpriority=1)
 
     def __enter__(self) -> Self:
@@ -49,11 +47,11 @@ class Program:
 
     @property
     def returncode(self) -> int | None:
-        """As `subprocess` has it: None while it runs, below 0 for a signal."""
+        """The exit code: None while running, negative if killed by a signal."""
         return self._process.exitcode
 
     def wait(self, timeout_s: float | None = None) -> int:
-        """Raise `TimeoutError` if it still runs."""
+        """Return the exit code, or raise `TimeoutError`."""
         self._process.join(timeout_s)
         if self.returncode is None:
             raise TimeoutError(f"still runs after {timeout_s:.0f} s")
@@ -68,7 +66,7 @@ class Program:
 
 
 def run(module: str, *words: str, env: Mapping[str, str], timeout_s: float = 60) -> subprocess.CompletedProcess[str]:
-    """As `subprocess.run` would `python -m MODULE WORDS`."""
+    """Run a module to completion, like `subprocess.run`."""
     with tempfile.TemporaryDirectory() as folder:
         out, err = Path(folder, "out"), Path(folder, "err")
         with Program(module, *words, env=env, out=out, err=err) as program:
@@ -81,8 +79,8 @@ def run(module: str, *words: str, env: Mapping[str, str], timeout_s: float = 60)
 
 def _run_child(module: str, words: tuple[str, ...], env: dict[str, str], out: Path, err: Path) -> None:
     os.setsid()
-    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)  # the parent lives as long as whoever wanted this
-    gc.freeze()  # what was imported before stays shared, and is not gone through again and again
+    ctypes.CDLL(None).prctl(PR_SET_PDEATHSIG, signal.SIGTERM)  # the fork server lives as long as the test process
+    gc.freeze()  # keep preloaded objects shared and out of garbage collection
     for path, number in ((out, 1), (err, 2)):
         opened = os.open(path, os.O_WRONLY | os.O_CREAT | os.O_APPEND, 0o644)
         os.dup2(opened, number)

@@ -1,4 +1,4 @@
-"""Answers that real nodes gave, by situation, as nodes that can be asked again."""
+"""Replay output recorded from real nodes in various quorum situations."""
 
 import json
 from collections.abc import Mapping, Sequence
@@ -26,21 +26,23 @@ def members(me: str, nodes: Mapping[str, int], *, quorate: bool, online: Sequenc
 
 
 def stopped(*nodes: str) -> dict[tuple[str, str], str | Text | CommandResult]:
-    """Corosync does not run on *nodes*, by their own word."""
+    """Return overrides that make `nodes` report that corosync is not running."""
     said = answers("corosync-stopped", "corosync-quorumtool -siH")[0]
     return {(node, "corosync-quorumtool -siH"): said for node in nodes}
 
 
 def lrm_holding(node: str) -> str:
-    """HA keeps the watchdog of *node*, whatever services it has there: what `grep` finds of that in the /etc/pve of any."""
+    """Return the `grep` output for an active LRM, which holds the node's watchdog even without services."""
     return f'/etc/pve/nodes/{node}/lrm_status:{{"mode":"active","state":"active","timestamp":0}}\n'
 
 
 @dataclass
 class RecordedNodes:
-    """Every node of *situation*; *said* are more answers by (node, command), a Text for a node that is unreachable.
+    """A `NodeReader` that replays a recorded situation.
 
-    An `Output` is given as it is, whichever node it names.
+    Attributes:
+        said: Overrides by (node, command): stdout, a `CommandResult` returned unchanged, or a `Text` if unreachable.
+        more: Additional node names.
     """
 
     situation: str

@@ -1,4 +1,4 @@
-"""One request and all that runs it: a real database, a node that outlives whoever talks to it, people, rules."""
+"""A runner with a real database, fake users and a file-backed node that survives worker crashes."""
 
 from __future__ import annotations
 
@@ -40,8 +40,14 @@ BUSY = "a2"
 
 @dataclass(frozen=True)
 class ScriptedNodes(FileNodes):
-    """*number*: what it says when it is asked, None for nothing; *then*: after something was started, each time anew, None for nothing any more.
-    *clock*: what its `date` says, Unix time in seconds; it is asked at 0. *meanwhile*, *afterwards*: happens right before and after a start.
+    """A node whose responses the test controls.
+
+    Attributes:
+        number: The value it reports before any step starts; None if unreachable.
+        then: The value after a step has started, or a function called for each read; None if unreachable.
+        clock: Its `date` output in Unix seconds. Reads are sent at time 0.
+        meanwhile: Called just before a step starts.
+        afterwards: Called just after a step starts.
     """
 
     number: int | None = NUMBER
@@ -74,8 +80,13 @@ class ScriptedNodes(FileNodes):
 
 @dataclass
 class FakeDirectory:
-    """Whoever voted, as they are now; None: nobody says. *asker*: what became of who asked. *groups*: of everybody.
-    *unknown*: those of which nobody says who is in them.
+    """A user directory that the test controls.
+
+    Attributes:
+        standing: The voters' status; None if Slack is unavailable.
+        asker: The requester's status.
+        groups: The groups that everyone is in.
+        unknown: The groups that cannot be read.
     """
 
     standing: MembershipStatus | None = MembershipStatus.MEMBER
@@ -101,16 +112,16 @@ class RunnerHarness:
     people: FakeDirectory = field(default_factory=FakeDirectory)
     told: list[Report] = field(default_factory=list)
     rule: Rule = ONE_OTHER
-    glass_group: str = "ops"  # everybody's
+    glass_group: str = "ops"  # everyone is a member
     action: Action = WORK
-    sleep: Callable[[float], object] = lambda _s: None  # of the runner, between two looks
+    sleep: Callable[[float], object] = lambda _s: None  # called by the runner between polls
     stamp: RowMac = NO_MAC
 
     def __post_init__(self) -> None:
         self.docket = SqlRequestRepository(self.engine, now_us, stamp=self.stamp)
 
     def workflow(self, **nodes: object) -> CommandProcessor:
-        with_them = replace(self.nodes, **nodes)  # type: ignore[arg-type]  # by name
+        with_them = replace(self.nodes, **nodes)  # type: ignore[arg-type]  # keyword arguments
         cluster = Cluster(ClusterName("a"), with_them, frozenset({"C1"}), hands=with_them)
         return CommandProcessor({cluster.name: cluster}, {WORK.name: self.action}, (self.rule,))
 
@@ -120,7 +131,7 @@ class RunnerHarness:
         return self.runner_of(workflow, hands)
 
     def runner_without_cluster(self) -> Runner:
-        """Configured anew, without the cluster."""
+        """Build a runner whose configuration no longer has the cluster."""
         return self.runner_of(CommandProcessor({}, {WORK.name: WORK}, (self.rule,)), {})
 
     def runner_of(self, workflow: CommandProcessor, hands: Mapping[ClusterName, StepExecutor]) -> Runner:
@@ -151,7 +162,7 @@ class RunnerHarness:
         breaker: Account = ALICE,
         **nodes: object,
     ) -> str:
-        """*breaker*: of the glass; the account of who asked, or another one of theirs."""
+        """Submit and approve a request. `breaker` is the requester's account that uses break-glass."""
 
         def edit(now: Request, at_us: int) -> RequestUpdate:
             begin_us = at_us + after_us

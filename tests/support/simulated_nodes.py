@@ -1,4 +1,4 @@
-"""The demo's nodes without SSH between: what they say, as values."""
+"""In-process access to the demo's simulated cluster, without SSH."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ from bot.services.clock import now_us
 
 @dataclass
 class SimulatedNodes:
-    """One that is off gives no answer, as over SSH."""
+    """A `NodeReader` for a simulated cluster. Powered-off nodes are unreachable."""
 
     cluster: SimulatedCluster
     asked: list[RemoteCommand] = field(default_factory=list)

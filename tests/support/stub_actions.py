@@ -1,4 +1,4 @@
-"""Actions that do nothing: for tests of the command line."""
+"""Actions that do nothing, for parser tests."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The wheel, installed as `pipx install` does it: an environment of its own, with nothing of the checkout but its dependencies."""
+"""Install the wheel in its own environment, as pipx does, sharing only third-party dependencies."""
 
 import os
 import subprocess
@@ -13,13 +13,16 @@ OFFLINE = {**os.environ, "UV_OFFLINE": "1"}
 
 
 def install(venv: Path, python: str, dependencies: str) -> Path:
-    """The command, in a new *venv*, which can be moved. *dependencies*: where they lie, as seen from its site-packages."""
+    """Install into a new relocatable `venv` and return the executable.
+
+    `dependencies` is the directory of third-party packages, absolute or relative to the new site-packages.
+    """
     _uv("build", "--quiet", "--wheel", "--out-dir", venv.parent)
     (wheel,) = venv.parent.glob("*.whl")
     _uv("venv", "--quiet", "--relocatable", "--python", python, venv)
     _uv("pip", "install", "--quiet", "--python", venv, "--no-deps", wheel)
     (packages,) = venv.glob("lib/python*/site-packages")
-    # Of a folder that is named there only the modules are found: what leads from it to the checkout is not read (site).
+    # `site` does not process .pth files in a directory added this way, so the checkout stays off the path.
     (packages / "dependencies.pth").write_text(f"{dependencies}\n")
     return venv / "bin" / "pve-cluster-bot"
 

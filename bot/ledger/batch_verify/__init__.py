@@ -1,6 +1,6 @@
-"""Rows of the ledger that follow each other, checked together: whole columns, not row by row. Pure.
+"""Fast verification of consecutive ledger rows, a column at a time.
 
-Needs nothing else of the bot: a process that only reads rows has begun at once.
+This package imports nothing else from the bot, so that worker processes start quickly.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ from msgspec.json import Decoder
 from msgspec.structs import astuple
 
 TAG = b"pve-audit/1\0"
-MAX_FAST_PARSE_LENGTH = 1_000  # characters: numbers and nesting that `json` cannot read, and msgspec can, take more
+MAX_FAST_PARSE_LENGTH = 1_000  # only longer bodies can hold numbers or nesting that msgspec accepts and `json` rejects
 RawRow = tuple[Any, ...]
-"""A row as the driver gives it. What the body says that has a column of its own, too, as in `Told`; then the body, the hash of the row before, its own."""
+"""A driver row: the columns of `IndexedFields`, then the body, the previous row's hash and the row's own hash."""
 
 
 class IndexedFields(Struct, gc=False):
-    """What a body says of them."""
+    """The fields of an event body that also have their own database columns."""
 
     seq: int
     event_id: str
@@ -38,7 +38,13 @@ class IndexedFields(Struct, gc=False):
 
 @dataclass(frozen=True)
 class VerifiedBatch:
-    """Sound rows, after one with the hash *previous*. *hashes*: each one's; *kept*: those of them that say more of others."""
+    """A run of intact rows.
+
+    Attributes:
+        previous: The hash of the row before the batch.
+        hashes: The hash of each row.
+        kept: The rows of the event types that the caller needs for further checks.
+    """
 
     previous: str
     first_us: int
@@ -48,35 +54,30 @@ class VerifiedBatch:
 
 
 def verify_batch(rows: Sequence[RawRow], seq: int, kinds: Collection[str]) -> VerifiedBatch | None:
-    """*rows*, the first of which should be number *seq*; those of these *kinds* are kept. None: some may not be as written."""
+    """Verify rows that should start at `seq`, keeping those of the given `kinds`. Return None if any is suspect."""
     if not rows:
         return None
     seqs, _, at_us, *_, bodies, before, hashes = zip(*rows, strict=True)
     try:
         texts = [body.encode() for body in bodies]
-        told = [astuple(_decode_fields(text)) for text in texts]
+        decoded = [astuple(_decode_fields(text)) for text in texts]
         for long in (text for text in texts if len(text) > MAX_FAST_PARSE_LENGTH):
             json.loads(long)
-        found = _chain_hashes(bytes.fromhex(before[0]), texts)
+        computed = _chain_hashes(bytes.fromhex(before[0]), texts)
         is_next = seqs == (*range(seq, seq + len(rows)),) and all(map(le, at_us, at_us[1:]))
-    except (
-        TypeError,
-        ValueError,
-        AttributeError,
-        RecursionError,
-    ):  # what is no text, no hash or no event: SQLite stores anything
+    except (TypeError, ValueError, AttributeError, RecursionError):  # SQLite allows any value in any column
         return None
-    is_chained = before[1:] == hashes[:-1] and hashes == (*map(bytes.hex, found),)
-    if not (is_next and is_chained and told == [row[:9] for row in rows]):
+    is_chained = before[1:] == hashes[:-1] and hashes == (*map(bytes.hex, computed),)
+    if not (is_next and is_chained and decoded == [row[:9] for row in rows]):
         return None
-    return VerifiedBatch(before[0], at_us[0], at_us[-1], found, [row for row in rows if row[3] in kinds])
+    return VerifiedBatch(before[0], at_us[0], at_us[-1], computed, [row for row in rows if row[3] in kinds])
 
 
 _decode_fields = Decoder(IndexedFields).decode
 
 
 def _chain_hashes(previous: bytes, texts: Sequence[bytes]) -> list[bytes]:
-    """Each one's hash, after a row with the hash *previous*."""
+    """Return the chain hash of each body, continuing from `previous`."""
     hashes = []
     for text in texts:
         previous = sha256(TAG + previous + sha256(text).digest()).digest()

@@ -1,4 +1,4 @@
-"""`python -m bot.ledger.batch_verify FD`: reads a part of a ledger. Its `Share` comes in there, what it says of each span goes out."""
+"""The worker process: receive a `Shard` on the file descriptor in argv[1] and send back one result per range."""
 
 from __future__ import annotations
 
@@ -8,10 +8,10 @@ from multiprocessing.connection import Connection
 
 
 def main() -> None:
-    gc.disable()  # of what is read nothing refers to itself
-    with Connection(int(sys.argv[1])) as asker:
-        for one in asker.recv().read():
-            asker.send(one)
+    gc.disable()  # the rows contain no reference cycles
+    with Connection(int(sys.argv[1])) as parent:
+        for batch in parent.recv().read():
+            parent.send(batch)
 
 
 main()

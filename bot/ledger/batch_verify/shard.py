@@ -1,4 +1,4 @@
-"""The part of a ledger that one process reads, straight from the database's driver."""
+"""The part of the ledger that one worker verifies, read directly through the database driver."""
 
 from __future__ import annotations
 
@@ -12,9 +12,15 @@ from bot.ledger.batch_verify import VerifiedBatch, verify_batch
 
 @dataclass(frozen=True)
 class Shard:
-    """*driver*: the name of its module, which *connects* so. *first* is said to the database before all else.
+    """A worker's assignment.
 
-    *query*: for all rows; *spans*: the first number of each, and the one after its last; *kinds*: of the rows to keep.
+    Attributes:
+        driver: The name of the DB-API module.
+        connects: The positional and keyword arguments for its `connect`.
+        first: A setup statement to execute first.
+        query: The SELECT statement for all rows, to which range conditions are appended.
+        spans: Half-open ranges of sequence numbers.
+        kinds: The event types whose rows are returned.
     """
 
     driver: str
@@ -25,7 +31,7 @@ class Shard:
     kinds: Collection[str]
 
     def read(self) -> Iterator[VerifiedBatch | None]:
-        """One for each span."""
+        """Yield the verification result of each range."""
         places, names = self.connects
         cursor = import_module(self.driver).connect(*places, **names).cursor()
         cursor.execute(self.first)

@@ -1,6 +1,6 @@
-"""The ledger's events in the forms that other systems read. Pure.
+"""Formatters that turn ledger events into JSON Lines, OCSF, CEF, CSV and syslog messages.
 
-Every form carries the number and the hash of the event, so that what arrived can be held against the ledger.
+Every format includes the event's sequence number and hash, so that receivers can compare it with the ledger.
 """
 
 from __future__ import annotations
@@ -14,5 +14,5 @@ from bot.ledger.formats.record import Record
 
 __all__ = ["FORMATTERS", "Record"]
 
-# One line of text for one event, without its end.
+# Each returns one line per event, without a line ending.
 FORMATTERS: Mapping[str, Callable[[Record], str]] = {"jsonl": format_jsonl, "ocsf": format_ocsf, "cef": format_cef}

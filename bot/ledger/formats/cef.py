@@ -1,4 +1,4 @@
-"""An event as ArcSight's Common Event Format, version 0: one line, readable by every SIEM of the last twenty years."""
+"""ArcSight Common Event Format (CEF), version 0."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from bot.ledger.formats.product import NAME, VERSION
 from bot.ledger.formats.record import Record
 from bot.ledger.formats.severity import EventSeverity, event_severity, event_status
 
-MAX_MSG_LENGTH = 1023  # of `msg`
+MAX_MSG_LENGTH = 1023  # CEF's limit for `msg`
 _SEVERITIES: Mapping[EventSeverity, int] = {
     EventSeverity.INFORMATIONAL: 1,
     EventSeverity.LOW: 3,
@@ -24,7 +24,7 @@ _IN_VALUE = re.compile(r"([\\=])")
 
 
 def format_cef(record: Record) -> str:
-    """Particulars longer than `msg` may be are shortened, with an ellipsis; `cs3`, the hash, says what they were."""
+    """Format an event as one line. Long details are truncated in `msg`; the hash in `cs3` covers the full event."""
     kind = record.get_str("kind") or "unreadable"
     head = ("CEF:0", NAME, NAME, VERSION, kind, kind.replace(".", " "), str(_SEVERITIES[event_severity(record)]))
     pairs = (f"{key}={_escape_value(value)}" for key, value in _extension(record).items() if value)

@@ -1,4 +1,4 @@
-"""Events as CSV (RFC 4180) that a spreadsheet shows and never runs."""
+"""CSV export (RFC 4180), protected against formula injection in spreadsheets."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from bot.core.events import canonical
 from bot.ledger.formats.record import Record
 
 COLUMNS = ("seq", "at", "kind", "actor", "cluster", "action", "request", "outcome", "detail", "hash")
-# What makes a cell a formula, also behind blanks, in the spreadsheets that people use.
+# Common spreadsheets treat a cell starting with one of these as a formula, even after spaces.
 FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r", "\n", "＝", "＋", "－", "＠")
 EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 
 
 def csv_lines(records: Iterable[Record]) -> Iterator[str]:
-    """The heading, then a line for each event, each with its end (CR LF)."""
+    """Yield the header and one line per event, each ending in CRLF."""
     yield _line(COLUMNS)
     for record in records:
         yield _line(_cells(record))
@@ -35,8 +35,8 @@ def _cells(record: Record) -> tuple[str, ...]:
 
 
 def _escape_formula(cell: str) -> str:
-    """With an apostrophe before what would be a formula: https://owasp.org/www-community/attacks/CSV_Injection."""
-    # Where ; separates cells, as in a French Excel, what follows one would begin a cell; JSON reads this as the same.
+    """Prefix a possible formula with an apostrophe: https://owasp.org/www-community/attacks/CSV_Injection."""
+    # French Excel splits cells at ";", which could start a formula. The escape is equivalent in JSON.
     cell = cell.replace(";", r"\u003b")
     return f"'{cell}" if cell.lstrip(" ").startswith(FORMULA_PREFIXES) else cell
 
@@ -50,5 +50,5 @@ def _line(cells: Iterable[str]) -> str:
 def _format_time(at_us: int) -> str:
     try:
         return (EPOCH + timedelta(microseconds=at_us)).isoformat(timespec="microseconds")
-    except OverflowError:  # somebody wrote no time there
+    except OverflowError:  # corrupt timestamp
         return str(at_us)

@@ -1,4 +1,4 @@
-"""How far a feed has come."""
+"""The position of an event feed in the ledger."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.ledger.formats.record import Record
 
 @dataclass(frozen=True)
 class FeedCursor:
-    """In the ledger: the last event sent, and the last that the receiver surely kept; each with its hash."""
+    """The last event sent, and the last one known to be stored by the receiver (`kept_seq`, `kept_hash`)."""
 
     seq: int = 0
     hash: str = GENESIS
@@ -18,11 +18,14 @@ class FeedCursor:
     kept_hash: str = GENESIS
 
     def advance(self, record: Record, *, is_kept: bool) -> FeedCursor:
-        """After *record* was sent. Without a word for it, a receiver that took more has kept what came before."""
+        """Return the cursor after sending `record`.
+
+        Without an acknowledgement (`is_kept`), a successful send confirms only what was sent before.
+        """
         kept = (record.seq, record.hash) if is_kept else (self.seq, self.hash)
         return FeedCursor(record.seq, record.hash, *kept)
 
     @property
     def rewound(self) -> FeedCursor:
-        """From where a receiver that broke off is sent the rest."""
+        """The position to resend from after a lost connection."""
         return FeedCursor(self.kept_seq, self.kept_hash, self.kept_seq, self.kept_hash)

@@ -1,4 +1,4 @@
-"""An event as a line of JSON that can be verified: the exact text that was hashed is in it, as text."""
+"""JSON Lines that embed the exact hashed text, so that receivers can verify the chain."""
 
 from __future__ import annotations
 
@@ -7,6 +7,6 @@ from bot.ledger.formats.record import Record
 
 
 def format_jsonl(record: Record) -> str:
-    """ASCII, so no reader takes a character in it for the end of the line."""
+    """Format an event in ASCII, so that no reader mistakes a Unicode character for a line break."""
     chain = {"prev_hash": record.prev_hash, "hash": record.hash}
     return canonical({"type": "event", "v": 1, "seq": record.seq, **chain, "body": record.text})

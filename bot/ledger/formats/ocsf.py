@@ -1,6 +1,6 @@
-"""An event as OCSF 1.8, class 6003 (API Activity): https://schema.ocsf.io/1.8.0/classes/api_activity.
+"""OCSF 1.8, class 6003 (API Activity): https://schema.ocsf.io/1.8.0/classes/api_activity.
 
-What the class has no attribute for (the chain, the particulars) is in `unmapped`, under the names of the ledger.
+The hash chain and the event details have no OCSF attribute, and go into `unmapped` under their ledger names.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ _UPDATES = ("request.", "vote.", "run.", "breakglass.")
 
 
 def format_ocsf(record: Record) -> str:
-    """One line. Times are milliseconds since 1970, as OCSF has them; the exact ones are in `unmapped`."""
+    """Format an event as one line. OCSF times are Unix milliseconds; the exact time is in `unmapped`."""
     return canonical({**_classification(record), **_actor(record), **_resources(record), **_context(record)})
 
 
@@ -57,8 +57,8 @@ def _activity(kind: str) -> Activity:
 
 def _actor(record: Record) -> dict[str, Json]:
     actor = record.get_str("actor")
-    place = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
-    return {"actor": {"user": {"uid": actor, "name": actor}}, "src_endpoint": {"svc_name": place}}
+    service = {"os": "shell", "bot": NAME}.get(actor.partition("/")[0], "slack")
+    return {"actor": {"user": {"uid": actor, "name": actor}}, "src_endpoint": {"svc_name": service}}
 
 
 def _resources(record: Record) -> dict[str, Json]:
@@ -69,9 +69,9 @@ def _resources(record: Record) -> dict[str, Json]:
 def _context(record: Record) -> dict[str, Json]:
     request = record.get_str("request_id")
     api: dict[str, Json] = {"operation": record.get_str("action") or record.get_str("kind"), "service": {"name": NAME}}
-    asked: dict[str, Json] = {"request": {"uid": request}} if request else {}
+    request_fields: dict[str, Json] = {"request": {"uid": request}} if request else {}
     chain: dict[str, Json] = {"seq": record.seq, "prev_hash": record.prev_hash, "hash": record.hash}
-    return {"api": api | asked, "metadata": _metadata(record), "unmapped": {**chain, "body": record.text}}
+    return {"api": api | request_fields, "metadata": _metadata(record), "unmapped": {**chain, "body": record.text}}
 
 
 def _metadata(record: Record) -> dict[str, Json]:

@@ -1,4 +1,4 @@
-"""How this program is called in other systems' records."""
+"""The product name and version reported to external systems."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""One event of the ledger on its way out."""
+"""The input of the formatters."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ NO_BODY: Mapping[str, Json] = {}
 
 @dataclass(frozen=True)
 class Record:
-    """*text*: the exact body that was hashed. *hash* and *prev_hash*: hex, 64 digits."""
+    """A ledger row to export. `text` is the exact body that was hashed; the hashes are 64 hex digits."""
 
     seq: int
     text: str
@@ -23,7 +23,7 @@ class Record:
 
     @cached_property
     def body(self) -> Mapping[str, Json]:
-        """What the text says; nothing if somebody made it something else than the text of an event."""
+        """The parsed text; empty if it is corrupt."""
         try:
             body = json.loads(self.text)
         except (ValueError, RecursionError):
@@ -31,13 +31,13 @@ class Record:
         return body if isinstance(body, dict) else NO_BODY
 
     def get_str(self, name: str) -> str:
-        """One of the body's texts; "" if it has none."""
+        """Return a string field of the body, or an empty string."""
         value = self.body.get(name)
         return value if isinstance(value, str) else ""
 
     @property
     def at_us(self) -> int:
-        """Microseconds since 1970, UTC; 0 where the text says no time."""
+        """The event time in Unix microseconds, or 0 if missing."""
         value = self.body.get("at_us")
         return value if isinstance(value, int) else 0
 

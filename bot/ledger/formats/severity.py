@@ -1,4 +1,4 @@
-"""How grave an event is, for systems that sort by it; and whether what it tells of came out well."""
+"""Classify events by severity and by success or failure, for external systems."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ from bot.ledger.formats.record import Record
 
 
 class EventSeverity(IntEnum):
-    """In the order of OCSF's severity, whose numbers they are."""
+    """The values of OCSF's `severity_id`."""
 
     INFORMATIONAL = 1
     LOW = 2
@@ -19,14 +19,14 @@ class EventSeverity(IntEnum):
 
 
 class EventStatus(IntEnum):
-    """OCSF's status, whose numbers they are."""
+    """The values of OCSF's `status_id`."""
 
     UNKNOWN = 0
     SUCCESS = 1
     FAILURE = 2
 
 
-# What stands out; all else is informational.
+# All other event types are informational.
 _SEVERITIES: Mapping[str, EventSeverity] = {
     EventType.COMMAND_REFUSED: EventSeverity.LOW,
     EventType.COMMAND_FAILED: EventSeverity.MEDIUM,
@@ -47,7 +47,7 @@ def event_severity(record: Record) -> EventSeverity:
 
 
 def event_status(record: Record) -> EventStatus:
-    """What could not be told is unknown, never a failure."""
+    """Classify an event. An indeterminate run or unreadable event is UNKNOWN, never FAILURE."""
     kind = record.get_str("kind")
     if not kind or kind == EventType.RUN_INDETERMINATE:
         return EventStatus.UNKNOWN

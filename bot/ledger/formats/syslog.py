@@ -1,4 +1,4 @@
-"""A syslog message (RFC 5424) around an event in any form, and its frame on a stream (RFC 5425)."""
+"""Syslog messages (RFC 5424) and their framing over TLS (RFC 5425)."""
 
 from __future__ import annotations
 
@@ -17,12 +17,12 @@ _SEVERITIES: Mapping[EventSeverity, int] = {
     EventSeverity.MEDIUM: 4,
     EventSeverity.HIGH: 2,
 }
-BOM = "\ufeff"  # must stand before UTF-8; before ASCII it only disturbs readers of JSON
-MAX_SEQUENCE = 2**31 - 1  # sequenceId counts no further, and then from 1 again
+BOM = "\ufeff"  # required before UTF-8; omitted for ASCII, where it would only confuse JSON parsers
+MAX_SEQUENCE = 2**31 - 1  # sequenceId wraps around to 1 after this
 
 
 def format_syslog(record: Record, host: str, said: str) -> bytes:
-    """*said*: the event in one of the forms. *host*: this machine's name."""
+    """Wrap a formatted event (`said`) in a syslog message from `host`."""
     priority = LOG_AUDIT * 8 + _SEVERITIES[event_severity(record)]
     sequence = (record.seq - 1) % MAX_SEQUENCE + 1
     data = f'[meta sequenceId="{sequence}"][origin software="{NAME}" swVersion="{VERSION}"]'
@@ -31,7 +31,7 @@ def format_syslog(record: Record, host: str, said: str) -> bytes:
 
 
 def frame_message(message: bytes) -> bytes:
-    """With its length before it, in bytes."""
+    """Prefix a message with its length in bytes."""
     return b"%d %b" % (len(message), message)
 
 

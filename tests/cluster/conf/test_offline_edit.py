@@ -1,4 +1,4 @@
-"""`conf set`: only the named line changes, the version rises, and what would break corosync is not written."""
+"""`conf set` changes only the named line, bumps the version and refuses invalid results."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""Records as the ledger makes them."""
+"""Sample ledger records."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""CEF, read back by a parser that is not ours."""
+"""CEF output, checked with a third-party parser."""
 
 from __future__ import annotations
 

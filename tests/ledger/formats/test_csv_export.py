@@ -1,4 +1,4 @@
-"""CSV, read back by the library that every script has, and safe in a spreadsheet."""
+"""CSV output round-trips and is safe to open in a spreadsheet."""
 
 from __future__ import annotations
 

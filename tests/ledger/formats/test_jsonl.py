@@ -1,4 +1,4 @@
-"""A line of JSON from which the hash can be computed again."""
+"""An event's hash can be recomputed from its JSON line."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""OCSF, held to the schema that its makers publish."""
+"""OCSF output, validated against the published schema."""
 
 from __future__ import annotations
 

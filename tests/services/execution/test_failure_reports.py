@@ -39,7 +39,7 @@ def _watch(_args: NoArgs, facts: Facts) -> Report | None:
 def with_change(**fields: object) -> Action:
     verb = WORK.verbs[0]
     assert verb.change is not None
-    return replace(WORK, verbs=(replace(verb, change=replace(verb.change, **fields)),))  # type: ignore[arg-type]  # by name
+    return replace(WORK, verbs=(replace(verb, change=replace(verb.change, **fields)),))  # type: ignore[arg-type]  # keyword arguments
 
 
 def told(world: RunnerHarness) -> list[str]:
