@@ -17,7 +17,7 @@ import logging, sys
 import structlog
 from slack_bolt.async_app import AsyncApp
 from slack_bolt.logger import get_bolt_logger
-from bot.logs import log_to_stderr
+from bot.app.logs import log_to_stderr
 
 log = structlog.get_logger()
 log_to_stderr()

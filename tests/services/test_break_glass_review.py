@@ -25,9 +25,10 @@ def a_court(engine: Engine) -> ApprovalHarness:
     return make_harness(engine)
 
 
-def broken(
-    court: ApprovalHarness, demand: ApprovalRequirements, moved: Transition = Transition(Trigger.SUCCEED)
-) -> None:
+SUCCESS = Transition(Trigger.SUCCEED)
+
+
+def broken(court: ApprovalHarness, demand: ApprovalRequirements, moved: Transition = SUCCESS) -> None:
     """Create a request that Alice ran by break-glass."""
     docket = court.judge.docket
     docket.file(Submission(make_request(id="abc-2", demand=demand), ()), Event(EventType.COMMAND_ANSWERED, "bot"))  # type: ignore[attr-defined]  # of the store
