@@ -42,10 +42,10 @@ pytestmark = pytest.mark.integration
 
 STUCK = """
 import asyncio, os, signal, threading
-from bot.signals import Told
+from bot.app.signals import ProcessSignals
 
 async def hang():
-    Told.by_signals(ends_within_s=0.1)
+    ProcessSignals.install(ends_within_s=0.1)
     os.kill(os.getpid(), signal.SIGTERM)
     await asyncio.to_thread(threading.Event().wait)
 

@@ -17,10 +17,10 @@ ROOT = Path(__file__).parents[2]
 STARTS = """
 import os, sys, time
 from pathlib import Path
-from tests.program import Program
+from tests.support.program import Program
 
 if __name__ == "__main__":
-    program = Program("http.server", "0", env=dict(os.environ), out=Path(sys.argv[1]), err=Path(sys.argv[1]))
+    program = Program("http.server", "-b", "127.0.0.1", "0", env=dict(os.environ), out=Path(sys.argv[1]), err=Path(sys.argv[1]))
     print(program.pid, flush=True)
     if sys.argv[2] == "stays":
         time.sleep(600)
