@@ -18,7 +18,7 @@ from typing import Any
 
 import pytest
 
-from bot.app.server import AT_ONCE, INTERNAL_ERROR, start_when_database_ready
+from bot.app.server import EXECUTOR_THREADS, INTERNAL_ERROR, start_when_database_ready
 from bot.approvals.labels import STATE_LABELS
 from bot.approvals.messages import InboundCommand
 from bot.approvals.request import State
@@ -265,7 +265,7 @@ async def test_what_a_killed_bot_had_begun_is_answered_by_the_next_one_at_once(t
 
 
 async def test_a_dozen_windows_that_wait_for_nodes_leave_room_for_answers(tmp_path: Path) -> None:
-    waits = threading.Barrier(AT_ONCE // 2)
+    waits = threading.Barrier(EXECUTOR_THREADS // 2)
     with running_slack() as slack:
         async with running_bot(tmp_path, slack), asyncio.timeout(60):
             await asyncio.gather(*(asyncio.to_thread(waits.wait, 30) for _ in range(waits.parties)))
