@@ -67,7 +67,7 @@ def test_what_cannot_be_drawn_is_refused_with_a_sentence() -> None:
 
 
 def test_a_bot_that_serves_does_not_load_the_library() -> None:
-    script = "import sys, bot.serving, bot.cli; sys.exit(bool({'matplotlib', 'numpy', 'PIL'} & sys.modules.keys()))"
+    script = "import sys, bot.app.server, bot.cli; sys.exit(bool({'matplotlib', 'numpy', 'PIL'} & sys.modules.keys()))"
     assert subprocess.run([sys.executable, "-c", script], check=False).returncode == 0
 
 

@@ -19,9 +19,9 @@ pytestmark = pytest.mark.integration
 
 HOLDS = """
 import sys
-from bot.store import Sole, open_engine
+from bot.store import ProcessLock, open_engine
 engine = open_engine(sys.argv[1])
-with Sole.of(engine).held():
+with ProcessLock.of(engine).held():
     print("held", flush=True)
     sys.stdin.read()
 """
@@ -29,9 +29,9 @@ with Sole.of(engine).held():
 
 READS = """
 import sys
-from bot.store.engine import open_engine, reading
+from bot.store.db.engine import open_engine, read_tx
 engine = open_engine(sys.argv[1])
-with reading(engine) as connection:
+with read_tx(engine) as connection:
     print(connection.exec_driver_sql("SELECT count(*) FROM t").scalar(), flush=True)
     sys.stdin.read()
 """
