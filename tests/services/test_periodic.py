@@ -83,7 +83,7 @@ def test_told_to_end_just_as_a_round_begins_it_ends_at_once() -> None:
                 until(self.is_set)
             super().clear()
 
-    rounds._news = News()
+    rounds._wakeup = News()
     rounds.start()
     until(lambda: closing.ident is not None)
     closing.join(10)
