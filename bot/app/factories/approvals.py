@@ -45,7 +45,7 @@ from bot.services.periodic import InterruptibleSleep, PeriodicTask
 from bot.services.request_timers import RequestTimers
 from bot.services.requests_command import CardPoster, RequestsHandler
 from bot.slack.api.client import sync_client
-from bot.slack.api.directory import DirectorySnapshot, SlackDirectory
+from bot.slack.api.directory import SlackDirectory
 from bot.slack.outbound.notices import RequestNotices
 from bot.slack.outbound.uploads import FileGenerator
 from bot.slack.views.modals import fits_in_modal
@@ -75,9 +75,8 @@ class CombinedDirectory:
         cluster = ClusterName(plan.cluster) if plan.cluster else None
         groups = request.demand.groups | (workflow.demand_now(plan) or request.demand).groups | {glass_group}
         groups |= policy.requester_groups(plan.action, plan.verb, cluster, workflow.rules)
-        snapshot = DirectorySnapshot(self.slack, groups, fresh=True)
-        snapshot.prefetch(account for account in accounts if account.team != SHELL_TEAM)
-        return lambda account: self.operators.who(account) if account.team == SHELL_TEAM else snapshot.who(account)
+        slack_user = self.slack.start_lookups((account for account in accounts if account.team != SHELL_TEAM), groups)
+        return lambda account: self.operators.who(account) if account.team == SHELL_TEAM else slack_user(account)
 
 
 class Dispatcher(Protocol):

@@ -76,10 +76,16 @@ class SlackDirectory:
         """Look up a user, bypassing the cache. Raise `UserError` on failure."""
         return DirectorySnapshot(self, self._used_groups(), fresh=True).who(account)
 
+    def start_lookups(self, accounts: Iterable[Account], groups: frozenset[str]) -> Callable[[Account], User]:
+        """Start uncached lookups of these accounts and groups, and return a function that reads the results."""
+        snapshot = DirectorySnapshot(self, groups, fresh=True)
+        snapshot.prefetch(accounts)
+        return snapshot.who
+
     def of(self, demand: ApprovalRequirements, channel: str) -> list[User]:
         """Return the possible approvers: all of them if there are few, otherwise enough to fill every slot.
 
-        Raise `Refused` if they cannot be determined, or if a card must not or cannot be posted in `channel`.
+        Raise `UserError` if they cannot be determined, or if a card must not or cannot be posted in `channel`.
         """
         snapshot = DirectorySnapshot(self, demand.groups)
         snapshot.prefetch(())

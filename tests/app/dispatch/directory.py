@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Iterable, Sequence
 
 from bot.approvals.requirements import ApprovalRequirements
 from bot.core.i18n import Language
@@ -18,6 +18,9 @@ class OpenDirectory:
 
     def who_now(self, account: Account) -> User:
         return self.who(account)
+
+    def start_lookups(self, _accounts: Iterable[Account], _groups: frozenset[str]) -> Callable[[Account], User]:
+        return self.who
 
     def of(self, demand: ApprovalRequirements, channel: str) -> Sequence[User]:
         return [self.who(Account("T1", "bob"))]
