@@ -94,9 +94,9 @@ def test_a_directory_that_is_not_there_is_named(tmp_path: Path) -> None:
 def test_in_a_directory_that_is_full_nothing_is_left_in_part(tmp_path: Path) -> None:
     """A file system of one page, which only root can mount: in a namespace of its own, gone with the process."""
     script = (
-        "import sys; from pathlib import Path; from bot.store.files import write; from bot.text import Refused\n"
-        "try: write(Path(sys.argv[1]) / 'export.jsonl', ['x' * 1000] * 1000)\n"
-        "except Refused as refused: print(refused, list(Path(sys.argv[1]).iterdir()))"
+        "import sys; from pathlib import Path; from bot.store.ledger.export import write_atomically; from bot.core.i18n import UserError\n"
+        "try: write_atomically(Path(sys.argv[1]) / 'export.jsonl', ['x' * 1000] * 1000)\n"
+        "except UserError as refused: print(refused, list(Path(sys.argv[1]).iterdir()))"
     )
     inside = f'mount -t tmpfs -o size=4k none "{tmp_path}" && exec "{sys.executable}" -c "$1" "{tmp_path}"'
     argv = ["unshare", "-m", "sh", "-c", inside, "sh", script]

@@ -176,7 +176,7 @@ def test_it_acts_as_the_person_whose_login_it_is(
 
 def account(uid: int, **environment: str) -> str:
     """Return the account that a process of this user acts as."""
-    code = f"import os; from bot.cli.doing import account; os.setresuid({uid}, {uid}, {uid}); print(account())"
+    code = f"import os; from bot.cli.do import shell_account; os.setresuid({uid}, {uid}, {uid}); print(shell_account())"
     clean = {key: value for key, value in os.environ.items() if not key.startswith("SUDO_")}
     argv = [sys.executable, "-c", code]
     env = clean | environment
