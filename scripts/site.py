@@ -1,6 +1,4 @@
-"""What the site has beyond docs/: the project's other papers, the tests that the README names, drawings as
-pictures.
-"""
+"""MkDocs hooks that add the top-level pages and linked files to the site, and render diagrams as images."""
 
 from __future__ import annotations
 
