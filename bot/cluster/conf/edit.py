@@ -194,11 +194,11 @@ NO_SECTION = Text(
 )
 NO_VERSION = Text(
     code="conf.edit-version-missing",
-    en="The file has no config_version that could be raised, so nodes would ignore the change",
-    fr="Le fichier n'a pas de config_version à augmenter : les nœuds ignoreraient le changement",
+    en="The file has no config_version to increment, so nodes would ignore the change",
+    fr="Le fichier n'a pas de config_version à incrémenter : les nœuds ignoreraient la modification",
 )
 VERSION_IS_MANAGED = Text(
     code="conf.edit-version-managed",
-    en="config_version is raised by one with each change: leave it out",
-    fr="config_version augmente d'un à chaque changement : ne l'indiquez pas",
+    en="config_version is incremented automatically: leave it out",
+    fr="config_version est incrémenté automatiquement : ne l'indiquez pas",
 )
