@@ -98,7 +98,7 @@ def test_the_hosts_of_both_clusters_are_there_by_cluster_with_their_switches(pag
     expect(page.locator("#status")).to_contain_text("new02 off")
     page.get_by_role("button", name="# pve-new").click()
     type_line(page, "/pve-cluster status")
-    expect(page.locator("#messages li").last).to_contain_text("new02 gave no answer")
+    expect(page.locator("#messages li").last).to_contain_text("new02 does not respond")
     demo.sim("node", node="new02", power="on")
     demo.sim("link", node="new02", link=1, up=True)
 

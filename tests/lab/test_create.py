@@ -88,7 +88,7 @@ def test_all_that_forbids_it_is_said_at_once(empty: Empty) -> None:
 @needs_ping
 def test_empty_nodes_on_two_good_networks_give_nothing_to_warn_of(empty: Empty) -> None:
     assert [text for text in empty.told() if not text.startswith("note: ")] == []
-    assert "note: Whether UDP 5405, 5406 passes cannot be seen before corosync runs at both ends" in empty.told()
+    assert "note: UDP 5405, 5406 cannot be tested until corosync runs at both ends" in empty.told()
 
 
 @needs_ping
@@ -102,9 +102,9 @@ def test_a_slow_network_is_warned_of_from_5_ms_on(empty: Empty) -> None:
 
 def _is_a_little_slow(told: list[str]) -> bool:
     """Check that only link 1 is reported as slow, from both ends."""
-    found = [text for text in told if "ms away" in text]
+    found = [text for text in told if "latency from" in text]
     return len(found) == 2 and all(
-        text.startswith("warning: On link 1, ") and "5 is the limit" in text for text in found
+        text.startswith("warning: On link 1, ") and "a stable cluster needs 5 ms or less" in text for text in found
     )
 
 
@@ -126,7 +126,7 @@ def test_ends_with_different_mtu_are_named(empty: Empty) -> None:
 def test_a_closed_api_port_is_named(empty: Empty) -> None:
     with faults.port_closed(empty.lab, FIRST, 8006, OTHER):
         assert [text for text in empty.told() if "8006" in text] == [
-            f"warning: From {OTHER}, TCP 8006 of {FIRST} (10.77.0.11) is silent, as behind a firewall"
+            f"warning: From {OTHER}, TCP 8006 of {FIRST} (10.77.0.11) is filtered, probably by a firewall"
         ]
 
 

@@ -63,7 +63,7 @@ WITHOUT_QNETD = {
     "status": "2 of 3 votes",
     "expected": "Votes present: 2",
     "qdevice": "A,NV,NMW",
-    "nodes": "2 of 2 nodes answered",
+    "nodes": "2 of 2 nodes responded",
     "links": "All connected",
 }
 

@@ -35,7 +35,7 @@ def test_a_node_that_is_off(bench: LabReader) -> None:
     bench.lab.wait_members(2)
     told = bench.ask("status")
     assert "2 of 3 votes" in told
-    assert "pve03 gave no answer" in told
+    assert "pve03 does not respond" in told
     assert "offline" in told
 
 

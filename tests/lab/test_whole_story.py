@@ -53,7 +53,7 @@ def is_healthy(site: Site) -> None:
     for line, says in (
         ("status", "5 of 5 votes. It survives 2 more failures"),
         ("qdevice status", "works and gives 1 vote"),
-        ("nodes", "4 of 4 nodes answered"),
+        ("nodes", "4 of 4 nodes responded"),
         ("certs status", "All certificates are in order"),
     ):
         said = site.types(line)

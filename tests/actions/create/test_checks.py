@@ -35,7 +35,7 @@ def told(more: Answers | None = None, line: str = LINE) -> list[str]:
 def test_hosts_that_stand_alone_on_good_networks_may_begin_a_cluster() -> None:
     assert refused() == []
     assert told() == [
-        "note: Whether UDP 5405, 5406 passes cannot be seen before corosync runs at both ends",
+        "note: UDP 5405, 5406 cannot be tested until corosync runs at both ends",
         "note: The name pve-prod can never be changed, and must be the only one of its kind on the network",
     ]
 
@@ -150,7 +150,7 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         "network.address-not-local",
         {},
         "create pve-prod --node pve01 --link0 10.0.1.12",
-        "Link 0 would be 10.0.1.12, which is no",
+        "Link 0 would be 10.0.1.12, which is not configured",
     ),
     (
         "network.duplicate-address",
@@ -316,14 +316,10 @@ def test_every_finding_is_said_in_both_languages(code: str, more: Answers, line:
 
 def test_the_dedicated_network_comes_first() -> None:
     line = "create pve-prod --node pve01 --link0 10.0.0.11 --link1 10.0.2.11"
-    found = next(
-        one
-        for one in findings(line=line)
-        if one.text.render("en").startswith("Corosync's traffic would go over link 0")
-    )
+    found = next(one for one in findings(line=line) if one.text.render("en").startswith("corosync would prefer link 0"))
     assert found.fix is not None
     assert "--link0 10.0.2.11 --link1 10.0.0.11" in found.fix.render("en")
-    assert not [one for one in told(line=f"{line},priority=20") if "traffic would go over" in one], (
+    assert not [one for one in told(line=f"{line},priority=20") if "corosync would prefer" in one], (
         "the higher one wins"
     )
 
@@ -336,7 +332,7 @@ def test_latency_is_warned_of_from_5_ms_and_not_from_2(latency_ms: str, level: s
             NEW, 0, f"ping 10.0.1.12 56 0|{echoes}\nping 10.0.1.12 1472 0|{echoes}\n"
         )
     }
-    found = [one.partition(":")[0] for one in told(away) if "ms away" in one]
+    found = [one.partition(":")[0] for one in told(away) if "latency from" in one]
     assert found == ([level] if level else [])
 
 

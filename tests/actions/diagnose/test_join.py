@@ -38,10 +38,10 @@ def test_a_loopback_name_keeps_a_node_from_joining() -> None:
 
 def test_a_member_that_is_in_its_ring_has_joined() -> None:
     report = run_diagnosis("diagnose join pve03")
-    assert (report.level, "is a member of pve-lab already" in en(report.headline)) == (Severity.GOOD, True)
+    assert (report.level, "is already a member of pve-lab" in en(report.headline)) == (Severity.GOOD, True)
 
 
 def test_a_member_that_is_not_in_its_ring_has_joined_half() -> None:
     found = first_finding(run_diagnosis("diagnose join pve03", STOPPED))
-    assert "pve-lab lists pve03 as a member, but it is not in its ring" in en(found.text)
+    assert "pve-lab lists pve03 as a member, but it is not in the quorate partition" in en(found.text)
     assert found.ask == "diagnose corosync pve03"

@@ -125,7 +125,7 @@ def test_a_dedicated_network_that_does_not_carry_the_traffic_is_told_with_what_c
     (found,) = [
         one
         for one in add_suggestions(report, load_actions()).findings
-        if "traffic would go over link 0" in one.text.render("en")
+        if "corosync would prefer link 0" in one.text.render("en")
     ]
     assert found.ask == "links priority 1=2"
-    assert not [text for text in advisory_texts() if "traffic would go over" in text]
+    assert not [text for text in advisory_texts() if "corosync would prefer" in text]

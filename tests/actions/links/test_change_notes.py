@@ -48,7 +48,7 @@ def test_the_ways_along_the_new_link_are_looked_at_between_all_nodes() -> None:
         PVE03: {"10.0.0.11", "10.0.0.12"},
     }
     slow = gather_facts(ADD, HealthyNodes(SimulatedCluster(ClusterState(replace(THREE, latencies_ms=((-1, 7.0),))))))
-    assert findings_text(ADD, slow).count("is 7 ms away") == 6
+    assert findings_text(ADD, slow).count("is 7 ms:") == 6
     assert "UDP 5407" in findings_text(ADD)
 
 
@@ -59,9 +59,9 @@ def test_ends_that_are_down_differ_or_share_a_network_are_told() -> None:
     assert "The ends of link 2 do not have the same MTU" in findings_text(ADD, seen)
     assert "Link 2 would be on vmbr0, which is down on pve03" in findings_text(ADD, seen)
     nowhere = replace(ADD_FACTS, paths=PerNode({PVE01: Paths()}, {PVE02: verbatim("no")}))
-    assert "pve01 has no ping" in findings_text(ADD, nowhere)
-    assert "pve02 does not say whom it reaches" in findings_text(ADD, nowhere)
-    assert findings_text("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13").count("are in one network") == 1
+    assert "ping is not installed on pve01" in findings_text(ADD, nowhere)
+    assert "Cannot test connectivity from pve02" in findings_text(ADD, nowhere)
+    assert findings_text("links add 2 pve01=10.0.2.11 pve02=10.0.2.12 pve03=10.0.2.13").count("share a subnet") == 1
 
 
 def test_priorities_that_count_for_nothing_are_told() -> None:

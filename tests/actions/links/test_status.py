@@ -113,7 +113,7 @@ def _silenced(each: PerNode[object], silent: dict[NodeName, Text]) -> PerNode[ob
 
 def test_a_node_that_is_off_is_one_finding_with_the_reason() -> None:
     found = seen(without(recorded("dual-link-healthy"), C))
-    assert (found.level, told(found)) == (Severity.BAD, "No link reaches pve03, and it does not answer: timed out")
+    assert (found.level, told(found)) == (Severity.BAD, "No link reaches pve03, and it does not respond: timed out")
 
 
 def test_all_nodes_off_but_one_are_a_finding_each() -> None:
@@ -137,7 +137,7 @@ def test_if_nobody_reaches_anybody_no_node_is_singled_out() -> None:
 
 def test_a_single_link_is_remarked() -> None:
     found = seen(recorded("healthy-3"))
-    assert (found.level, told(found).split(":")[0]) == (Severity.NOTE, "There is one link only")
+    assert (found.level, told(found).split(":")[0]) == (Severity.NOTE, "Only one link is configured")
 
 
 def test_a_link_that_only_one_end_sees_is_bad_news() -> None:
@@ -196,7 +196,7 @@ def test_when_a_link_turned_comes_from_the_log() -> None:
 def test_a_node_whose_corosync_is_stopped_is_named() -> None:
     facts = recorded("dual-link-healthy")
     stopped = replace(facts, stats=PerNode({**facts.stats.by_node, B: LinkStats(None)}, {}))
-    assert "corosync does not run on pve02" in told(seen(stopped))
+    assert "corosync is not running on pve02" in told(seen(stopped))
 
 
 def test_a_stopped_corosync_is_one_finding_and_not_one_for_each_of_its_links() -> None:
@@ -204,7 +204,7 @@ def test_a_stopped_corosync_is_one_finding_and_not_one_for_each_of_its_links() -
     for link in (0, 1):
         facts = with_link(with_link(facts, A, (2, link), connected=False), C, (2, link), connected=False)
     stopped = replace(facts, stats=PerNode({**facts.stats.by_node, B: LinkStats(None)}, {}))
-    assert told(seen(stopped)) == "corosync does not run on pve02"
+    assert told(seen(stopped)) == "corosync is not running on pve02"
 
 
 def test_nobody_to_ask_is_unknown_and_not_down() -> None:

@@ -210,7 +210,7 @@ def test_what_is_no_address_is_refused_before_anybody_is_asked(word: str) -> Non
     "word", ["127.0.0.2", "0.0.0.0", "::", "::1", "224.0.0.1", "ff02::1", "169.254.1.1", "fe80::1", "::ffff:127.0.0.1"]
 )
 def test_an_address_that_is_no_other_hosts_is_refused(word: str) -> None:
-    with pytest.raises(UserError, match="not the address of another host"):
+    with pytest.raises(UserError, match="loopback, link-local, multicast or unspecified"):
         parse(f"qdevice setup {word}", load_actions())
 
 

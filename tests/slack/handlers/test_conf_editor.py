@@ -142,7 +142,7 @@ def submission(conf: str, **more: Any) -> dict[str, Any]:
     ("conf", "why"),
     [
         ("#" * (MAX_CONF_LENGTH + 1), "corosync set KEY=VALUE"),
-        ("".join(chr(0x4E00 + n * 37 % 20_000) for n in range(1000)), "more than a command can carry"),
+        ("".join(chr(0x4E00 + n * 37 % 20_000) for n in range(1000)), "too large for one command"),
         ("totem {\u202e\n}\n", "invisible"),
     ],
 )
