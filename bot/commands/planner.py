@@ -71,8 +71,8 @@ def stale_reason(approved: Plan, now: Plan) -> Text | None:
 
 
 def _untitled_steps(plan: Plan) -> list[Step]:
-    """Return the steps with a placeholder title. Stored titles are already rendered and would compare unequal."""
-    return [replace(step, title=NODE) for step in plan.steps]
+    """Return the steps without their wording, which may differ between versions of the bot."""
+    return [replace(step, title=NODE, key_commands=()) for step in plan.steps]
 
 
 def blocked_report(command: Command, found: tuple[Finding, ...]) -> Report:

@@ -161,6 +161,7 @@ class Step:
         secret: The secret to pass on stdin. Actions give its name in the cluster's configuration; the stored plan has
             the reference configured under that name.
         marker: Output required for success, for commands that exit with 0 even on failure.
+        key_commands: For a script, the commands to show on the request card, copied exactly from the script.
     """
 
     on: NodeName
@@ -170,6 +171,7 @@ class Step:
     timeout_s: int = 60
     secret: str = ""
     marker: str = ""
+    key_commands: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
