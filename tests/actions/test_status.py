@@ -47,7 +47,7 @@ def test_an_offline_node_is_in_the_table_and_a_warning() -> None:
     state = seen.tables[0].rows[4][2]
     assert isinstance(state, Text)
     assert (seen.tables[0].rows[4][0], state.render("en")) == ("pve05", "🟡 offline")
-    assert "pve05 gave no answer: no route to host" in told(seen)
+    assert "pve05 does not respond: no route to host" in told(seen)
     assert told(seen).count("no route to host") == 1
 
 

@@ -40,7 +40,7 @@ def test_the_first_screen_is_the_one_of_the_reference(demo: Demo) -> None:
     assert "4 of 5 votes" in told
     assert "pve04" in told
     assert "🟡 offline" in told
-    assert "survives 1 more failure" in told
+    assert "Tolerates 1 more failure" in told
 
 
 @pytest.mark.parametrize("channel", ["C0OPS", "C0GENERAL", "D0ALICE"])

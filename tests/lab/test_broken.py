@@ -121,4 +121,4 @@ def test_a_question_to_the_broken_node_alone_says_why_it_has_no_answer(
     case, bench = broken
     told = bench.ask(line)
     assert [words for words in case.everywhere if words.startswith("SHA256") and told.count(words) < 2] == []
-    assert ("No node answered" in told) is bool(case.everywhere)
+    assert ("No node responded" in told) is bool(case.everywhere)

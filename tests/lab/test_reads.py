@@ -20,13 +20,14 @@ def whole_again(bench: LabReader):
 def test_a_healthy_cluster_answers_everything(bench: LabReader, line: str) -> None:
     told = bench.ask(line)
     assert "did not understand" not in told
-    assert "no answer" not in told
+    assert "no response" not in told
+    assert "does not respond" not in told
 
 
 def test_a_healthy_status(bench: LabReader) -> None:
     told = bench.ask("status")
     assert "3 of 3 votes" in told
-    assert "survives 1 more failure" in told
+    assert "Tolerates 1 more failure" in told
     assert told.count("online") == 3
 
 

@@ -51,7 +51,7 @@ async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quoru
 
 def is_healthy(site: Site) -> None:
     for line, says in (
-        ("status", "5 of 5 votes. It survives 2 more failures"),
+        ("status", "5 of 5 votes. Tolerates 2 more failures"),
         ("qdevice status", "works and gives 1 vote"),
         ("nodes", "4 of 4 nodes responded"),
         ("certs status", "All certificates are in order"),

@@ -141,7 +141,7 @@ def test_a_stopped_corosync_and_other_timeouts_are_seen() -> None:
 
 def test_a_silent_node_is_a_warning_and_nobody_at_all_is_unknown() -> None:
     one = Nodes(silent={C: TIMED_OUT}).show()
-    assert (one.level, told(one)) == (Severity.WARNING, "pve03: no answer. timed out")
+    assert (one.level, told(one)) == (Severity.WARNING, "pve03: no response. timed out")
     assert Nodes(silent=dict.fromkeys((A, B, C), TIMED_OUT)).show().level is Severity.UNKNOWN
     assert Nodes(silent=dict.fromkeys((A, B, C), TIMED_OUT)).lint().level is Severity.UNKNOWN
 
@@ -213,7 +213,7 @@ def test_a_kind_of_message_counts_once_however_many_nodes_logged_it() -> None:
     down, lost = SAID[7][0], SAID[4][0]
     seen = logged(pve01=log(down, lost), pve02=log(down, lost), pve03=log(down))
     assert seen.headline.render("en") == "The corosync log shows problems: 2 message types to review"
-    assert logged(pve01=log(down)).headline.render("en").endswith("1 kind of message to look at")
+    assert logged(pve01=log(down)).headline.render("en").endswith("1 message type to review")
 
 
 def test_a_silent_node_is_no_trouble_in_the_log() -> None:

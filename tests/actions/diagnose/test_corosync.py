@@ -118,5 +118,5 @@ def test_systemd_names_both_units_or_nothing_is_believed() -> None:
     assert (corosync.is_running, corosync.failed, corosync.status) == (False, True, 8)
     assert found.by_name["pve-cluster"].is_running
     for text in ("", SYSTEMD.split("\n\n", maxsplit=1)[0], SYSTEMD.replace("ExecMainStatus=8", "ExecMainStatus=x")):
-        with pytest.raises(ValueError, match=r"not the two|line 1"):
+        with pytest.raises(ValueError, match=r"expected two units|line 1"):
             read(Services, 0, text)

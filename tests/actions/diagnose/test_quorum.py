@@ -51,7 +51,7 @@ def test_ha_that_is_armed_without_quorum_is_as_bad() -> None:
     off: Fault = lambda now: now.with_power("pve02", Power.OFF).with_power("pve03", Power.OFF)  # noqa: E731 - a value
     said = {("pve01", "cat /etc/pve/ha/manager_status"): (0, status)}
     report = run_diagnosis("diagnose quorum", off, silent=("pve02", "pve03"), said=said)
-    assert "HA is armed on pve01: 60 s without quorum" in en(report.headline)
+    assert "HA is armed on pve01: nodes are fenced after 60 s without quorum" in en(report.headline)
 
 
 def test_a_qdevice_without_a_vote_is_told() -> None:
@@ -146,10 +146,10 @@ def test_of_many_nodes_one_that_is_cut_off_on_a_link_is_told_once_with_some_of_t
     (one,) = of_six("pve02")
     assert "Link 0 of pve02 is down to all other nodes" in one
     assert "pve01 → 10.0.1.12: 0/3, – · pve02 → 10.0.1.11: 0/3, –" in one
-    assert " · 2 more; on both sides" in one
+    assert " · 2 more; corosync reports" in one
 
 
 def test_a_link_that_a_firewall_blocks_between_many_nodes_is_told_once() -> None:
     (one,) = of_six(*SIX.nodes, passes=True)
     assert "between pve01 and pve02, pve03, pve04, pve05, pve06, but a firewall blocks corosync's UDP 5405" in one
-    assert " · 22 more; on both sides" in one
+    assert " · 22 more; corosync reports" in one

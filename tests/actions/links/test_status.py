@@ -125,7 +125,7 @@ def test_a_silent_node_that_the_others_reach_is_not_called_off() -> None:
     facts = recorded("dual-link-healthy")
     silent = {C: verbatim("timed out")}
     found = seen(LinkFacts(*(_silenced(each, silent) for each in (facts.conf, facts.stats, facts.log))))  # type: ignore[arg-type] # each in its place
-    assert (found.level, told(found)) == (Severity.WARNING, "pve03: no answer. timed out")
+    assert (found.level, told(found)) == (Severity.WARNING, "pve03: no response. timed out")
 
 
 def test_if_nobody_reaches_anybody_no_node_is_singled_out() -> None:
