@@ -198,7 +198,7 @@ class Table:
 
     def __post_init__(self) -> None:
         if any(len(row) != len(self.columns) for row in self.rows):
-            raise ValueError("a row is not as long as the columns")
+            raise ValueError("each row must have one cell per column")
 
 
 @dataclass(frozen=True)

@@ -69,7 +69,7 @@ def parse_plan(text: str) -> Plan:
     """Decode a plan so that `parse_plan(text).text == text`. Raise `ValueError` for an unknown version."""
     document = json.loads(text)
     if document.pop("v") != VERSION:
-        raise ValueError("a plan of another version")
+        raise ValueError("unsupported plan version")
     return _decode_plan(document)
 
 
