@@ -225,5 +225,6 @@ def test_for_a_person_each_line_starts_with_its_part_and_says_what_to_do(
     ran = shell.configure(SLACK, NODES).here(capsys, "check", "--ssh")
     lines = ran.stdout.splitlines()
     assert lines[0] == f"config     ✅ OK · {shell.config} is in order"
-    assert [line.split()[0] for line in lines] == ["config", "secrets", "secrets", "database", "pve-prod"]
+    parts = [line.split()[0] for line in lines]
+    assert parts == ["config", "policy", "→", "secrets", "secrets", "database", "pve-prod"]
     assert ran.stderr == ""
