@@ -49,7 +49,7 @@ def test_while_silent_nodes_may_have_quorum_the_votes_present_are_proposed_on_th
     assert (seen.level, seen.data["proposal"], seen.data["quorate"]) == (Severity.UNKNOWN, 2, None)
     assert seen.data["only_if_off"] == [*others]
     assert seen.headline.render("en") == (
-        "No quorum on pve01, pve02. Quorum on pve03, pve04, pve05 is unknown. Only if they are all off, "
+        "No quorum on pve01, pve02. Whether there is quorum among pve03, pve04, pve05 is unknown. Only if they are all off, "
         "as a last resort: expected 2"
     )
     assert seen.headline.render("fr").endswith(

@@ -134,7 +134,7 @@ async def test_who_is_not_one_of_us_sees_only_why(visits: HomeHarness, user: str
     [
         (STANDALONE, 1),
         (verbatim("reworded").with_code("status.standalone"), 1),
-        (verbatim("Not in a cluster: all responding nodes are standalone"), 1),
+        (verbatim("Not in a cluster: the nodes that answered stand alone"), 1),
         (verbatim("4 of 5 votes"), 0),
     ],
 )
