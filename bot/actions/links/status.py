@@ -152,29 +152,32 @@ def _pair_data(pair: LinkPair) -> Json:
 
 
 ALL_UP = Text(
-    en="All connected: {all} over {links}",
-    fr="Tout est connecté : {all} sur {links}",
+    en="All connected: {all} {all:connection|connections} over {links} {links:link|links}",
+    fr="Tout est connecté : {all} {all:connexion|connexions} sur {links} {links:lien|liens}",
 )
 SOME_DOWN = Text(
     en="{down} of {all} connections {down:is|are} down",
     fr="{down} {down:connexion|connexions} sur {all} {down:est coupée|sont coupées}",
 )
 SOME_UNKNOWN = Text(
-    en="What was seen is connected; nobody could be asked about {unseen} of {all} connections",
-    fr="Ce qui a été vu est connecté ; personne n'a pu parler de {unseen} connexions sur {all}",
+    en="{unseen} of {all} connections could not be checked; the rest are up",
+    fr="Vérification impossible pour {unseen} {unseen:connexion|connexions} sur {all} ; les autres fonctionnent",
 )
 UNKNOWN_STATE = Text(
-    en="The state of the links is unknown: no running corosync answered",
-    fr="L'état des liens est inconnu : aucun corosync en marche n'a répondu",
+    en="Link status is unknown: corosync did not respond on any node",
+    fr="État des liens inconnu : corosync n'a répondu sur aucun nœud",
 )
 NOT_KNET = Text(
     en="corosync runs on {nodes} with transport {transport}, which has no link statistics",
     fr="corosync tourne sur {nodes} avec le transport {transport}, qui n'a pas de statistiques de lien",
 )
-SINGLE_NODE = Text(en="One node alone: it has no link to another", fr="Un seul nœud : il n'a de lien avec aucun autre")
+SINGLE_NODE = Text(
+    en="A single-node cluster has no connections to check",
+    fr="Un cluster à un seul nœud n'a aucune connexion à vérifier",
+)
 NO_NODE_ANSWERED = Text(
-    en="The links are unknown: no node showed a corosync.conf",
-    fr="Les liens sont inconnus : aucun nœud n'a montré de corosync.conf",
+    en="Link status is unknown: no node returned a corosync.conf",
+    fr="État des liens inconnu : aucun nœud n'a fourni de corosync.conf",
 )
 LINK_N = Text(en="Link {link}", fr="Lien {link}")
 PRIORITY = Text(en="priority {priority}", fr="priorité {priority}")
