@@ -185,7 +185,7 @@ def check(args: ConfChangeArgs, facts: ConfUpdateFacts) -> list[Finding]:
         *objected,
         *update.findings(),
         *_check_keys(args, keys),
-        *(_notes(update) if update.ring and not update.parse_error else ()),
+        *(_notes(args, update) if update.ring and not update.parse_error else ()),
     ]
 
 
@@ -205,8 +205,9 @@ def _check_keys(args: ConfChangeArgs, keys: list[KeyPath]) -> Iterator[Finding]:
             )
 
 
-def _notes(update: ConfUpdate) -> Iterator[Finding]:
-    yield update.diff_finding
+def _notes(args: ConfChangeArgs, update: ConfUpdate) -> Iterator[Finding]:
+    # Only the diff says what an edited file changes, and cards may omit notes.
+    yield replace(update.diff_finding, level=Severity.WARNING) if isinstance(args, ReplaceArgs) else update.diff_finding
     old, new = update.conf.timeouts, update.candidate.timeouts
     if old != new:
         values = {"token": old.effective_token_ms, "consensus": old.consensus_ms}

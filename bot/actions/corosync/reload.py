@@ -15,7 +15,7 @@ from bot.cluster.changes.conf_outcome import STATE_UNKNOWN, UpdateOutcome
 from bot.cluster.changes.conf_refusals import (
     NO_CLUSTER,
 )
-from bot.cluster.changes.conf_reload import TIMEOUT_S, ReloadScript
+from bot.cluster.changes.conf_reload import RELOAD_COMMAND, TIMEOUT_S, ReloadScript
 from bot.cluster.changes.conf_swap import IN_FORCE
 from bot.cluster.changes.conf_update import UNREADABLE, ConfUpdate
 from bot.cluster.conf.files import config_version
@@ -27,6 +27,7 @@ from bot.cluster.host.identity import CONF
 from bot.cluster.quorum.votes import as_votes, predict_reload
 from bot.core.action import Finding, Json, NoArgs, PerNode, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
+from bot.core.preconditions import precondition
 
 SHARED_CONF = "/etc/pve/corosync.conf"
 # A stale lock from a crashed change remains until it is taken over, and must not block a reload.
@@ -57,8 +58,10 @@ def plan(_args: NoArgs, facts: Facts) -> tuple[Step, ...]:
         for path in (CONF, SHARED_CONF)
         for line in guards.require_conf(update.conf.name, update.conf.version, path)
     ]
-    lines = guards.build_guard(guards.require_hostname(node), *files, *guards.require_ring(view), _NOT_LOCKED)
-    return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE),)
+    lines = guards.build_guard(
+        guards.require_hostname(node), *files, *guards.require_ring(view), precondition(UNLOCKED, _NOT_LOCKED)
+    )
+    return (Step(node, LOAD, argv, lines, timeout_s=TIMEOUT_S, marker=IN_FORCE, key_commands=(RELOAD_COMMAND,)),)
 
 
 def preconditions(_args: NoArgs, facts: Facts) -> dict[str, Json]:
@@ -248,3 +251,5 @@ DONE_DESPITE_ERROR = Text(
     en="The step failed, but every node runs version {version}, which matches its file",
     fr="L'étape a échoué, mais chaque nœud utilise la version {version}, conforme à son fichier",
 )
+
+UNLOCKED = Text(en="corosync.conf is not locked", fr="corosync.conf n'est pas verrouillé")

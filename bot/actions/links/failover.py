@@ -114,7 +114,7 @@ class Failover:
     @property
     def conf(self) -> CorosyncConf:
         if self.known_conf is None:
-            raise ValueError("nobody has a corosync.conf")
+            raise ValueError("no node has a corosync.conf")
         return self.known_conf
 
     @property
@@ -316,7 +316,17 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
         *guards.require_ring(test.view),
     )
     title = CUT.format(link=args.link, node=args.node, seconds=args.seconds, ends=args.seconds + GRACE_S)
-    return (Step(args.node, title, cut.argv, guards.build_guard(*lines), timeout_s=cut.timeout_s, marker=QUORUM_HELD),)
+    return (
+        Step(
+            args.node,
+            title,
+            cut.argv,
+            guards.build_guard(*lines),
+            timeout_s=cut.timeout_s,
+            marker=QUORUM_HELD,
+            key_commands=("nft -f -",),
+        ),
+    )
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:

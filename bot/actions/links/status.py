@@ -10,7 +10,7 @@ from bot.cluster.links.checks import check_links, no_answer_findings, problem_pa
 from bot.cluster.links.state import LinkFacts, LinkPair, link_pairs, stopped_nodes
 from bot.cluster.parsing.results import worst_severity
 from bot.core.action import Cell, Finding, FollowupReads, Json, NoArgs, Report, Severity, Table
-from bot.core.i18n import Text, pluralize, verbatim
+from bot.core.i18n import Text, verbatim
 from bot.core.timeparse import format_timestamp
 
 MAX_ROWS = 30  # more rows would hide the important ones, and Slack truncates them
@@ -74,10 +74,7 @@ def _headline(found: tuple[LinkPair, ...], level: Severity, conf: CorosyncConf) 
     unseen = sum(pair.connected is None for pair in found)
     if unseen:
         return SOME_UNKNOWN.format(unseen=unseen, all=len(found))
-    links = pluralize(len(conf.links), en=("link", "links"), fr=("lien", "liens"))
-    return ALL_UP.format(
-        links=links, all=pluralize(len(found), en=("connection", "connections"), fr=("connexion", "connexions"))
-    )
+    return ALL_UP.format(links=len(conf.links), all=len(found))
 
 
 def _priorities(conf: CorosyncConf) -> Iterator[tuple[Text, Cell]]:
@@ -90,13 +87,9 @@ def _omitted_counts(found: tuple[LinkPair, ...], odd: tuple[LinkPair, ...]) -> I
     more = len(odd[MAX_ROWS:])
     normal = sum(bool(pair.connected) for pair in found) - sum(bool(pair.connected) for pair in odd)
     rest = len(found) - len(odd) - normal
-    for count, en, fr in (
-        (more, UNHEALTHY_EN, UNHEALTHY_FR),
-        (normal, NORMAL_EN, NORMAL_FR),
-        (rest, UNREACHED_EN, UNREACHED_FR),
-    ):
+    for count, text in ((more, MORE_UNHEALTHY), (normal, HEALTHY), (rest, UNREACHABLE)):
         if count:
-            yield NOT_LISTED, pluralize(count, en=en, fr=fr)
+            yield NOT_LISTED, text.format(count=count)
 
 
 def _table(found: tuple[LinkPair, ...]) -> Table:
@@ -182,12 +175,17 @@ NO_NODE_ANSWERED = Text(
 LINK_N = Text(en="Link {link}", fr="Lien {link}")
 PRIORITY = Text(en="priority {priority}", fr="priorité {priority}")
 NOT_LISTED = Text(en="Not listed", fr="Hors du tableau")
-UNHEALTHY_EN = ("connection more, which is not well", "connections more, which are not well")
-UNHEALTHY_FR = ("autre connexion, qui ne va pas bien", "autres connexions, qui ne vont pas bien")
-NORMAL_EN = ("connection, which is well", "connections, which are well")
-NORMAL_FR = ("connexion en bon état", "connexions en bon état")
-UNREACHED_EN = ("connection of a node that nobody reaches", "connections of nodes that nobody reaches")
-UNREACHED_FR = ("connexion d'un nœud que personne n'atteint", "connexions de nœuds que personne n'atteint")
+MORE_UNHEALTHY = Text(
+    en="{count} more {count:connection|connections} with problems",
+    fr="{count} {count:autre connexion|autres connexions} en défaut",
+)
+HEALTHY = Text(
+    en="{count} healthy {count:connection|connections}", fr="{count} {count:connexion|connexions} en bon état"
+)
+UNREACHABLE = Text(
+    en="{count} {count:connection|connections} to unreachable nodes",
+    fr="{count} {count:connexion|connexions} vers des nœuds injoignables",
+)
 LINK = Text(en="Link", fr="Lien")
 PAIR = Text(en="Between", fr="Entre")
 STATE = Text(en="State", fr="État")

@@ -14,6 +14,7 @@ from bot.cluster.quorum.views import format_by_value
 from bot.core.action import Finding, PerNode, Step, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 QDEVICE_DIR = "/etc/corosync/qdevice"
 CLEANUP_NAME = "undo-qdevice"
@@ -150,13 +151,18 @@ def cleanup_steps(standing: QdeviceState) -> tuple[Step, ...]:
 
 def _cleanup_step(standing: QdeviceState, node: NodeName) -> Step:
     conf = standing.conf
-    lines = (guards.require_hostname(node), *(guards.require_conf(conf.name, conf.version) if conf else ()), _NO_DEVICE)
+    lines = (
+        guards.require_hostname(node),
+        *(guards.require_conf(conf.name, conf.version) if conf else ()),
+        precondition(NO_QDEVICE, _NO_DEVICE),
+    )
     return Step(
         node,
         CLEANUP_TITLE.format(node=node),
         ("sh", "-c", CLEANUP_SCRIPT, CLEANUP_NAME),
         guards.build_guard(*lines),
         CLEANUP_TIMEOUT_S,
+        key_commands=("systemctl disable --now corosync-qdevice", f"rm -rf {QDEVICE_DIR}"),
     )
 
 
@@ -220,3 +226,5 @@ CLEANUP_TITLE = Text(
     en="Remove QDevice leftovers from {node}",
     fr="Supprimer les restes du QDevice sur {node}",
 )
+
+NO_QDEVICE = Text(en="no QDevice is configured", fr="aucun QDevice n'est configuré")

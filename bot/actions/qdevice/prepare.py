@@ -26,6 +26,8 @@ from bot.core.names import NodeName
 INSTALL_TIMEOUT_S, STEP_TIMEOUT_S = 600, 60
 NODE_PACKAGE, QNETD_PACKAGE = "corosync-qdevice", "corosync-qnetd"
 TAG = "pve-cluster-bot qdevice"
+_REWRITE_AUTHORIZED_KEYS = ("list=$(readlink -f /root/.ssh/authorized_keys)", 'mv -f "$new" "$list"')
+_REWRITE_KNOWN_HOSTS = ("list=$(readlink -f /root/.ssh/known_hosts)", 'mv -f "$new" "$list"')
 
 
 def preparation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
@@ -46,13 +48,21 @@ def revocation_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
         guards.build_guard(guards.require_hostname(executor)),
     )
     return (
-        Step(host, REVOKE_LOGIN.format(**names), revoke, qnetd_guard, STEP_TIMEOUT_S),
+        Step(
+            host,
+            REVOKE_LOGIN.format(**names),
+            revoke,
+            qnetd_guard,
+            STEP_TIMEOUT_S,
+            key_commands=_REWRITE_AUTHORIZED_KEYS,
+        ),
         Step(
             executor,
             REMOVE_HOST_KEYS.format(**names),
             remove_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
+            key_commands=_REWRITE_KNOWN_HOSTS,
         ),
     )
 
@@ -153,8 +163,11 @@ def _login_steps(standing: QdeviceState, address: str) -> tuple[Step, ...]:
             add_known_hosts_argv(_known_hosts_lines(standing, address)),
             executor_guard,
             STEP_TIMEOUT_S,
+            key_commands=_REWRITE_KNOWN_HOSTS,
         ),
-        Step(host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S),
+        Step(
+            host, GRANT_LOGIN.format(**names), grant, qnetd_guard, STEP_TIMEOUT_S, key_commands=_REWRITE_AUTHORIZED_KEYS
+        ),
     )
 
 

@@ -13,6 +13,7 @@ from bot.cluster.host.apt import LOCK_S, AptObstacle, AptTrial
 from bot.core.action import Finding, PerNode, Severity, blocker
 from bot.core.i18n import Text
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 _TOUCHED = r"'s/^Inst \([^ ]*\) \[.*/\1/p; s/^Remv \([^ ]*\).*/\1/p'"
 _REMOVED = r"'s/^Remv \([^ ]*\).*/\1/p'"
@@ -21,14 +22,17 @@ _REMOVED = r"'s/^Remv \([^ ]*\).*/\1/p'"
 def require_qnetd_host(standing: QdeviceState) -> NodeName:
     """Return the qnetd host. The checks have already refused if none is configured."""
     if standing.qnetd_host is None:
-        raise ValueError("no login of the QDevice's host is configured")
+        raise ValueError("no login is configured for the qnetd host")
     return standing.qnetd_host
 
 
 def address_guard(address: str) -> str:
     """Return a guard line that requires the host to have this address."""
     own = quote(address)
-    return f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}"
+    return precondition(
+        HAS_ADDRESS.format(address=address),
+        f"ip -o addr | tr ' /' '\\n\\n' | grep -qxF {own} || {{ echo 'not the host of' {own} >&2; exit 1; }}",
+    )
 
 
 def no_upgrade_guard(words: tuple[str, ...]) -> str:
@@ -37,13 +41,13 @@ def no_upgrade_guard(words: tuple[str, ...]) -> str:
     touched = guards.require_output(
         "what apt would renew or remove", f"""printf '%s\\n' "$said" | sed -n {_TOUCHED}""", ""
     )
-    return f"{dry_run}\n{touched}"
+    return precondition(INSTALLS_ONLY, dry_run, touched)
 
 
 def removal_guard(package: str) -> str:
     """Return a guard line that requires apt to remove this package and no other."""
     command = f"apt-get -q -s -y remove {package} | sed -n {_REMOVED} | xargs echo"
-    return guards.require_output("what apt would remove", command, package)
+    return guards.require_output("what apt would remove", command, package, REMOVES_ONLY)
 
 
 def check_qnetd_login(standing: QdeviceState, address: str, *asked: tuple[PerNode[Any], Text]) -> Iterator[Finding]:
@@ -153,3 +157,7 @@ _APT_FAILURES: dict[AptObstacle, tuple[Text, Text]] = {
     AptObstacle.OTHER: (APT_FAILS, messages.TRY_APT),
     AptObstacle.NONE: (NOT_FETCHED, UPDATE),
 }
+
+HAS_ADDRESS = Text(en="the qnetd host is {address}", fr="l'hôte qnetd est {address}")
+INSTALLS_ONLY = Text(en="apt upgrades and removes nothing", fr="apt ne met à jour ni ne supprime aucun paquet")
+REMOVES_ONLY = Text(en="apt removes only {value}", fr="apt ne supprime que {value}")

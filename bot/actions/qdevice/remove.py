@@ -20,6 +20,7 @@ from bot.cluster.quorum.qnetd import NOT_RUNNING, STORE
 from bot.core.action import Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
 from bot.core.names import NodeName
+from bot.core.preconditions import precondition
 
 PACKAGE = "corosync-qnetd"
 STOP_TIMEOUT_S, REMOVE_TIMEOUT_S = 150, 600
@@ -68,7 +69,11 @@ def server_steps(standing: QdeviceState) -> tuple[Step, ...]:
 def _server_guards(standing: QdeviceState) -> tuple[str, ...]:
     own = quote(f"cluster-{_escape_glob(standing.views.name)}.crt")
     there = (qnetd_host.address_guard(standing.device.host),) if standing.device else ()
-    return (*there, _NO_CLIENTS, _NO_OTHER_CERTIFICATES.replace("@OWN@", own))
+    return (
+        *there,
+        precondition(QNETD_IDLE, _NO_CLIENTS),
+        precondition(QNETD_UNSHARED, _NO_OTHER_CERTIFICATES.replace("@OWN@", own)),
+    )
 
 
 def _escape_glob(name: str) -> str:
@@ -166,7 +171,7 @@ def _cluster_summary(standing: QdeviceState) -> Text:
     name = standing.views.name
     if standing.device is None:
         return SUMMARY_CLEANUP.format(cluster=name)
-    return SUMMARY.format(host=standing.device.host, cluster=name, executor=standing.executor)
+    return SUMMARY.format(host=standing.device.host, cluster=name)
 
 
 def _has_node_state(standing: QdeviceState) -> bool:
@@ -491,3 +496,6 @@ LOCK = Text(
     fr="La prochaine modification peut échouer avec « got lock request timeout » : un verrou pvecm abandonné "
     "expire après 120 s",
 )
+
+QNETD_IDLE = Text(en="qnetd has no clients", fr="qnetd n'a aucun client")
+QNETD_UNSHARED = Text(en="qnetd has no other cluster's certificate", fr="qnetd n'a aucun certificat d'un autre cluster")

@@ -19,6 +19,7 @@ from bot.cluster.links.preflight import PORT_STATE_LABELS
 from bot.cluster.quorum.qdevice import NSS_DB
 from bot.core.action import CodeBlock, Finding, Json, Report, Severity, Step, Votes, blocker
 from bot.core.i18n import Text, verbatim
+from bot.core.preconditions import precondition
 
 SETUP_TIMEOUT_S = 180  # took 11 s with two nodes; pvecm waits up to 10 s for the corosync.conf lock
 SETTLE_S = 60
@@ -157,7 +158,7 @@ def _check_cluster_name(args: SetupArgs, standing: QdeviceState) -> Iterator[Fin
     if qnetd is not None and name in qnetd.clusters:
         yield blocker(SAME_NAME.format(host=host, cluster=name), messages.RENAME)
     elif known is not None and name in known.clusters:
-        yield Finding(Severity.NOTE, SIGNED_BEFORE.format(host=host, cluster=name))
+        yield Finding(Severity.WARNING, SIGNED_BEFORE.format(host=host, cluster=name))
 
 
 def _notes(args: SetupArgs) -> Iterator[Finding]:
@@ -169,7 +170,7 @@ def _notes(args: SetupArgs) -> Iterator[Finding]:
 
 def summarize(args: SetupArgs, facts: Facts) -> Text:
     standing = QdeviceState(facts)
-    return SUMMARY.format(address=args.address, cluster=standing.views.name, executor=standing.executor)
+    return SUMMARY.format(address=args.address, cluster=standing.views.name)
 
 
 def plan(args: SetupArgs, facts: Facts) -> tuple[Step, ...]:
@@ -186,7 +187,9 @@ def _setup_step(args: SetupArgs, standing: QdeviceState) -> Step:
         standing.executor,
         SETUP.format(address=args.address),
         ("pvecm", "qdevice", "setup", args.address, *network, *force),
-        guards.build_guard(*standing.guards(), _NO_STORE, root_login_guard(args.address)),
+        guards.build_guard(
+            *standing.guards(), precondition(NO_CERTIFICATES, _NO_STORE), root_login_guard(args.address)
+        ),
         SETUP_TIMEOUT_S,
     )
 
@@ -194,7 +197,10 @@ def _setup_step(args: SetupArgs, standing: QdeviceState) -> Step:
 def root_login_guard(address: str) -> str:
     """Return a guard line that tests the login that pvecm uses; pvecm itself would hang at a prompt."""
     login = join([*LOGIN, f"root@{address}", "true"])
-    return f"timeout 10 {login} || {{ echo 'no login as root on' {quote(address)} >&2; exit 1; }}"
+    return precondition(
+        ROOT_LOGIN_WORKS.format(address=address),
+        f"timeout 10 {login} || {{ echo 'no login as root on' {quote(address)} >&2; exit 1; }}",
+    )
 
 
 def preconditions(args: SetupArgs, facts: Facts) -> dict[str, Json]:
@@ -594,3 +600,6 @@ LOCK = Text(
     "expire après 120 s",
 )
 RUN_ON = Text(en="Run on {node}", fr="À exécuter sur {node}")
+
+NO_CERTIFICATES = Text(en="the node has no QDevice certificates", fr="le nœud n'a aucun certificat de QDevice")
+ROOT_LOGIN_WORKS = Text(en="root can log in to {address}", fr="root peut se connecter à {address}")

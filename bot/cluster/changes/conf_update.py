@@ -27,7 +27,7 @@ from bot.cluster.changes.conf_refusals import (
     REJECTED,
     UNTESTED,
 )
-from bot.cluster.changes.conf_swap import IN_FORCE, TIMEOUT_S, SwapScript
+from bot.cluster.changes.conf_swap import IN_FORCE, SWAP_COMMAND, TIMEOUT_S, SwapScript
 from bot.cluster.conf.diff import TIMEOUT_KEYS, changed_keys
 from bot.cluster.conf.files import ConfCopies, LocalConf, SharedConf, check_copies
 from bot.cluster.conf.lint.engine import lint
@@ -159,7 +159,15 @@ class ConfUpdate:
             *guards.require_ring(view),
             *more,
         )
-        return Step(self.executor, title, script.argv, guards.build_guard(*lines), timeout_s=TIMEOUT_S, marker=IN_FORCE)
+        return Step(
+            self.executor,
+            title,
+            script.argv,
+            guards.build_guard(*lines),
+            timeout_s=TIMEOUT_S,
+            marker=IN_FORCE,
+            key_commands=(SWAP_COMMAND,),
+        )
 
     @property
     def stale_timer_nodes(self) -> tuple[NodeName, ...]:

@@ -31,11 +31,11 @@ from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
 
 
 def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:
-    assert "Links: 2 → 3. Before two nodes lose each other, this many networks may fail: 1 → 2" in findings_text(ADD)
-    assert "Links: 2 → 1. Before two nodes lose each other, this many networks may fail: 1 → 0" in findings_text(REMOVE)
+    assert "Links: 2 → 3. Network failures tolerated: 1 → 2" in findings_text(ADD)
+    assert "Links: 2 → 1. Network failures tolerated: 1 → 0" in findings_text(REMOVE)
     (numbers,) = [found for found in findings(REMOVE, REMOVE_FACTS) if found.code == "links.redundancy"]
     assert numbers.level is Severity.WARNING
-    assert "The traffic goes over link 0 now and will go over link 1" in findings_text(PRIORITY)
+    assert "Traffic will move from link 0 to link 1" in findings_text(PRIORITY)
     assert "Priority by link: 0: 1 → 1, 1: 1 → 10" in findings_text(PRIORITY)
 
 
@@ -66,7 +66,7 @@ def test_ends_that_are_down_differ_or_share_a_network_are_told() -> None:
 
 def test_priorities_that_count_for_nothing_are_told() -> None:
     active = with_edited_conf(lambda text: text.replace("link_mode: passive", "link_mode: active"), PRIORITY)
-    assert "priorities count only with passive" in findings_text(PRIORITY, active)
+    assert "priorities apply only in passive mode" in findings_text(PRIORITY, active)
     assert blocking(PRIORITY, active) == []
     cut = gather_facts(PRIORITY, nodes_after(lambda cluster: cluster.link("pve03", 1, up=False)))
-    assert "Link 1, which would carry the traffic, does not connect all nodes now" in findings_text(PRIORITY, cut)
+    assert "Link 1 would be preferred but does not connect all nodes" in findings_text(PRIORITY, cut)

@@ -234,14 +234,14 @@ def unlisted(found: Report) -> list[str]:
 def test_of_many_nodes_only_the_links_that_are_not_as_they_should_be_have_a_row() -> None:
     found, listed = of_twelve(lambda cluster: cluster.link("pve07", 1, up=False))
     assert listed == {f"{min(name, 'pve07')} ↔ {max(name, 'pve07')}" for name in TWELVE - {"pve07"}}
-    assert unlisted(found) == ["121 connections, which are well"]
+    assert unlisted(found) == ["121 healthy connections"]
 
 
 def test_of_many_nodes_one_that_is_off_is_a_finding_and_no_rows() -> None:
     found, listed = of_twelve(lambda cluster: cluster.power("pve07", Power.OFF), "pve07")
     assert "No link reaches pve07" in told(found)
     assert listed == set()
-    assert unlisted(found) == ["110 connections, which are well", "22 connections of nodes that nobody reaches"]
+    assert unlisted(found) == ["110 healthy connections", "22 connections to unreachable nodes"]
 
 
 def test_of_many_that_are_not_as_they_should_be_the_first_thirty_have_a_row() -> None:
@@ -252,4 +252,4 @@ def test_of_many_that_are_not_as_they_should_be_the_first_thirty_have_a_row() ->
     found, listed = of_twelve(cut)
     assert told(found) == "Link 1 is down between all nodes; another link carries the traffic"
     assert len(listed) == 30
-    assert unlisted(found) == ["36 connections more, which are not well", "66 connections, which are well"]
+    assert unlisted(found) == ["36 more connections with problems", "66 healthy connections"]

@@ -114,7 +114,7 @@ def pending_setting_notes(nodes: Iterable[NodeName], facts: Facts) -> Iterator[F
     file = facts.views.file
     found = {difference for node in nodes for difference in (_pending_settings(node, file, facts) if file else ())}
     for difference in sorted(found, key=lambda difference: difference.key):
-        yield Finding(Severity.NOTE, TAKES_EFFECT.format(**difference_values(difference)))
+        yield Finding(Severity.WARNING, TAKES_EFFECT.format(**difference_values(difference)))
 
 
 def _pending_settings(node: NodeName, file: CorosyncConf, facts: Facts) -> Iterator[TotemDifference]:

@@ -40,7 +40,13 @@ def _step(node: NodeName, facts: Facts) -> Step:
     argv = scripts.restart(node, members=len(view.members), votes=view.total, disarms=facts.watchdogs.will_disarm)
     lines = before_restart(node, facts, view)
     return Step(
-        node, RESTART.format(node=node), argv, lines, timeout_s=scripts.RESTART_S, marker=scripts.RESTARTED_MARKER
+        node,
+        RESTART.format(node=node),
+        argv,
+        lines,
+        timeout_s=scripts.RESTART_S,
+        marker=scripts.RESTARTED_MARKER,
+        key_commands=(scripts.RESTART_COMMAND,),
     )
 
 

@@ -30,7 +30,17 @@ def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
     argv = scripts.start(members=_member_count(facts) + 1, quorate=after.quorate)
     title = (START if after.quorate else START_WITHOUT_QUORUM).format(node=args.node)
     lines = before_start(args.node, facts)
-    return (Step(args.node, title, argv, lines, timeout_s=scripts.START_S, marker=scripts.STARTED_MARKER),)
+    return (
+        Step(
+            args.node,
+            title,
+            argv,
+            lines,
+            timeout_s=scripts.START_S,
+            marker=scripts.STARTED_MARKER,
+            key_commands=(scripts.START_COMMAND,),
+        ),
+    )
 
 
 def preconditions(args: Args, facts: Facts) -> dict[str, Json]:
@@ -141,9 +151,8 @@ def _local_confs(nodes: set[NodeName], facts: Facts) -> Iterator[str]:
 def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     before, after = predict_votes(args, facts)
     if after is not None and after.quorate:
-        yield Finding(
-            Severity.NOTE, (KEEPS_QUORUM if before and before.quorate else GAINS_QUORUM).format(**_vote_values(after))
-        )
+        level, text = (Severity.NOTE, KEEPS_QUORUM) if before and before.quorate else (Severity.WARNING, GAINS_QUORUM)
+        yield Finding(level, text.format(**_vote_values(after)))
     elif after is not None:
         yield Finding(Severity.WARNING, STILL_NO_QUORUM.format(**_vote_values(after)), messages.STATUS)
 

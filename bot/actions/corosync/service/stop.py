@@ -115,8 +115,8 @@ def _notes(args: Args, facts: Facts) -> Iterator[Finding]:
     guests = (
         GUESTS_KEEP_RUNNING.format(node=node, running=count.running) if count else GUEST_COUNT_UNKNOWN.format(node=node)
     )
-    yield Finding(Severity.NOTE, guests)
-    yield Finding(Severity.NOTE, STAYS_STOPPED.format(node=node))
+    yield Finding(Severity.WARNING, guests)
+    yield Finding(Severity.WARNING, STAYS_STOPPED.format(node=node))
 
 
 def report(args: Args, _before: Facts, after: Facts) -> Report:
