@@ -887,8 +887,6 @@ RENAMED: dict[str, str] = {
     "bot.actions.links.status:LONE": "bot.actions.links.status:SINGLE_NODE",
     "bot.actions.links.status:NOBODY": "bot.actions.links.status:NO_NODE_ANSWERED",
     "bot.actions.links.status:NOT_SEEN": "bot.actions.links.status:UNKNOWN",
-    "bot.actions.links.status:ODD_EN": "bot.actions.links.status:UNHEALTHY_EN",
-    "bot.actions.links.status:ODD_FR": "bot.actions.links.status:UNHEALTHY_FR",
     "bot.actions.links.status:SOME_UNSEEN": "bot.actions.links.status:SOME_UNKNOWN",
     "bot.actions.links.told": "bot.actions.links.common",
     "bot.actions.links.told:MEND": "bot.actions.links.common:CHECK_NETWORK",

@@ -172,7 +172,8 @@ def test_timers_that_are_still_of_an_older_token_are_told() -> None:
     totem = {**(NOW.running.by_node[PVE02].totem or {}), "interface.1.knet_ping_timeout": 3125}
     report = reload.report(NoArgs(), NOW, facts(running=on(PVE02, RunningConfig(totem), NOW.running)))
     assert report.level is Severity.WARNING
-    assert [one.text.render("en").split(" for")[0] for one in report.findings] == ["pve02 has outdated timers"]
+    (text,) = (finding.text.render("en") for finding in report.findings)
+    assert text.startswith("pve02 has outdated timers and needs 3125 ms to detect a failure of link 1")
 
 
 def test_what_is_left_says_whether_every_node_runs_it() -> None:

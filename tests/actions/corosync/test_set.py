@@ -203,7 +203,7 @@ def test_the_way_back_is_the_line_that_gives_the_content_of_before() -> None:
 
 
 def test_what_was_not_there_before_is_taken_out_again_in_the_form() -> None:
-    assert describe_undo(TOKEN, NOW).render("en").startswith("/pve-cluster corosync edit, ")
+    assert describe_undo(TOKEN, NOW).render("en").startswith("Revert the diff with /pve-cluster corosync edit;")
 
 
 def test_what_the_form_sends_goes_the_same_way_under_the_next_version() -> None:
