@@ -84,7 +84,7 @@ def cooled_down(demo: Demo) -> None:
 
 def test_on_the_first_screen_a_number_below_the_votes_is_refused_and_nobody_is_asked(any_demo: Demo) -> None:
     said = any_demo.types("expected 3")
-    assert "corosync refuses 3: it is below the 4 votes that are present" in said
+    assert "corosync rejects 3: it is below the 4 votes present" in said
     assert not [one for one in messages(any_demo) if is_public(one)]
     assert "request.refused" in event_kinds(any_demo)
     assert "request.created" not in event_kinds(any_demo)

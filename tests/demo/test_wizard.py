@@ -72,14 +72,14 @@ def test_what_is_in_the_way_is_mended_and_looked_at_again_and_two_nodes_lead_to_
     demo.sim("node", node="new02", power="off")
     assert sends(demo, page(demo, NETWORKS)) == {}
     refused = page(demo, AGAIN)
-    assert "new02 does not answer" in blocks_text(refused["blocks"])
+    assert "new02 does not respond" in blocks_text(refused["blocks"])
     demo.sim("node", node="new02", power="on")
     until(lambda: (sends(demo, page(demo, AGAIN)) == {} and _may_ask(demo)) or None)
     assert sends(demo, page(demo, ASK)) == {}
     card = approved(demo)
     card.becomes("done")
     device = presses(demo, card)
-    assert "With a QDevice it is 1" in blocks_text(device["blocks"])
+    assert "or 1 with a QDevice" in blocks_text(device["blocks"])
     assert sends(demo, device, address="qnetd").keys() == {"address"}
     assert sends(demo, device, address="10.20.1.100") == {}
 

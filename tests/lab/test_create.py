@@ -140,8 +140,8 @@ def test_the_management_network_first_is_turned_round(empty: Empty) -> None:
 def test_a_version_and_a_clock_that_differ_a_little_warn(empty: Empty) -> None:
     with faults.pve_version(empty.lab, OTHER, "8.4.1"), faults.clock_skew(empty.lab, OTHER, 30):
         found = empty.told()
-    assert [text for text in found if text.startswith("warning: The nodes do not have the same Proxmox VE")]
-    assert [text for text in found if text.startswith(f"warning: The clock of {OTHER} is ")]
+    assert [text for text in found if text.startswith("warning: Proxmox VE versions differ: ")]
+    assert [text for text in found if text.startswith(f"warning: The clocks of {OTHER} and ")]
 
 
 # What becomes of its one step
@@ -165,7 +165,9 @@ def test_a_command_that_seems_to_succeed_is_not_believed(empty: Empty) -> None:
     assert ended.steps[0].progress is Progress.DONE
     assert MARKER in describe_run(ended)
     report = empty.bot.reports[-1]
-    assert report.headline.render("en").startswith("Half a cluster is left: pve01 has the corosync.conf of new")
+    assert report.headline.render("en").startswith(
+        "The cluster is only partly created: pve01 has the corosync.conf of new"
+    )
     assert [one.render("en") for one in report.next] == [f"/pve-cluster reset {FIRST}", f"/pve-cluster {LINE}"]
     assert_state(empty.bot.change(f"reset {FIRST}"), State.SUCCEEDED)
     assert not empty.bot.ask(f"{LINE} --dry-run").blocked
@@ -176,7 +178,7 @@ def test_where_pmxcfs_does_not_come_back_the_way_to_it_is_told(empty: Empty) -> 
         assert_state(empty.bot.change(LINE), State.FAILED)
         report = empty.bot.reports[-1]
     assert report.headline.render("en").startswith(
-        "/etc/pve is not mounted on pve01; there is: /etc/corosync/authkey, /etc/"
+        "/etc/pve is not mounted on pve01 (files found: /etc/corosync/authkey, /etc/"
     )
     assert [one.lines for one in report.code] == ["systemctl start pve-cluster"]
 
@@ -255,4 +257,4 @@ def approved(empty: Empty) -> Request:
 
 def good(report: Report, links: str) -> None:
     assert report.level is Severity.GOOD, report
-    assert report.headline.render("en").endswith(f"has the links {links}")
+    assert report.headline.render("en").endswith(f"Links: {links}")

@@ -62,10 +62,15 @@ def _join_steps(joining: JoinState) -> tuple[Step, ...]:
 def _wait_step(joining: JoinState) -> Step:
     """Return the step that verifies the result of the earlier steps, which is unknown at approval time."""
     member = require_member(joining)
-    title = WAIT_TITLE.format(
-        cluster=joining.views.name, nodes=", ".join(sorted(joining.views.ids)), node=joining.new_node
+    title = WAIT_TITLE.format(cluster=joining.views.name, node=joining.new_node)
+    return Step(
+        member,
+        title,
+        wait_argv(joining),
+        guards.build_guard(*_membership_guards(joining)),
+        WAIT_TIMEOUT_S,
+        key_commands=("corosync-quorumtool -siH",),
     )
-    return Step(member, title, wait_argv(joining), guards.build_guard(*_membership_guards(joining)), WAIT_TIMEOUT_S)
 
 
 def wait_argv(joining: JoinState) -> tuple[str, ...]:
@@ -124,24 +129,24 @@ def describe_undo(args: Args, _facts: Facts) -> Text:
 
 
 WAIT_TITLE = Text(
-    en="Wait until {cluster} stands with {nodes}, and takes {node} in",
-    fr="Attendre que {cluster} soit debout avec {nodes}, et accueille {node}",
+    en="Wait until {cluster} is ready for {node}",
+    fr="Attendre que {cluster} soit prêt pour {node}",
 )
 
 BUILD = Text(
-    en="Create the cluster {name} on {first}, and join {nodes} to it, one after the other",
-    fr="Créer le cluster {name} sur {first}, et y joindre {nodes}, l'un après l'autre",
+    en="Create cluster {name} on {first}, then join {nodes}",
+    fr="Créer le cluster {name} sur {first}, puis ajouter {nodes}",
 )
 RESUME = Text(
-    en="Join {nodes} to the cluster {name}, which {first} is in already, one after the other",
-    fr="Joindre {nodes} au cluster {name}, dont {first} fait déjà partie, l'un après l'autre",
+    en="Join {nodes} to cluster {name} through {first}",
+    fr="Ajouter {nodes} au cluster {name} via {first}",
 )
-CREATE = Text(en="Create the cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
+CREATE = Text(en="Create cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
 UNDO = Text(
-    en="One node after the other, the last first: power {last} off, /pve-cluster remove {last}, then /pve-cluster reset {last} once "
-    "it is on again; the only one left: /pve-cluster reset. What the /etc/pve of those that joined held before comes back only "
-    "from the copy in /var/lib/pve-cluster/backup",
-    fr="Un nœud après l'autre, en commençant par le dernier : éteindre {last}, /pve-cluster remove {last}, puis /pve-cluster reset "
-    "{last} une fois rallumé ; le seul qui reste : /pve-cluster reset. Ce que contenait le /etc/pve de ceux qui ont rejoint ne "
-    "revient que de la copie dans /var/lib/pve-cluster/backup",
+    en="For each node, last first: power off {last}, /pve-cluster remove {last}, power on, /pve-cluster reset "
+    "{last}. The first node needs only the reset. A joined node's old /etc/pve survives only in "
+    "/var/lib/pve-cluster/backup",
+    fr="Pour chaque nœud, en ordre inverse : éteignez {last}, /pve-cluster remove {last}, rallumez, /pve-cluster "
+    "reset {last}. Pour le premier, reset suffit. L'ancien /etc/pve d'un nœud ajouté ne subsiste que dans "
+    "/var/lib/pve-cluster/backup",
 )

@@ -27,7 +27,7 @@ def test_what_keeps_a_node_from_joining_is_told_with_the_button_that_mends_it() 
         {(helpers.NEW, "ls -d /etc/corosync/authkey /etc/corosync/corosync.conf /etc/pve/corosync.conf"): ls}
     )
     (found,) = (one for one in report.findings if one.blocks)
-    assert "pve04 has a corosync.conf already" in en(found.text)
+    assert "pve04 already has a corosync.conf: " in en(found.text)
     assert (found.ask, report.next) == ("reset pve04", ())
 
 
