@@ -106,7 +106,7 @@ def test_a_host_of_another_cluster_is_named_and_nothing_is_taken_for_the_new_one
     ("line", "why"),
     [
         ("build p pve01=10.0.1.11 pve01=10.0.1.11", "pve01 is listed twice"),
-        ("build p pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12", "pve02 is given 1 address, pve01 2 addresses"),
+        ("build p pve01=10.0.1.11,10.0.2.11 pve02=10.0.1.12", "pve02 has 1 address, but pve01 has 2 addresses"),
         ("build p pve01=10.0.1.11 pve09=10.0.1.12", "has no node “pve09”"),
         ("build p pve01=10.0.1.11 pve02=10.0.1.99", "10.0.1.99, which is not configured on pve02"),
         ("build pve-test pve01=10.0.1.11", "another cluster named pve-test"),

@@ -58,7 +58,7 @@ FORBIDDEN: list[tuple[str, Answers, str, str]] = [
         "create.read-failed",
         {("pve01", helpers.LEFTOVERS): verbatim("timed out")},
         LINE,
-        "pve01 does not say what it has left of a",
+        "Cannot read the list of cluster files on pve01",
     ),
     (
         "create.read-failed",

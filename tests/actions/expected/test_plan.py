@@ -97,7 +97,7 @@ def test_a_dry_run_shows_the_plan_and_what_it_would_need_and_asks_nobody() -> No
     command = parse("expected 2 --dry-run", load_actions())
     assert command.dry_run
     shown = planner.dry_run_report(made, describe_approvers(requirements_for(command, ClusterName("pve-lab"), ())))
-    assert shown.headline.render("en").startswith("Dry run, nothing was asked: Set the expected votes of")
+    assert shown.headline.render("en").startswith("Dry run, no request created: Set the expected votes of")
     assert shown.data["steps"] == [{"on": "pve01", "argv": ["pvecm", "expected", "2"]}]
 
 

@@ -98,7 +98,10 @@ SERVICE = json.dumps({"service_status": {"vm:1": {"node": "pve05", "state": "sto
             {("pve02", FILES): "/etc/pve/nodes/pve05/lxc/7.conf\n/etc/pve/nodes/pve05/qemu-server/8.conf\n"},
             "pve05 has guests: 7, 8",
         ),
-        ({("pve01", GUESTS): guest_list_output(**{"9": "pve05", "10": "pve05"})}, "pve05 has guests: 2 by the list"),
+        (
+            {("pve01", GUESTS): guest_list_output(**{"9": "pve05", "10": "pve05"})},
+            "pve05 has guests: 2 in the resource list",
+        ),
         ({("pve02", HA): SERVICE}, "pve05 has HA resources: vm:1"),
         (
             {("pve01", RULES): head_output(RULES, "node-affinity: own\n\tnodes pve05:1\n", "")},

@@ -261,7 +261,7 @@ def test_which_half_finished_state_it_is_is_told() -> None:
     )
     assert headline(gather_facts({("pve03", CONF_CMD): WITHOUT})).startswith("Incomplete: ")
     assert headline(gone(old)).startswith(
-        "Incomplete: pve05 was removed from corosync.conf, but corosync on pve01, pve02 still uses the old config"
+        "Incomplete: pve05 was removed from corosync.conf, but corosync on pve01, pve02, pve03, pve04 still uses the old config"
     )
     assert headline(gone()).startswith("pve05 was removed despite the error, as all online members confirm")
     assert headline(gather_facts({(name, "*"): verbatim("off") for name in ALIVE})).startswith(

@@ -66,7 +66,7 @@ def test_a_stuck_node_with_nothing_on_it_may_be_separated() -> None:
         ),
         (
             {("pve05", IDENTITY): identity("pve05", CONF.replace("cluster_name: pve-lab", "cluster_name: old"))},
-            "pve05 is in cluster old, the others to pve-lab, but another configured node is in ",
+            "pve05 belongs to the cluster old, the others to pve-lab",
         ),
         (
             {("pve05", GUESTS): "/etc/pve/nodes/pve05/lxc/7.conf\n/etc/pve/nodes/pve05/qemu-server/8.conf\n"},
