@@ -64,7 +64,7 @@ def test_nor_on_the_home_with_the_troubles_open(checked: Page) -> None:
 
 
 def test_nor_in_a_form_with_something_amiss(checked: Page) -> None:
-    checked.get_by_role("button", name="Review and approve…").last.click()
+    checked.get_by_role("button", name="Review and approve").last.click()
     form = checked.locator("#modal")
     form.get_by_role("button", name="Approuver").click()
     expect(form.locator("[aria-invalid=true]")).to_have_count(2)

@@ -196,8 +196,8 @@ def test_a_cluster_name_that_cannot_be_one_says_what_it_is() -> None:
 STRANGERS = {
     MembershipStatus.GUEST: "eve is a guest in this workspace: only full members may use this bot",
     MembershipStatus.BOT: "eve is a bot: only people may use this bot",
-    MembershipStatus.DEACTIVATED: "The account of eve is deactivated",
-    MembershipStatus.EXTERNAL: "eve belongs to another organisation: only our own members may use this bot",
+    MembershipStatus.DEACTIVATED: "eve's account is deactivated",
+    MembershipStatus.EXTERNAL: "eve belongs to another organization: only our own members may use this bot",
 }
 
 
@@ -249,7 +249,7 @@ def test_an_unmapped_login_may_read_and_no_more() -> None:
     changes = CommandProcessor({}, {"shake": Action(name="shake", summary=verbatim("s"), verbs=(verb,))})
     refused = changes.process("shake --cluster x", who).refusal
     assert refused is not None
-    assert refused.render("en") == "The login zoe is not in [people] of the configuration, so it may only read"
+    assert refused.render("en") == "The login zoe is not in [people] in the config, so it has read-only access"
     assert asked("status", who)[0].report is not None
 
 

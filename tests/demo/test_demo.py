@@ -145,7 +145,7 @@ def test_every_reading_action_answers_in_both_languages(demo: Demo, action: str)
 
 @pytest.mark.parametrize(
     ("user", "word"),
-    [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organisation"), ("U0FRANK", "deactivated")],
+    [("U0DAVE", "guest"), ("U0SAM", "guest"), ("U0ERIN", "another organization"), ("U0FRANK", "deactivated")],
 )
 def test_who_may_not_use_it_is_told_why(demo: Demo, user: str, word: str) -> None:
     assert word in demo.types("status", user=user)

@@ -204,7 +204,7 @@ def test_of_two_who_break_the_glass_at_one_moment_one_is_refused(engine: Engine)
         return judge.handle(act, ALICE.account).render("en")
 
     broken("abc-1")
-    with pytest.raises(UserError, match="waits for its review"):
+    with pytest.raises(UserError, match="has been reviewed"):
         broken("abc-2")
     second = docket.get("abc-2")
     assert second is not None

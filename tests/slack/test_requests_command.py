@@ -34,7 +34,7 @@ async def test_the_lists_are_of_what_is_open_what_waits_and_ones_own(office: Sla
         waiting = await office.types("requests pending")
         mine = await office.types("requests mine")
     assert "Requests that are not over: 2" in everything
-    assert "approved, in line to run" in everything
+    assert "approved and queued" in everything
     assert "Requests that wait for approval: 1" in waiting
     assert "req2" in waiting
     assert "req1" not in waiting
@@ -69,8 +69,8 @@ async def test_words_are_judged_as_presses_are_and_recorded_as_words(office: Sla
     async with office.open():
         await office.asks()
         refused = [
-            ("requests cancel req1", "U0CAROL", "Only who asked for it can cancel it"),
-            ("requests deny req1", "U0ALICE", "This takes"),
+            ("requests cancel req1", "U0CAROL", "Only the requester can cancel"),
+            ("requests deny req1", "U0ALICE", "not an approver"),
             ("requests stop req1", "U0CAROL", "Too late: this request is waiting for approval"),
             ("requests stop req1", "U0DAVE", "is a guest"),
             ("requests cancel req9", "U0ALICE", "There is no request req9"),

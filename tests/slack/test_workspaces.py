@@ -23,7 +23,7 @@ from tests.slack.harness import OPS, SlackHarness
 
 pytestmark = pytest.mark.integration
 
-COUNTED = "Your vote is counted"
+COUNTED = "Your decision is recorded"
 STAFF = tuple(f"U0STAFF{number:03}" for number in range(120))
 
 

@@ -19,6 +19,7 @@ from bot.slack.views.block_kit import Block, Object, plain
 from bot.slack.views.plan import render_plan, render_preconditions
 from bot.slack.views.progress import render_progress
 from bot.slack.views.request_summary import (
+    render_diff,
     render_effects,
     render_notes,
     render_reference,
@@ -162,7 +163,7 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
     sections = (
         [*block_kit.title(plan.words, language), *block_kit.pairs(tuple(requester_rows(request)), language)],
         [*render_risks(plan, language), *render_notes(plan, language)],
-        render_effects(plan, language),
+        [*render_diff(plan, language), *render_effects(plan, language)],
         render_steps(plan, language),
         [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )

@@ -27,6 +27,7 @@ from bot.slack.views.plan import plan_text, render_plan
 from bot.slack.views.progress import OUTPUT_MAX, render_progress
 from bot.slack.views.request_summary import (
     length,
+    render_diff,
     render_effects,
     render_notes,
     render_reference,
@@ -232,7 +233,8 @@ def render_card(
 def _render_body(request: Request, language: Language, room: int) -> list[Block]:
     """Render the plan's summary. Only notes give way to `room`; they and the preconditions go once it starts."""
     plan, is_waiting = request.plan, request.state in {State.PENDING, State.APPROVED}
-    risks, effects = render_risks(plan, language), render_effects(plan, language)
+    risks = render_risks(plan, language)
+    effects = [*render_diff(plan, language, is_abridged=True), *render_effects(plan, language)]
     steps = render_steps(plan, language, with_preconditions=is_waiting)
     notes = render_notes(plan, language, room - length([*risks, *effects, *steps])) if is_waiting else []
     return [*block_kit.merge_rich_text([*risks, *notes]), *block_kit.merge_rich_text(effects), *steps]

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from bot.approvals.request import Request
+from bot.cluster.changes.conf_update import DIFF
 from bot.commands.plan_summary import StepGroup, describe_quorum, group_steps
-from bot.core.action import Cell, Finding, Severity
-from bot.core.i18n import Language, Text
+from bot.core.action import Cell, CodeBlock, Finding, Severity
+from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
 from bot.slack.views import block_kit
 from bot.slack.views.block_kit import Block, Object
@@ -13,6 +14,7 @@ from bot.slack.views.plan import UNDO, render_preconditions
 
 RISKS = (Severity.BAD, Severity.WARNING, Severity.UNKNOWN)
 SHORT_HASH = 8
+DIFF_LINES_MAX = 10
 
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
@@ -33,6 +35,19 @@ def render_risks(plan: Plan, language: Language) -> list[Block]:
     return [block for finding in risks for block in block_kit.finding(finding, language)]
 
 
+def render_diff(plan: Plan, language: Language, *, is_abridged: bool = False) -> list[Block]:
+    """Render the change to corosync.conf, if any. Abridged, it has only the first changed lines, without context."""
+    diff = next((finding for finding in plan.findings if finding.code == DIFF.code), None)
+    if diff is None:
+        return []
+    title, *lines = diff.text.render(language).rstrip().split("\n")
+    if is_abridged:
+        lines = [line for line in lines if line.startswith(("+", "-"))]
+        if omitted := lines[DIFF_LINES_MAX:]:
+            lines[DIFF_LINES_MAX:] = [MORE_LINES.format(n=len(omitted)).render(language)]
+    return block_kit.code(CodeBlock(verbatim(title), "\n".join(lines)), language)
+
+
 def render_effects(plan: Plan, language: Language) -> list[Block]:
     """Render the effect on quorum, and how to undo the change."""
     quorum = _line(describe_quorum(plan.before, plan.after), language) if plan.before and plan.after else []
@@ -41,7 +56,9 @@ def render_effects(plan: Plan, language: Language) -> list[Block]:
 
 def render_notes(plan: Plan, language: Language, room: int | None = None) -> list[Block]:
     """Render the notes that fit in `room` characters, and count the others."""
-    notes: list[Finding] = [finding for finding in plan.findings if finding.level is Severity.NOTE]
+    notes: list[Finding] = [
+        finding for finding in plan.findings if finding.level is Severity.NOTE and finding.code != DIFF.code
+    ]
     shown: list[Block] = []
     omitted = 0
     for note in notes:
@@ -99,3 +116,6 @@ STEP = Text(en="{number}. {title}", fr="{number}. {title}")
 SCRIPT = Text(en="(shell script: see the full plan)", fr="(script shell : voir le plan complet)")
 MORE_NOTES = Text(en="💬 {n} {n:note|notes} in the full plan", fr="💬 {n} {n:remarque|remarques} dans le plan complet")
 REFERENCE = Text(en="Request {id} · plan {hash}", fr="Demande {id} · plan {hash}")
+MORE_LINES = Text(
+    en="… {n} more {n:line|lines} in the full plan", fr="… {n} {n:autre ligne|autres lignes} dans le plan complet"
+)

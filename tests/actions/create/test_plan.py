@@ -84,7 +84,9 @@ def test_the_old_names_of_links_are_taken_as_the_new_ones_and_said_so() -> None:
     """pvecm no longer accepts --ring0_addr."""
     line = "create pve-prod --node pve01 --ring0_addr 10.0.1.11 --ring1_addr 10.0.2.11"
     assert planned(line).steps[0].argv == planned().steps[0].argv
-    assert any(one.text.render("en").startswith("--ring0_addr was taken as --link0") for one in planned(line).findings)
+    assert any(
+        one.text.render("en").startswith("Using --link0 instead of --ring0_addr") for one in planned(line).findings
+    )
 
 
 # Guards

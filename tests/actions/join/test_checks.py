@@ -48,7 +48,7 @@ def test_a_fingerprint_is_that_of_a_certificate_and_never_of_ssh() -> None:
 def test_ring_addresses_are_taken_as_links_and_said() -> None:
     line = f"{OVER_API} --ring0_addr 10.0.1.14"
     assert args(line).link0 == "10.0.1.14"
-    assert "--ring0_addr was taken as --link0: pvecm knows the old name no longer" in [
+    assert "Using --link0 instead of --ring0_addr, which pvecm no longer accepts" in [
         found.text.render("en") for found in make_plan(gather_facts(line=line), line).findings
     ]
 

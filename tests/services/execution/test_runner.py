@@ -52,7 +52,7 @@ def test_a_guard_that_refuses_on_the_node_aborts_and_starts_nothing_more(world: 
     world.approved(number=NUMBER + 1)
     assert world.runner(number=NUMBER + 1).run("a1")
     assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.REFUSED, Progress.TODO])
-    assert "its clock" in world.why()
+    assert "clock is wrong" in world.why()
     assert world.nodes.runs() == {}
 
 
@@ -160,7 +160,7 @@ def test_what_nobody_could_see_to_have_worked_is_not_said_to_have_failed(world: 
     world.approved()
     assert world.runner(then=None).run("a1")
     assert (world.request().state, world.progress()) == (State.FAILED, [Progress.DONE, Progress.DONE])
-    assert world.why().startswith("Counted as failed, for nobody could see that it worked. All steps ended well")
+    assert world.why().startswith("Marked as failed because the result could not be verified. All steps ended well")
 
 
 @pytest.mark.parametrize(("then", "state"), [(NUMBER, State.PENDING), (NUMBER + 1, State.SUPERSEDED)])
@@ -249,8 +249,8 @@ def test_a_run_that_was_left_is_followed_to_its_end_and_its_step_not_started_aga
     [
         (HOUR_US, {}, {"people": FakeDirectory(MembershipStatus.GUEST)}, "bob, who approved it, may no longer do so"),
         (HOUR_US, {}, {"rule": replace(ONE_OTHER, reason=True)}, "The policy"),
-        (HOUR_US, {"number": NUMBER + 1}, {}, "facts it was approved on have changed"),
-        (0, {}, {}, "It could not be run in time"),
+        (HOUR_US, {"number": NUMBER + 1}, {}, "Preconditions have changed"),
+        (0, {}, {}, "The request could not be run in time"),
     ],
 )
 def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_nobody_took(
@@ -266,7 +266,7 @@ def test_a_run_that_was_left_before_its_first_step_may_begin_only_as_one_that_no
 @pytest.mark.parametrize(("people", "number"), [(FakeDirectory(None), NUMBER), (FakeDirectory(), None)])
 @pytest.mark.parametrize(
     ("within_us", "stop_by", "why"),
-    [(0, "", "It could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
+    [(0, "", "The request could not be run in time"), (HOUR_US, "carol", "Stopped by carol before step 1")],
 )
 def test_a_run_that_was_left_before_its_first_step_ends_when_late_or_stopped_though_nobody_answers(
     world: RunnerHarness, people: FakeDirectory, number: int | None, within_us: int, stop_by: str, why: str

@@ -117,7 +117,7 @@ async def test_a_card_is_withdrawn_when_its_channel_becomes_shared(office: Slack
         assert "Turn the gear" not in card_blocks(office)
         assert "no longer shown here" in office.card()["text"]
         assert office.buttons() == []
-        assert "Your vote is counted" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
+        assert "Your decision is recorded" in await office.told("U0CAROL", "approve", office.card("D0CAROL"))
         await office.settle()
     assert "Turn the gear" not in card_blocks(office)
     assert "approuvée" in card_blocks(office, "D0BOB")

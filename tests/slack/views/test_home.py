@@ -81,14 +81,14 @@ async def test_an_unknown_outcome_waits_for_those_who_settle_it_today(
         await before.asks(user="U0CAROL")
         before.lose()
         await before.settle()
-    assert f"Needs: {then}" in card_text(before.card())
+    assert f"Approvers: {then}" in card_text(before.card())
     after.later_us = before.later_us + RECHECK_US
     visits = HomeHarness.of(after)
     async with visits.open():
         await visits.comes("U0BOB")
         await after.settle()
     assert ("did" in visits.buttons("U0BOB")) is (now == "ops")
-    assert f"Needs: {now}" in card_text(after.card())
+    assert f"Approvers: {now}" in card_text(after.card())
 
 
 async def test_a_refusal_reaches_who_pressed_directly(visits: HomeHarness) -> None:
