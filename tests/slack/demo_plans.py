@@ -11,6 +11,7 @@ from unittest.mock import patch
 
 from bot.app.factories.base import all_actions
 from bot.approvals.request import Request
+from bot.cluster.conf.packed import PackedConf
 from bot.commands.processor import CommandProcessor
 from bot.commands.result import Response
 from bot.core.plan import Host
@@ -105,7 +106,7 @@ def demo_request(scenario: tuple[str, ...]) -> Request:
     if line == "corosync edit":
         opened = _process(cluster, line).report.data
         edited = opened["text"].replace("totem {", "totem {\n  token: 5000")
-        line = shlex.join(["corosync", "replace", edited, "--since", opened["since"]])
+        line = shlex.join(["corosync", "replace", PackedConf.pack(edited), "--since", opened["since"]])
     return _request(cluster, line)
 
 
