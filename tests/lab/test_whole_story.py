@@ -26,9 +26,9 @@ TOLD = (
     ("pve02", "pve02: pvecm add 10.77.0.11", "2 of 2 votes"),
     ("pve03", "pve03: pvecm add 10.77.0.11 --use_ssh 1", "3 of 3 votes"),
     ("pve04", "pve04: pvecm add 10.77.0.11", "4 of 4 votes"),
-    ("is in force on all nodes",),
+    ("is loaded on all nodes",),
     ("pve01: pvecm qdevice setup 10.77.0.200 · exit 0", "5 of 5 votes"),
-    ("is in force on all nodes",),
+    ("is loaded on all nodes",),
     ("pve01: pvecm expected 2 · exit 0", STATEMENT, "Quorum: 2 votes of"),
     ("pvecm delnode pve04 · exit 0", STATEMENT, "pve04 was removed"),
     ("pve04 is standalone",),
@@ -52,7 +52,7 @@ async def test_four_empty_hosts_become_a_cluster_that_loses_a_node_and_its_quoru
 def is_healthy(site: Site) -> None:
     for line, says in (
         ("status", "5 of 5 votes. Tolerates 2 more failures"),
-        ("qdevice status", "works and gives 1 vote"),
+        ("qdevice status", "works and provides 1 vote"),
         ("nodes", "4 of 4 nodes responded"),
         ("certs status", "All certificates are in order"),
     ):

@@ -63,7 +63,7 @@ def test_a_qdevice_that_may_vote_for_a_silent_side_is_not_said_to_be_mute() -> N
 
 
 def test_one_vote_is_no_plural() -> None:
-    assert "gives 1 vote" in asked(qdevice, RecordedNodes("two-node-qdevice-healthy")).headline.render("en")
+    assert "provides 1 vote" in asked(qdevice, RecordedNodes("two-node-qdevice-healthy")).headline.render("en")
     alone = asked(expected, RecordedNodes("dual-link-both-links-down", stopped("pve01", "pve03")))
     assert alone.headline.render("en").startswith("No quorum: 1 vote of 2 needed")
 

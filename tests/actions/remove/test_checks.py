@@ -194,7 +194,7 @@ def test_another_node_that_is_up_outside_the_ring_forbids_it_and_one_that_is_off
     )
     facts = gather_facts({**three_members("pve04"), ("pve04", "*"): verbatim("off")})
     assert blocker_texts(facts) == []
-    assert any(text.startswith("While pve04 is off it keeps version") for text in advisory_texts(facts))
+    assert any(text.startswith("pve04 is offline and keeps config version") for text in advisory_texts(facts))
 
 
 def test_where_no_other_node_has_a_view_nobody_can_remove_it() -> None:

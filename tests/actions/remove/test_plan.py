@@ -265,7 +265,7 @@ def test_which_half_finished_state_it_is_is_told() -> None:
     )
     assert headline(gone()).startswith("pve05 was removed despite the error, as all online members confirm")
     assert headline(gather_facts({(name, "*"): verbatim("off") for name in ALIVE})).startswith(
-        "No node reported its quorum state, so /etc/pve cannot be changed"
+        "Cannot verify the removal of pve05"
     )
 
 

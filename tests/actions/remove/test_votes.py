@@ -84,7 +84,7 @@ def test_a_missing_node_that_was_never_asked_is_not_taken_for_dead() -> None:
 
 
 def test_nobody_is_told_to_bring_back_a_node_that_they_say_is_dead_for_good() -> None:
-    assert not any(text.startswith("While ") for text in advisory_texts(gather_facts(lone_survivor(1))))
+    assert not any("is offline and keeps" in text for text in advisory_texts(gather_facts(lone_survivor(1))))
 
 
 @pytest.mark.parametrize("count", [2, 3], ids=["ffsplit", "lms"])
