@@ -5,18 +5,20 @@ from __future__ import annotations
 import re
 import shlex
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 
 from bot.commands.step_commands import main_commands
-from bot.core.action import Step, Votes
-from bot.core.i18n import Text, join_texts
+from bot.core.action import Finding, Severity, Step, Votes
+from bot.core.i18n import Language, Text, join_texts, verbatim
 from bot.core.plan import Plan
 from bot.core.preconditions import Description, describe
 
-UNFOLDED_MAX = 400  # characters of titles and commands; beyond that, repeated steps are folded
+UNFOLDED_MAX = 300  # characters of titles and commands; beyond that, repeated steps are folded
 COMMAND_MAX = 240
 LISTED_MAX = 4
 _WORD = re.compile(r"[\w-]+")
+_VALUE = re.compile(r"([\w-]+(?:[.,:]\d+)*)")
+_FINGERPRINT = re.compile(r"((?:[0-9A-F]{2}:){4})(?:[0-9A-F]{2}:){27}[0-9A-F]{2}")
 _IPV6_OR_NUMBER = re.compile(r"(?:[0-9a-f]*:){2,}[0-9a-f]*|\d+")
 
 
@@ -29,11 +31,9 @@ class StepGroup:
 
     @property
     def commands(self) -> tuple[str, ...]:
-        """The first step's main commands, shortened if they are very long."""
-        return tuple(
-            command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …"
-            for command in main_commands(self.steps[0])
-        )
+        """The first step's main commands, with certificate fingerprints and very long commands shortened."""
+        commands = (_FINGERPRINT.sub(r"\1…", command) for command in main_commands(self.steps[0]))
+        return tuple(command if len(command) <= COMMAND_MAX else f"{command[:COMMAND_MAX]} …" for command in commands)
 
     @property
     def is_abridged(self) -> bool:
@@ -49,13 +49,56 @@ class StepGroup:
 def group_steps(plan: Plan) -> list[StepGroup]:
     """Fold the repeated steps of a long plan. Every distinct kind of command keeps a group of its own."""
     size = sum(len(step.title.render("en")) + sum(map(len, main_commands(step))) for step in plan.steps)
-    # Nodes that only appear as arguments, such as migration targets, are listed among the approved facts.
-    listed = {str(item) for value in plan.rests_on.values() if isinstance(value, list) for item in value}
-    names = listed | {step.on for step in plan.steps}
+    names = _node_names(plan)
     groups: dict[object, dict[int, Step]] = {}
     for number, step in enumerate(plan.steps, 1):
         groups.setdefault(_shape(step, names) if size > UNFOLDED_MAX else number, {})[number] = step
     return [StepGroup(tuple(group), tuple(group.values())) for group in groups.values()]
+
+
+def _node_names(plan: Plan) -> set[str]:
+    # Nodes that only appear as arguments, such as migration targets, are listed among the approved facts.
+    listed = {str(item) for value in plan.rests_on.values() if isinstance(value, list) for item in value}
+    return listed | {step.on for step in plan.steps}
+
+
+def fold_findings(plan: Plan, level: Severity, language: Language) -> list[Finding]:
+    """Return the findings of one severity in one language, merging those that differ only in nodes and numbers."""
+    names = _node_names(plan)
+    groups: dict[object, list[Finding]] = {}
+    for finding in plan.findings:
+        if finding.level is level:
+            parts = (_words(text, language) for text in (finding.text, finding.fix) if text)
+            shape = tuple(
+                tuple(None if word in names else re.sub(r"\d+", "0", word) for word in words) for words in parts
+            )
+            groups.setdefault((finding.code, shape), []).append(finding)
+    return [finding for group in groups.values() for finding in _merge(group, language)]
+
+
+def _merge(group: list[Finding], language: Language) -> list[Finding]:
+    text = _columns([finding.text for finding in group], language)
+    fix = _columns([finding.fix for finding in group if finding.fix], language)
+    is_many = len(group) > LISTED_MAX
+    # Merging loses which value goes with which node, so a few such findings stay apart.
+    if not is_many and len({column for column in (*text, *fix) if len(column) > 1}) != 1:
+        return group
+    merged = REPEATED.format(text=_join_columns(text), n=len(group)) if is_many else _join_columns(text)
+    return [replace(group[0], text=merged.with_code(group[0].code), fix=_join_columns(fix) if fix else None)]
+
+
+def _words(text: Text, language: Language) -> list[str]:
+    return _VALUE.split(text.render(language))
+
+
+def _columns(texts: list[Text], language: Language) -> list[tuple[str, ...]]:
+    """Return the distinct words at each position, in numeric order so that abridging keeps the extremes."""
+    columns = zip(*(_words(text, language) for text in texts), strict=True)
+    return [tuple(sorted(set(column), key=lambda word: (len(word), word))) for column in columns]
+
+
+def _join_columns(columns: list[tuple[str, ...]]) -> Text:
+    return verbatim("".join(_abridge(column, "/") for column in columns))
 
 
 def _shape(step: Step, names: set[str]) -> str:
@@ -63,8 +106,8 @@ def _shape(step: Step, names: set[str]) -> str:
     return _IPV6_OR_NUMBER.sub("#", _WORD.sub(lambda word: "#" if word[0] in names else word[0], commands))
 
 
-def _abridge(names: Sequence[str]) -> str:
-    return ", ".join(names if len(names) <= LISTED_MAX else [*names[:2], "…", names[-1]])
+def _abridge(names: Sequence[str], separator: str = ", ") -> str:
+    return separator.join(names if len(names) <= LISTED_MAX else [*names[:2], "…", names[-1]])
 
 
 def describe_preconditions(steps: Sequence[Step]) -> Text | None:
@@ -108,3 +151,4 @@ STILL_LOST = Text(
 )
 MARGIN = Text(en="Tolerates {n} more {n:failure|failures}.", fr="Tolère encore {n} {n:panne|pannes}.")
 NO_MARGIN = Text(en="Tolerates no more failures.", fr="Ne tolère plus aucune panne.")
+REPEATED = Text(en="{text} (all {n} in the full plan)", fr="{text} (les {n} cas sont dans le plan complet)")

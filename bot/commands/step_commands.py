@@ -9,6 +9,7 @@ from bot.core.action import Step
 
 _VARIABLE = re.compile(r"'[^'\"]*'|\$(?:\{(\w+)\}|([0-9*@]|[A-Za-z_]\w*))")
 _ARGUMENT_ALIAS = re.compile(r'(?<![^\s;])(\w+)="?\$([1-9])"?(?=[\s;]|$)')
+_PATH_CONSTANT = re.compile(r"(?<![^\s;])(\w+)=(/[\w./-]+)(?=[\s;]|$)")
 _FUNCTION = re.compile(r"^\w+\(\) *\{(?:[^\n]*\}$|.*?^\})", re.MULTILINE | re.DOTALL)
 _NEEDLESS_QUOTES = re.compile(r'(?<!\S)"([\w@%+=:,./-]+)"(?!\S)')
 
@@ -39,14 +40,15 @@ def main_commands(step: Step) -> tuple[str, ...]:
 
 
 def _arguments(step: Step) -> dict[str, str]:
-    """Return the variables whose values are certain: arguments, and names assigned once from an argument."""
+    """Return the variables whose values are certain: arguments, and names assigned once from an argument or path."""
     script, arguments = step.argv[2], step.argv[4:]
     numbered = {str(number): value for number, value in enumerate(arguments, 1)}
     head, *shifted = re.split(r"\bshift\b|\bset --", _FUNCTION.sub("", script))
+    aliases = [(name, numbered[number]) for name, number in _ARGUMENT_ALIAS.findall(head) if number in numbered]
     named = {
-        name: numbered[number]
-        for name, number in _ARGUMENT_ALIAS.findall(head)
-        if number in numbered and len(re.findall(rf"\b{name}=|\bfor {name} ", script)) == 1
+        name: value
+        for name, value in (*aliases, *_PATH_CONSTANT.findall(head))
+        if len(re.findall(rf"\b{name}=|\bfor {name} ", script)) == 1
     }
     return named if shifted else named | numbered | {"*": " ".join(arguments)}
 

@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from bot.cluster.changes.guards import build_guard, require_conf
-from bot.commands.plan_summary import describe_preconditions, describe_quorum, group_steps
+from bot.commands.plan_summary import describe_preconditions, describe_quorum, fold_findings, group_steps
 from bot.commands.planner import stale_reason
 from bot.commands.step_commands import main_commands
-from bot.core.action import Step, Votes
+from bot.core.action import Finding, Severity, Step, Votes
 from bot.core.i18n import verbatim
 from bot.core.plan import parse_plan
 from bot.core.preconditions import UNDESCRIBED, precondition
@@ -65,3 +65,16 @@ def test_folding_keeps_a_different_command():
 def test_loss_of_quorum_is_stated():
     before, after = Votes(2, 3, 2, quorate=True, survives=0), Votes(1, 3, 2, quorate=False, survives=0)
     assert "Quorum is lost: 2 of 3 votes → 1 of 3" in describe_quorum(before, after).render("en")
+
+
+@pytest.mark.parametrize(
+    ("texts", "shown"),
+    [
+        (["pve2 is off", "pve3 is full", "pve4 is off"], ["pve2/pve4 is off", "pve3 is full"]),
+        (["pve2 lags 9 s", "pve3 lags 1 s"], ["pve2 lags 9 s", "pve3 lags 1 s"]),
+        ([f"lag {n} s" for n in (5, 6, 100, 7, 8)], ["lag 5/6/…/100 s (all 5 in the full plan)"]),
+    ],
+)
+def test_repeated_risks_are_merged_and_keep_their_extremes(texts, shown):
+    plan = replace(make_plan(), findings=tuple(Finding(Severity.WARNING, verbatim(text)) for text in texts))
+    assert [risk.text.render("en") for risk in fold_findings(plan, Severity.WARNING, "en")] == shown

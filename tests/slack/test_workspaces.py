@@ -121,7 +121,7 @@ async def test_grid_members_approve_and_cancel_but_never_approve_their_own_reque
     async with office.open():
         await office.asks()
         assert "Someone else must approve" in await office.told("U0ALICE", "approve")
-        assert "another organisation" in await office.told("U0ERIN", "approve")
+        assert "another organization" in await office.told("U0ERIN", "approve")
         assert COUNTED in await office.told("U0CAROL", "approve")
         assert "Cancelled" in await office.told("U0ALICE", "cancel")
     assert office.request().person == "E0LOCAL/U0ALICE"  # as the release stored it

@@ -39,7 +39,9 @@ def require_output(
     `what` names the value in the error message. `words` describes the condition and may contain `{value}`.
     """
     shell = f'is {quote(what)} "$({command})" {quote(str(value))}'
-    return precondition(words.format(value=value), shell, general=general) if words else shell
+    if words is None:
+        return shell
+    return precondition(words.format(value=value) if "{value" in words.en else words, shell, general=general)
 
 
 def require_hostname(node: NodeName) -> str:

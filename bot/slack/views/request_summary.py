@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
-from bot.commands.plan_summary import StepGroup, describe_quorum, group_steps
+from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
 from bot.core.action import Cell, CodeBlock, Finding, Severity
 from bot.core.i18n import Language, Text, verbatim
 from bot.core.plan import Plan
@@ -31,7 +31,7 @@ def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
 
 def render_risks(plan: Plan, language: Language) -> list[Block]:
     """Render every risk, worst first."""
-    risks = [finding for level in RISKS for finding in plan.findings if finding.level is level]
+    risks = [finding for level in RISKS for finding in fold_findings(plan, level, language)]
     return [block for finding in risks for block in block_kit.finding(finding, language)]
 
 

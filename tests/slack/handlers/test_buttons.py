@@ -94,7 +94,7 @@ async def test_only_who_asked_takes_it_back(office: SlackHarness, transport: str
         assert "Only the requester can cancel" in await office.told("U0CAROL", "cancel")
         assert "Cancelled" in await office.told("U0ALICE", "cancel")
     assert office.request().state is State.CANCELLED
-    assert office.buttons() == []
+    assert office.buttons() == ["form/plan"]
 
 
 @pytest.mark.parametrize("user", ["U0ALICE", "U0CAROL"])

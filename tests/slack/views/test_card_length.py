@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 
 from bot.app.factories.base import all_actions
+from bot.commands.plan_summary import fold_findings
 from bot.commands.step_commands import main_commands, missing_commands
 from bot.core.preconditions import UNDESCRIBED, describe
 from bot.slack.views.modals import fits_in_modal, render_request_modal
@@ -24,8 +25,10 @@ def test_card_is_short_and_shows_every_risk(scenario):
     request = demo_request(scenario)
     text = blocks_text(render_card(request, NOON_US, "en").blocks)
     print(f"\n--- {len(text)} characters\n{text}")  # noqa: T201
-    for finding in request.plan.findings:
-        assert finding.level not in RISKS or normalize(finding.text.render("en")) in normalize(text)
+    risks = [finding for level in RISKS for finding in fold_findings(request.plan, level, "en")]
+    assert {risk.code for risk in risks} == {one.code for one in request.plan.findings if one.level in RISKS}
+    for risk in risks:
+        assert normalize(risk.text.render("en")) in normalize(text)
     assert len(text) <= 1_800
 
 
