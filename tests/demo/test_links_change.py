@@ -26,7 +26,7 @@ def done(card: Card, by: str = "U0BOB") -> None:
 
 def test_a_link_is_added_ranked_and_removed(demo: Demo) -> None:
     card = submit_request(demo, ADD)
-    assert "+    ring2_addr: 10.0.0.11" in card.text
+    assert "+    ring2_addr: 10.0.0.11" in card.full_plan()
     done(card)
     assert "is loaded on all nodes" in card.text
     assert "Link 2" in demo.types("links")
