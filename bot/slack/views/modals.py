@@ -168,8 +168,6 @@ def _approval_blocks(request: Request, language: Language) -> list[Json]:
         [Block({"type": "actions", "elements": [button]}, ""), render_reference(request, language)],
     )
     blocks = [part for section in sections for part in block_kit.merge_rich_text(section)]
-    if plan.statement:
-        blocks += block_kit.title(plan.statement, language)
     return [part.block for part in blocks]
 
 
@@ -199,6 +197,7 @@ def _inputs(kind: str, plan: Plan, language: Language) -> list[Json]:
     if kind in {APPROVE, BREAK_GLASS} and plan.confirm:
         inputs.append(_input(TYPED, TYPE_IT.format(word=plan.confirm).render(language)))
     if kind in {APPROVE, BREAK_GLASS} and plan.statement:
+        inputs += [part.block for part in block_kit.title(plan.statement, language)]
         inputs.append(_input(STATEMENT, ANSWER.render(language), many_lines=True))
     if kind in {EXPLAIN, BREAK_GLASS}:
         inputs.append(_input(REASON, WHY.render(language), many_lines=True))

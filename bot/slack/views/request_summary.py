@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from bot.approvals.request import Request
 from bot.cluster.changes.conf_update import DIFF
 from bot.commands.plan_summary import StepGroup, describe_quorum, fold_findings, group_steps
@@ -19,7 +21,7 @@ DIFF_LINES_MAX = 10
 
 def requester_rows(request: Request) -> list[tuple[Text, Cell]]:
     """Say where, who and why. The user ID is shown because anyone can change their display name."""
-    is_named = request.cluster in request.plan.words.render("en").split()
+    is_named = request.cluster in re.findall(r"[\w-]+", request.plan.words.render("en"))
     rows = (
         (CLUSTER, "" if is_named else request.cluster),
         (REQUESTED_BY, f"{request.name} ({request.requester.user})"),

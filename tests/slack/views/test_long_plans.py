@@ -11,7 +11,7 @@ from tests.demo.request_cards import until
 from tests.demo.slack.helpers import sim
 from tests.slack.card_helpers import MINUTE_US
 from tests.slack.gear_action import LONG
-from tests.slack.harness import OPS, SlackHarness, sim
+from tests.slack.harness import OPS, SlackHarness
 
 
 async def test_a_plan_longer_than_a_message_is_whole_in_a_file_in_the_thread(office: SlackHarness) -> None:
