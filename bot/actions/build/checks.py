@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
+from dataclasses import replace
 
 from bot.actions.build.facts import Args, Facts
 from bot.actions.build.state import BuildState
@@ -101,8 +102,14 @@ def _check_join(building: BuildState, join: JoinState) -> Iterator[Finding]:
     if building.first.node not in building.facts.identity.by_node:
         yield from check_new_node_answers(join) or check_new_node(join)
         return
+    # Only the finished cluster's vote count matters, and its token timeout is the longest.
+    superseded = {impact.EVEN.code, impact.ODD.code}
+    if join is not building.joins[-1]:
+        superseded.add(impact.TOKEN_TIMEOUT_HIGH.code)
     for found in join_checks.check(join.args, join.facts):
-        if found.text.code not in {impact.EVEN.code, impact.ODD.code}:  # the vote count of an unfinished cluster
+        if found.text.code == impact.REPLACED.code and len(building.joins) > 1:
+            yield replace(found, text=found.text.format(node=EACH_JOINING_NODE))
+        elif found.text.code not in superseded:
             yield found
 
 
@@ -144,7 +151,7 @@ EVEN = Text(
     "avec un QDevice",
 )
 QDEVICE = Text(
-    en="After the build, add one on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP",
+    en="Add one later on an external host: /pve-cluster wizard, or /pve-cluster qdevice setup IP",
     fr="Ajoutez-en un ensuite sur un hôte externe : /pve-cluster wizard, ou /pve-cluster qdevice setup IP",
 )
 
@@ -157,3 +164,4 @@ SEE_STATUS = Text(en="Check the cluster: /pve-cluster status", fr="Vérifiez le 
 USE_CURRENT_ADDRESSES = Text(
     en="Use the current addresses: {node}={own}", fr="Utilisez les adresses actuelles : {node}={own}"
 )
+EACH_JOINING_NODE = Text(en="each joining node", fr="chaque nœud ajouté")

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from bot.actions.build import checks
 from bot.actions.build.facts import Args, Facts
@@ -18,6 +19,7 @@ from bot.core.action import Json, Step, Votes
 from bot.core.i18n import Text
 
 WAIT_S = 60  # /etc/pve becomes writable about 5 s after corosync gains quorum (observed)
+_MAX_NAMED_NODES = 8  # the card of a larger build is abbreviated
 WAIT_TIMEOUT_S = WAIT_S + 30
 _WAIT_SCRIPT = f"""set -eu
 votes=$1
@@ -37,7 +39,13 @@ SETTLE_S = 40
 
 
 def build_steps(building: BuildState) -> tuple[Step, ...]:
-    return tuple(each for _, each in _steps_with_nodes(building))
+    steps = tuple(each for _, each in _steps_with_nodes(building))
+    return tuple(map(_abbreviate_join, steps)) if len(building.pending) > _MAX_NAMED_NODES else steps
+
+
+def _abbreviate_join(step: Step) -> Step:
+    """Show only `pvecm add MEMBER` on the card. The full plan has each node's options."""
+    return replace(step, key_commands=(" ".join(step.argv[:3]),)) if step.argv[:2] == ("pvecm", "add") else step
 
 
 def step_nodes(building: BuildState) -> tuple[NodeLinks, ...]:
@@ -94,8 +102,9 @@ def _vote_guards(joining: JoinState) -> tuple[str, ...]:
 def summarize(args: Args, facts: Facts) -> Text:
     building = BuildState(args, facts)
     coming = ", ".join(each.node for each in building.pending)
+    nodes = NODE_COUNT.format(n=len(building.pending)) if len(building.pending) > _MAX_NAMED_NODES else coming
     text = RESUME if building.existing else BUILD if coming else CREATE
-    return text.format(name=args.name, first=building.first.node, nodes=coming)
+    return text.format(name=args.name, first=building.first.node, nodes=nodes)
 
 
 def plan(args: Args, facts: Facts) -> tuple[Step, ...]:
@@ -143,10 +152,9 @@ RESUME = Text(
 )
 CREATE = Text(en="Create cluster {name} on {first}", fr="Créer le cluster {name} sur {first}")
 UNDO = Text(
-    en="For each node, last first: power off {last}, /pve-cluster remove {last}, power on, /pve-cluster reset "
-    "{last}. The first node needs only the reset. A joined node's old /etc/pve survives only in "
-    "/var/lib/pve-cluster/backup",
-    fr="Pour chaque nœud, en ordre inverse : éteignez {last}, /pve-cluster remove {last}, rallumez, /pve-cluster "
-    "reset {last}. Pour le premier, reset suffit. L'ancien /etc/pve d'un nœud ajouté ne subsiste que dans "
-    "/var/lib/pve-cluster/backup",
+    en="Per node, last first: power off, /pve-cluster remove {last}, power on, /pve-cluster reset {last}. First "
+    "node: reset only",
+    fr="Par nœud, en ordre inverse : éteignez, /pve-cluster remove {last}, rallumez, /pve-cluster reset {last}. "
+    "Premier nœud : reset seul",
 )
+NODE_COUNT = Text(en="{n} nodes", fr="{n} nœuds")

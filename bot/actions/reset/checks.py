@@ -105,7 +105,7 @@ def _check_membership(node: NodeName, facts: Facts) -> list[Finding]:
     is_reused = any(id_ == facts.node_id(node) for name, id_ in facts.other_views(node).ids.items() if name != node)
     is_member = best is not None and facts.node_id(node) in best.member_ids and not is_reused
     if _is_only_node(node, facts):
-        found = [Finding(Severity.NOTE, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
+        found = [Finding(Severity.WARNING, LAST_NODE.format(node=node, cluster=facts.identity_of(node).cluster))]
     elif (view and view.quorate) or (best and best.quorate and is_member):
         found = [blocker(HEALTHY.format(node=node), USE_REMOVE.format(node=node))]
     elif view and len(view.members) > 1:
@@ -153,7 +153,7 @@ def _describe_impact(node: NodeName, facts: Facts) -> list[Finding]:
     rest = facts.other_views(node)
     found = [
         Finding(Severity.NOTE, BACKUP),
-        Finding(Severity.NOTE, CLUSTER_DATA_DELETED),
+        Finding(Severity.WARNING, CLUSTER_DATA_DELETED),
         _kept_storages(node, facts),
         Finding(Severity.NOTE, PAUSED.format(node=node)),
     ]

@@ -104,7 +104,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.revoke_join_login(key, new),
             member_host_guard,
             TRUST_TIMEOUT_S,
-            key_commands=_REWRITE_AUTHORIZED_KEYS,
+            key_commands=('mv -f "$new" "$list"',),
         ),
         Step(
             new,
@@ -112,7 +112,7 @@ def _ssh_steps(joining: JoinState, member_guard: str) -> tuple[Step, ...]:
             trust.remove_known_hosts_argv(lines),
             node_host_guard,
             TRUST_TIMEOUT_S,
-            key_commands=_REWRITE_KNOWN_HOSTS,
+            key_commands=('grep -vxF -f - "$list"',),
         ),
     )
 
