@@ -47,7 +47,7 @@ def _arguments(step: Step) -> dict[str, str]:
     aliases = [(name, numbered[number]) for name, number in _ARGUMENT_ALIAS.findall(head) if number in numbered]
     named = {
         name: value
-        for name, value in (*aliases, *_PATH_CONSTANT.findall(head))
+        for name, value in (*aliases, *_PATH_CONSTANT.findall(script))
         if len(re.findall(rf"\b{name}=|\bfor {name} ", script)) == 1
     }
     return named if shifted else named | numbered | {"*": " ".join(arguments)}

@@ -107,8 +107,8 @@ def demo(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Demo]:
 def test_who_asks_confirms_and_the_read_tells_it_and_leave_ends_it(demo: Demo) -> None:
     assert "No node is in maintenance" in demo.types("maintenance")
     card = submit_request(demo, "maintenance enter pve03")
-    assert "HA has no services here at all" in card.text
-    assert "If pve03 is then switched off" in card.text
+    assert "HA has no services here at all" in card.full_plan()
+    assert "If pve03 is then switched off" in card.full_plan()
     card.click("U0ALICE", "approve")
     card.becomes("done")
     said = demo.types("maintenance status")

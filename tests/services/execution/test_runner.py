@@ -196,7 +196,7 @@ def test_an_approved_request_of_a_cluster_that_is_configured_no_more_is_supersed
     world.approved()
     assert world.runner_without_cluster().run("a1")
     assert world.request().state is State.SUPERSEDED
-    assert "configured" in world.why()
+    assert "config has changed" in world.why()
 
 
 @pytest.mark.parametrize(("step", "state"), [(0, State.INDETERMINATE), (None, State.ABORTED)])
@@ -286,7 +286,7 @@ def test_a_step_that_was_never_started_is_said_to_be_just_that(world: RunnerHarn
         world.runner(meanwhile=die).run("a1")
     assert world.runner().run("a1")
     assert (world.request().state, world.progress()) == (State.ABORTED, [Progress.NEVER, Progress.TODO])
-    assert "never ran" in world.why()
+    assert "can no longer run" in world.why()
     assert world.nodes.sent() == []
 
 
