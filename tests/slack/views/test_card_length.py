@@ -29,8 +29,7 @@ def test_card_is_short_and_shows_every_risk(scenario):
     assert {risk.code for risk in risks} == {one.code for one in request.plan.findings if one.level in RISKS}
     for risk in risks:
         assert normalize(risk.text.render("en")) in normalize(text)
-    # Building 32 nodes at once has four distinct risks, and risks never give way to length.
-    assert len(text) <= (2_300 if scenario[0] == "32-new" else 1_800)
+    assert len(text) <= 1_800
 
 
 @every_scenario
