@@ -171,19 +171,19 @@ def check_active_lrms(views: ClusterViews, ha: Ha, lrms: Lrms) -> Iterator[Findi
 
 IN_ERROR = Text(
     code="ha.service-error",
-    en="{sid} on {node} is in error: HA gave up, and does nothing with it any more",
-    fr="{sid} sur {node} est en erreur : la HA a renoncé et n'y touche plus",
+    en="{sid} on {node} is in error state: HA has stopped trying to recover it",
+    fr="{sid} sur {node} est en erreur : la HA ne tente plus de le relancer",
 )
 CLEAR_ERROR = Text(
-    en="Why: journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. Once it is mended, there: ha-manager set {sid} --state disabled; "
-    "then ha-manager set {sid} --state started",
-    fr="Pourquoi : journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Une fois réparé, là-bas : ha-manager set {sid} --state "
-    "disabled ; puis ha-manager set {sid} --state started",
+    en="Check journalctl -u pve-ha-crm -u pve-ha-lrm on {node}. After fixing the cause, run ha-manager set {sid} "
+    "--state disabled; then ha-manager set {sid} --state started",
+    fr="Consultez journalctl -u pve-ha-crm -u pve-ha-lrm sur {node}. Après correction, lancez ha-manager set "
+    "{sid} --state disabled, puis ha-manager set {sid} --state started",
 )
 LRM_STALE = Text(
     code="ha.lrm-stale",
-    en="HA's part on {node} has written nothing for over a minute, and its watchdog is armed",
-    fr="La HA sur {node} n'a rien écrit depuis plus d'une minute, et son watchdog est armé",
+    en="pve-ha-lrm on {node} has not updated its status for over a minute, and its watchdog is armed",
+    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis plus d'une minute et son watchdog est armé",
 )
 CHECK_LRM = Text(
     en="On {node}: systemctl status pve-ha-lrm pve-ha-crm watchdog-mux; compare the clocks: /pve-cluster nodes",
@@ -264,19 +264,21 @@ STANDBY_STALE = Text(
 )
 
 START_COROSYNC = Text(
-    en="Start it on one: /pve-cluster corosync start --node {node}",
-    fr="Démarrez-le sur l'un d'eux : /pve-cluster corosync start --node {node}",
+    en="Start corosync: /pve-cluster corosync start --node {node}",
+    fr="Démarrez corosync : /pve-cluster corosync start --node {node}",
 )
 RESTORE_QUORUM = Text(
-    en="Bring nodes that are away back first; the arithmetic: /pve-cluster expected",
-    fr="Ramenez d'abord les nœuds absents ; le calcul : /pve-cluster expected",
+    en="Bring offline nodes back first. For vote counts, see /pve-cluster expected",
+    fr="Remettez d'abord les nœuds en ligne. Décompte des voix : /pve-cluster expected",
 )
 READ_ONLY_FIX = Text(
-    en="See why: /pve-cluster status; right after a start that lasts about 10 s",
-    fr="Voir pourquoi : /pve-cluster status ; juste après un démarrage cela dure environ 10 s",
+    en="This is normal for about 10 s after startup. If it persists, check /pve-cluster status",
+    fr="C'est normal environ 10 s après le démarrage. Si cela persiste, consultez /pve-cluster status",
 )
-RETRY_LATER = Text(en="Ask again once one answers", fr="Redemandez quand l'un d'eux répondra")
-STATE_LABEL = Text(en="what HA's manager does", fr="ce que fait le gestionnaire de la HA")
-SERVICES_LABEL = Text(en="what HA is to keep running", fr="ce que la HA doit faire tourner")
-GUESTS_LABEL = Text(en="which guests there are", fr="quelles machines il y a")
-PACKAGE_LABEL = Text(en="which pve-ha-manager it has", fr="quel pve-ha-manager il a")
+RETRY_LATER = Text(en="Try again when a node responds", fr="Réessayez quand un nœud répondra")
+STATE_LABEL = Text(en="the HA status", fr="l'état de la HA")
+SERVICES_LABEL = Text(en="the HA resources", fr="les ressources HA")
+GUESTS_LABEL = Text(en="the guest list", fr="la liste des invités")
+PACKAGE_LABEL = Text(en="the pve-ha-manager version", fr="la version de pve-ha-manager")
+MASTER_CURRENT = Text(en="the HA master is not stale", fr="l'état du maître HA est à jour")
+HA_NOT_DISARMED = Text(en="HA is not disarmed", fr="la HA n'est pas désarmée")
