@@ -261,9 +261,9 @@ CASES: Mapping[str, Case] = {
         "rm /etc/pve/priv/tfa.cfg",
         "root@pam uses two-factor authentication, which prevents an unattended join over the API",
     ),
-    "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster's CA is no certificate"),
-    "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster's CA ends in 1"),
-    "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster's CA expired"),
+    "cert.signing-ca-invalid": ca_case(f"echo none >{CA}", "The cluster CA is not a valid certificate"),
+    "cert.signing-ca-expiring": ca_case(new_ca_script(13), "The cluster CA expires in 1"),
+    "cert.signing-ca-expired": ca_case(new_ca_script(-1), "The cluster CA expired"),
     "join.member-certificate-missing": missing_file_case(
         "pve01", "/etc/pve/nodes/pve01/pve-ssl.pem", "pve01 has no certificate in /etc/pve"
     ),

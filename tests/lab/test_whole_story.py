@@ -54,7 +54,7 @@ def is_healthy(site: Site) -> None:
         ("status", "5 of 5 votes. Tolerates 2 more failures"),
         ("qdevice status", "works and provides 1 vote"),
         ("nodes", "4 of 4 nodes responded"),
-        ("certs status", "All certificates are in order"),
+        ("certs status", "All certificates are valid"),
     ):
         said = site.types(line)
         assert said.startswith(GOOD), said

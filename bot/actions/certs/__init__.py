@@ -108,7 +108,8 @@ HELP = Text(
     "be online, and every fingerprint changes.\n"
     "`acme`: register an account, add a DNS plugin (credentials are referenced in config.toml), set the "
     "domains, then order. Proxmox VE renews 30 days before expiry. To list certificates on a node, run "
-    "`pvenode cert info`.",
+    "`pvenode cert info`; "
+    "there is no `pvenode acme cert list`.",
     fr="pveproxy présente pveproxy-ssl.pem (personnalisé ou ACME) s'il existe, sinon pve-ssl.pem. L'ajout d'un "
     "nœud exige l'empreinte du certificat présenté, pas celle de la CA ni de SSH. Elle change à chaque "
     "renouvellement.\n"
@@ -119,7 +120,8 @@ HELP = Text(
     "en ligne et toutes les empreintes changent.\n"
     "`acme` : enregistrez un compte, ajoutez un plugin DNS (identifiants référencés dans config.toml), "
     "définissez les domaines, puis commandez. Proxmox VE renouvelle 30 jours avant l'expiration. Pour lister "
-    "les certificats sur un nœud : `pvenode cert info`.",
+    "les certificats sur un nœud : `pvenode cert info` "
+    "(`pvenode acme cert list` n'existe pas).",
 )
 ACTION = Action(
     name="certs",

@@ -30,9 +30,17 @@ def check(_args: NoArgs, facts: Facts) -> list[Finding]:
     found = [*checks.check_cluster(facts), *checks.check_nodes(nodes, facts), *_check_all_online(nodes, facts)]
     return [
         *found,
-        *(finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)),
+        *_warn_custom_certificates(facts),
         *_impact(facts),
     ]
+
+
+def _warn_custom_certificates(facts: Facts) -> list[Finding]:
+    """Return at most one warning, so that the card of a large cluster stays short."""
+    nodes = [node for node in facts.queried_members if facts.certificate(node, CUSTOM)]
+    if len(nodes) > 1:
+        return [Finding(Severity.WARNING, CUSTOM_UNCHANGED.format(nodes=", ".join(nodes)))]
+    return [finding for node in nodes for finding in renew.warn_custom_certificate(node, facts)]
 
 
 def _check_all_online(nodes: tuple[NodeName, ...], facts: Facts) -> list[Finding]:
@@ -216,8 +224,8 @@ def _incomplete_finding(node: NodeName, before: Facts, after: Facts) -> Finding:
 
 
 SUMMARY = Text(
-    en="Replace the CA of {cluster} (current expiry: {until}) and renew certificates on {count}",
-    fr="Remplacer la CA de {cluster} (expiration : {until}) et les certificats de {count}",
+    en="Replace the CA of {cluster} ({count}, expiry: {until})",
+    fr="Remplacer la CA de {cluster} ({count}, expiration : {until})",
 )
 REMOVE = Text(
     en="Archive and remove the CA on {node}",
@@ -225,9 +233,9 @@ REMOVE = Text(
 )
 FINGERPRINTS_CHANGE = Text(
     code="cert.all-fingerprints-change",
-    en="Every node's fingerprint changes. Update clients that pin one (Proxmox Backup Server, Datacenter "
+    en="Every node's fingerprint changes. Update clients that pin one (PBS, Datacenter "
     "Manager, Terraform, this bot's [clusters.NAME.api])",
-    fr="Toutes les empreintes changent. Mettez à jour les clients qui les épinglent (Proxmox Backup Server, "
+    fr="Toutes les empreintes changent. Mettez à jour les clients qui les épinglent (PBS, "
     "Datacenter Manager, Terraform, [clusters.NAME.api] du bot)",
 )
 SEE_FINGERPRINTS = Text(en="New fingerprints: /pve-cluster certs", fr="Nouvelles empreintes : /pve-cluster certs")
@@ -323,5 +331,10 @@ CUSTOM_NOT_SERVED = Text(
     code="cert.custom-not-served",
     en="{node} has a certificate from the new CA, but port 8006 does not serve its pveproxy-ssl.pem",
     fr="{node} a un certificat de la nouvelle CA, mais le port 8006 ne présente pas son pveproxy-ssl.pem",
+)
+CUSTOM_UNCHANGED = Text(
+    code="cert.custom-kept-on-nodes",
+    en="These nodes keep serving pveproxy-ssl.pem, which this does not renew: {nodes}",
+    fr="Ces nœuds présenteront toujours pveproxy-ssl.pem, qui n'est pas renouvelé ici : {nodes}",
 )
 SAME_CA = Text(en="the CA is unchanged", fr="la CA est inchangée")

@@ -46,7 +46,7 @@ UPDATE = Text(
     fr="Actualiser les fichiers et fusionner les clés SSH sur {node}",
 )
 RENEW = Text(
-    en="Renew pve-ssl.pem on {node}, keeping its key",
+    en="Renew pve-ssl.pem on {node} (same key)",
     fr="Renouveler pve-ssl.pem sur {node} (même clé)",
 )
 RELOAD = Text(en="Reload pveproxy on {node}", fr="Recharger pveproxy sur {node}")

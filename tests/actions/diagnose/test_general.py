@@ -74,7 +74,7 @@ def mute(lrms: str, *changes: Fault, **manager: Any) -> list[str]:
 
 def test_a_node_whose_watchdog_is_armed_and_whose_part_of_ha_no_longer_writes() -> None:
     [told] = mute(lrm_status(200, 200))
-    assert "HA's part on pve01 has written nothing for over a minute, and its watchdog is armed" in told
+    assert "pve-ha-lrm on pve01 has not updated its status for over a minute, and its watchdog is armed" in told
     assert "s ago; HA resources: vm:100" in told
     assert "lrm_status is missing" in mute("")[0]
 

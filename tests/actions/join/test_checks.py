@@ -288,7 +288,7 @@ def with_ca(pem: str) -> Answers:
 
 
 @pytest.mark.parametrize("line", [OVER_API, OVER_SSH])
-@pytest.mark.parametrize(("days", "says"), [(-0.5, "expired 1 day ago"), (13.5, "ends in 13 days"), (14, "")])
+@pytest.mark.parametrize(("days", "says"), [(-0.5, "expired 1 day ago"), (13.5, "expires in 13 days"), (14, "")])
 def test_a_ca_that_signs_no_more_would_make_a_member_without_certificate(line: str, days: float, says: str) -> None:
     ca = SimulatedCa(Layout(), (days - 3650) * 86_400).own  # it lasts ten years
     found = helpers.blocker_texts(with_ca(ca), line)
@@ -298,4 +298,4 @@ def test_a_ca_that_signs_no_more_would_make_a_member_without_certificate(line: s
 
 def test_nor_does_one_that_is_no_certificate_sign() -> None:
     (found,) = helpers.blocker_texts(with_ca("none"))
-    assert found.startswith("The cluster's CA is no certificate")
+    assert found.startswith("The cluster CA is not a valid certificate")
