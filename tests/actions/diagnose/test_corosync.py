@@ -101,7 +101,9 @@ def test_of_one_node_only_what_concerns_it_is_told() -> None:
 
 
 def test_a_node_that_is_not_configured_is_said_to_be_so() -> None:
-    assert "has no node “pve09”: it has pve01, pve02, pve03" in en(run_diagnosis("diagnose corosync pve09").headline)
+    assert "has no node “pve09” in config.toml. Nodes: pve01, pve02, pve03" in en(
+        run_diagnosis("diagnose corosync pve09").headline
+    )
 
 
 # What the is units

@@ -64,7 +64,7 @@ def test_the_worst_is_told_first() -> None:
 
 def test_a_certificate_that_ends_is_told_first_of_its_chapter() -> None:
     found = first_finding(run_diagnosis("diagnose certs", blemishes=MINOR_FAULTS))
-    assert "pve01: pveproxy-ssl.pem ends in 11 days" in en(found.text)
+    assert "pve01: pveproxy-ssl.pem expires in 11 days" in en(found.text)
     assert found.ask == ""
 
 
@@ -81,7 +81,7 @@ def test_a_certificate_that_acme_orders_gets_the_button_that_orders_the_next_one
 ) -> None:
     said = {("pve01", "cat /etc/pve/local/config"): (0, settings)}
     told = add_suggestions(run_diagnosis(line, blemishes=MINOR_FAULTS, said=said), load_actions())
-    assert [one.ask for one in told.findings if "pveproxy-ssl.pem ends in" in en(one.text)] == [ask]
+    assert [one.ask for one in told.findings if "pveproxy-ssl.pem expires in" in en(one.text)] == [ask]
 
 
 def test_a_node_that_shows_no_certificate_is_told_with_what_came_instead() -> None:

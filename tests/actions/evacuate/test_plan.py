@@ -236,7 +236,7 @@ def test_a_container_that_stopped_and_did_not_move_is_told_as_down() -> None:
     (found,) = failure_report(default_facts(), after, 2).findings
     assert (found.level, found.text.render("en")) == (Severity.BAD, "102 g102 was running and is now stopped on pve01")
     assert found.fix is not None
-    assert found.fix.render("en") == "There: pct start 102"
+    assert found.fix.render("en") == "On that node: pct start 102"
 
 
 def test_a_guest_that_moved_although_its_step_failed_is_told_where_it_is() -> None:

@@ -203,7 +203,7 @@ def test_memory_is_looked_at_which_ha_does_not() -> None:
     tight = {node: replace(room, used=room.memory - 2 * GIB) for node, room in NODES.items()}
     found = entering(facts(resources=Resources(GUESTS, tight)))
     assert "4 GiB is free" in worded(found, impact.TOO_LITTLE_MEMORY)
-    assert worded(found, impact.TOO_LARGE).endswith(": vm:300")
+    assert worded(found, impact.TOO_LARGE).endswith("for vm:300")
     without = {node: room for node, room in NODES.items() if node != PVE02}
     assert worded(entering(facts(resources=Resources(GUESTS, without))), impact.MEMORY_UNKNOWN).endswith("pve02")
 
@@ -218,7 +218,7 @@ def test_others_in_maintenance_and_the_master_are_named() -> None:
     ha = replace(HA, nodes=ONLINE | {"pve02": "maintenance"}, asked=frozenset({"pve02"}), master="pve03")
     found = entering(facts(ha=ha, lrm=lrms("pve02")))
     assert worded(found, enter.OTHERS_IN_MAINTENANCE).startswith("Already in maintenance: pve02. Only pve01")
-    assert "on pve03" in worded(found, messages.MASTER)
+    assert "master is pve03" in worded(found, messages.MASTER)
 
 
 def test_a_part_of_ha_that_writes_no_more_is_warned_of() -> None:

@@ -160,7 +160,7 @@ def test_leaving_is_good_only_when_all_is_back() -> None:
     part = leave.report(ARGS, before, away)
     assert part.level is Severity.WARNING
     assert finding(part, leave.NOT_RETURNED).text.render("en") == "Not back on pve03: vm:300 (pve02, started)"
-    assert finding(part, leave.RETURNED).text.render("en") == "Back: ct:302"
+    assert finding(part, leave.RETURNED).text.render("en") == "Migrated back: ct:302"
     assert leave.report(ARGS, before, before).level is Severity.BAD
     on_its_way = unasked("pve03")
     assert leave.report(ARGS, before, on_its_way).headline.en == leave.LEAVE_PENDING.en
