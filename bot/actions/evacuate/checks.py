@@ -316,7 +316,7 @@ DISKS_COPIED = Text(
 UNKNOWN_SIZE = Text(
     code="evacuate.disk-size-unknown",
     en="These local disks of unknown size also migrate: {disks}. Free space for them was not checked; each such guest is allowed {hours} h more",
-    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque machine concernée "
+    fr="Ces disques locaux de taille inconnue migrent aussi : {disks}. L'espace nécessaire n'a pas été vérifié ; chaque invité concerné "
     "dispose de {hours} h de plus",
 )
 THIN_OVERCOMMITTED = Text(
@@ -331,7 +331,7 @@ CHECK_USAGE = Text(
 REPLICA_UNVERIFIED = Text(
     code="evacuate.replica-not-checked",
     en="The replication state is unavailable. Without a replica on the target, these guests' disks are copied in full: {guests}",
-    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces machines sont copiés en entier : {guests}",
+    fr="L'état de la réplication est indisponible. Sans réplique sur la cible, les disques de ces invités sont copiés en entier : {guests}",
 )
 CHECK_REPLICATION = Text(en="On {node}: pvesr status", fr="Sur {node} : pvesr status")
 SETTINGS_UNREAD = Text(
@@ -369,7 +369,7 @@ STATUS = Text(en="Check /pve-cluster status", fr="Consultez /pve-cluster status"
 DIAGNOSE = Text(
     en="Find the cause with /pve-cluster diagnose. If {node} is dead, HA recovers its services; start the other guests elsewhere "
     "by hand once it is known to be off",
-    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres machines "
+    fr="Cherchez la cause avec /pve-cluster diagnose. Si {node} est en panne, la HA reprend ses services ; relancez les autres invités "
     "ailleurs à la main une fois son arrêt confirmé",
 )
 WAIT = Text(en="This is normal for about 10 s after startup", fr="C'est normal pendant environ 10 s après le démarrage")
@@ -401,7 +401,7 @@ FIXES = {
     ),
     refusals.HA_PINNED.code: Text(
         en="Change the rule to allow another node, or leave the guest on {node} with --keep",
-        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez la machine sur {node} avec --keep",
+        fr="Modifiez la règle pour autoriser un autre nœud, ou laissez l'invité sur {node} avec --keep",
     ),
     refusals.LOCKED.code: Text(
         en="Wait for the task to finish. If no task is running, clear the stale lock on the node with qm unlock ID "

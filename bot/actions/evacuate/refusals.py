@@ -125,7 +125,7 @@ HA_MOVES = Text(
 HA_PINNED = Text(
     code="evacuate.ha-pinned",
     en="HA rules allow no other available node, so these guests stay on {node} during maintenance: {guests}",
-    fr="Les règles HA n'autorisent aucun autre nœud disponible, ces machines restent donc sur {node} pendant la maintenance : {guests}",
+    fr="Les règles HA n'autorisent aucun autre nœud disponible, ces invités restent donc sur {node} pendant la maintenance : {guests}",
 )
 KEPT_TOGETHER = Text(
     code="evacuate.ha-affinity",

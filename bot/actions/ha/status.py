@@ -133,7 +133,7 @@ DEGRADED = Text(
     en="HA is degraded. It manages {guests}. Master: {master}. Watchdogs armed on {armed}",
     fr="La HA est dégradée. Elle gère {guests}. Maître : {master}. Watchdogs armés sur {armed}",
 )
-NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucune machine")
+NO_GUESTS = Text(en="HA manages no guests", fr="La HA ne gère aucun invité")
 STILL_ARMED = Text(
     code="ha.watchdog-still-armed",
     en="The watchdog stays armed on {nodes} for about ten minutes after the last service was removed. Until then, losing quorum "

@@ -193,13 +193,13 @@ MASTER_STALE = Text(
     code="ha.master-stale",
     en="HA has no active master: pve-ha-crm on {node} last updated its status {age} ago. No guest is recovered and no HA "
     "command is carried out",
-    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucune machine n'est "
-    "récupérée et aucune commande HA n'est exécutée",
+    fr="La HA n'a pas de maître actif : pve-ha-crm sur {node} n'a pas actualisé son état depuis {age}. Aucun invité n'est "
+    "récupéré et aucune commande HA n'est exécutée",
 )
 MASTER_MISSING = Text(
     code="ha.master-missing",
     en="HA resources are configured, but no pve-ha-crm has become master yet. No guest is recovered until one does",
-    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucune machine n'est récupérée",
+    fr="Des ressources HA sont configurées, mais aucun pve-ha-crm n'est encore maître. D'ici là, aucun invité n'est récupéré",
 )
 CHECK_CRM = Text(
     en="On each node, check systemctl status pve-ha-crm watchdog-mux, and start them if they are stopped",
@@ -227,7 +227,7 @@ IN_FENCE = Text(
 AWAIT_FENCING = Text(
     en="Fencing {node} and recovery normally take two to three minutes. Do not start the guests by hand. "
     "Follow it with /pve-cluster ha status",
-    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les machines à la "
+    fr="L'isolation de {node} et la récupération prennent normalement deux à trois minutes. Ne démarrez pas les invités à la "
     "main. Suivi : /pve-cluster ha status",
 )
 NEEDS_MASTER = Text(
@@ -255,12 +255,12 @@ RECOVERY_BLOCKED = Text(
 )
 WIDEN_RULE = Text(
     en="The guests stay down until {node} is back or you allow another node under Datacenter > HA",
-    fr="Les machines restent arrêtées jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
+    fr="Les invités restent arrêtés jusqu'au retour de {node}, sauf si vous autorisez un autre nœud dans Centre de données > HA",
 )
 STANDBY_STALE = Text(
     code="ha.standby-lrm-stale",
     en="pve-ha-lrm on {node} last updated its status {age} ago. HA cannot start guests on that node",
-    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer de machine sur ce nœud",
+    fr="pve-ha-lrm sur {node} n'a pas actualisé son état depuis {age}. La HA ne peut pas démarrer d'invité sur ce nœud",
 )
 
 START_COROSYNC = Text(
