@@ -20,7 +20,9 @@ from bot.app.instance import Instance
 from bot.app.signals import ProcessSignals, wait_for_any
 from bot.app.web.app import build_server
 from bot.app.web.reloadable import ReloadableApp
+from bot.commands.policy import RISKS
 from bot.config.loader import Config, ConfigError, database_url
+from bot.config.open_changes import check_open_changes
 from bot.core.events import Event, EventType
 from bot.core.i18n import Text, UserError
 from bot.services.clock import advance_to, now_us
@@ -52,6 +54,7 @@ async def serve(
         bot = Instance.build(
             config, SharedResources(engine, store.SqlInbox(engine, now_us), ReloadableApp(), connect), signals.stop.set
         )
+        _warn_about_open_changes(config)
         try:
             await bot.run()
             bot.open()
@@ -63,9 +66,15 @@ async def serve(
                         is_announced = True
                     elif new := await _try_reload(bot, again or (lambda: config)):
                         old, bot = bot, new
+                        _warn_about_open_changes(new.config)
                         await _replace(old, new, signals.stop)
         finally:
             await bot.shut_down()
+
+
+def _warn_about_open_changes(config: Config) -> None:
+    for finding in check_open_changes(config, RISKS):
+        log.warning(finding.text.render("en"), code=finding.code, fix=finding.fix and finding.fix.render("en"))
 
 
 @asynccontextmanager
@@ -92,7 +101,7 @@ async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | N
     except Exception:
         log.exception("a configuration could not be taken")
         reasons = (INTERNAL_ERROR,)
-    bot.parts.metrics.config_taken.set(0)
+    bot.parts.metrics.record_config_load(succeeded=False)
     await asyncio.to_thread(_record_refused, bot.ground.engine, [reason.render("en") for reason in reasons])
     return None
 

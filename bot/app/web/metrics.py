@@ -22,10 +22,15 @@ class Metrics:
         self.registry = CollectorRegistry()
         self._count()
         gauge = partial(Gauge, registry=self.registry)
+        self.component_unhealthy = gauge(
+            "pve_cluster_bot_component_unhealthy", "1 while a component is unhealthy", ["component"]
+        )
         self.amiss = gauge("pve_cluster_bot_amiss", "1 while a part does not do its work", ["part"])
         self.requests = gauge("pve_cluster_bot_requests", "Requests that are not over", ["state"])
+        self.outbox_backlog = gauge("pve_cluster_bot_outbox_backlog", "Messages not yet delivered to Slack")
         self.outbox_behind = gauge("pve_cluster_bot_outbox_behind", "Messages that Slack has not taken yet")
         self.connections = gauge("pve_cluster_bot_database_connections", "Connections to the database", ["use"])
+        self.feed_backlog = gauge("pve_cluster_bot_feed_backlog", "Audit events not yet sent to a feed", ["feed"])
         self.feed_behind = gauge(
             "pve_cluster_bot_feed_behind", "Events of the ledger that a feed has not sent yet", ["feed"]
         )
@@ -36,8 +41,11 @@ class Metrics:
         self.verified_at = gauge(
             "pve_cluster_bot_verified_timestamp_seconds", "When the whole ledger was last read again, and was whole"
         )
+        self.config_reload_success = gauge(
+            "pve_cluster_bot_config_reload_success", "0 if the last config reload failed"
+        )
         self.config_taken = gauge("pve_cluster_bot_config_taken", "0 after a configuration that was not taken")
-        self.config_taken.set(1)
+        self.record_config_load(succeeded=True)
 
     def _count(self) -> None:
         counter, histogram = partial(Counter, registry=self.registry), partial(Histogram, registry=self.registry)
@@ -62,6 +70,11 @@ class Metrics:
             self._runs.labels(outcome)
         for recorded in ("yes", "no"):
             self._acks.labels(recorded)
+
+    def record_config_load(self, *, succeeded: bool) -> None:
+        """Record whether the config file was accepted."""
+        for gauge in (self.config_reload_success, self.config_taken):
+            gauge.set(succeeded)
 
     def record_command(self, event: Event) -> None:
         """Count the event that ends a command."""
