@@ -162,10 +162,10 @@ def _nan_on_error(ask: Callable[[], float]) -> Callable[[], float]:
 
 CLOCK_BEHIND = Text(
     code="check.clock-behind",
-    en="The machine's clock is {seconds} s behind the last event of the ledger",
-    fr="L'horloge de la machine retarde de {seconds} s sur le dernier événement du registre",
+    en="The system clock is {seconds} s behind the last audit event",
+    fr="L'horloge système retarde de {seconds} s sur le dernier événement d'audit",
 )
 UNDELIVERED = Text(
-    en="The last message did not get into {channel}: {why}",
-    fr="Le dernier message n'est pas arrivé dans {channel} : {why}",
+    en="The last message to {channel} was not delivered: {why}",
+    fr="Le dernier message pour {channel} n'a pas été remis : {why}",
 )

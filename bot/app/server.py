@@ -99,7 +99,7 @@ async def _try_reload(bot: Instance, read: Callable[[], Config]) -> Instance | N
     except UserError as refused:
         reasons = (refused.text,)
     except Exception:
-        log.exception("a configuration could not be taken")
+        log.exception("unexpected error while reloading the config")
         reasons = (INTERNAL_ERROR,)
     bot.parts.metrics.record_config_load(succeeded=False)
     await asyncio.to_thread(_record_refused, bot.ground.engine, [reason.render("en") for reason in reasons])
@@ -131,7 +131,7 @@ def _require_usable(bot: Instance, new: Config) -> None:
 
 
 def _record_refused(engine: Engine, why: list[str]) -> None:
-    log.error("the configuration is not taken, the one before stays", why=why)
+    log.error("config reload failed; keeping the previous config", why=why)
     with suppress(UserError):  # database outage; already logged
         event = Event(EventType.CONFIG_REFUSED, "bot", outcome="refused", detail={"why": [*why]})
         store.SqlLedger(engine, now_us).record(event)
@@ -151,7 +151,7 @@ async def _replace(old: Instance, new: Instance, stop: asyncio.Event) -> None:
     finally:
         await old.shut_down()
     if not stop.is_set():
-        log.info("another configuration is in force")
+        log.info("config reloaded")
 
 
 async def start_when_database_ready(
@@ -163,7 +163,7 @@ async def start_when_database_ready(
             await run()
             break
         except UserError as refused:
-            log.warning("another configuration waits", why=refused.text.render("en"))
+            log.warning("config reload is waiting for the database", why=refused.text.render("en"))
         with suppress(TimeoutError):
             await asyncio.wait_for(stop.wait(), again_s)
 
@@ -206,19 +206,17 @@ def _listen(config: Config) -> socket.socket:
 
 
 RESTART = Text(
-    en="[http] and database.url are others: for that, stop the bot and start it again",
-    fr="[http] et database.url ont changé : pour cela, arrêtez le bot et redémarrez-le",
+    en="changing [http] or database.url requires a restart",
+    fr="modifier [http] ou database.url nécessite un redémarrage",
 )
 UNFINISHED = Text(
-    en="the configuration changed while it was looked through: once it is written, tell the bot again",
-    fr="la configuration a changé pendant sa vérification : une fois écrite, prévenez à nouveau le bot",
+    en="the config changed during validation. Finish writing it, then reload again",
+    fr="la configuration a changé pendant sa validation. Terminez son écriture, puis rechargez-la",
 )
-INTERNAL_ERROR = Text(
-    en="a mistake in the bot; its log has the reason", fr="une erreur du bot ; son journal en dit la raison"
-)
+INTERNAL_ERROR = Text(en="internal error; see the bot's log", fr="erreur interne ; consultez les logs du bot")
 NO_PORT = Text(
-    en="http.host and http.port: cannot listen on {host}, port {port} ({reason}). "
-    "Stop what listens there (ss -ltnp), or change them",
-    fr="http.host et http.port : impossible d'écouter sur {host}, port {port} ({reason}). "
-    "Arrêtez ce qui y écoute (ss -ltnp), ou changez-les",
+    en="Cannot listen on {host}, port {port} ({reason}). Stop the process using it (ss -ltnp), or change "
+    "http.host or http.port.",
+    fr="Impossible d'écouter sur {host}, port {port} ({reason}). Arrêtez le processus qui l'utilise (ss -ltnp), "
+    "ou modifiez http.host ou http.port.",
 )

@@ -174,7 +174,7 @@ async def test_where_no_node_answers_the_form_says_so(desk: Desk) -> None:
     desk.nodes = HealthyNodes(silent=frozenset({"pve01", "pve02", "pve03"}))
     async with desk.open():
         view = await desk.edits()
-    assert "none of them answers" in str(view)
+    assert "not in a cluster or do not respond" in str(view)
 
 
 async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: Path, local_slack: LocalSlack) -> None:
@@ -184,7 +184,7 @@ async def test_the_button_of_a_finding_opens_the_form_as_typing_does(tmp_path: P
     async with running_bot(tmp_path, local_slack):
         found = await call(local_slack, "chat.postMessage", channel="C0OPS", text="a flaw", blocks=blocks)
         await asyncio.to_thread(Person(local_slack).clicks, COMMAND_ACTION_ID, ts=found["ts"], wait_s=0)
-        await until(lambda: "none of them answers" in str(local_slack.sim.state()["views"]))
+        await until(lambda: "not in a cluster or do not respond" in str(local_slack.sim.state()["views"]))
 
 
 async def test_other_commands_open_nothing(desk: Desk) -> None:
