@@ -49,7 +49,7 @@ def test_axe_finds_nothing_serious_on_a_page_with_a_tour_an_answer_the_wire_and_
 ) -> None:
     type_line(checked, "/pve-cluster statut")
     expect(checked.locator("#messages > li").last).to_contain_text("4 voix sur 5")
-    checked.locator("summary", has_text="Échanges").click()
+    checked.locator("summary", has_text="Trafic").click()
     checked.locator("#sent summary").first.click()
     checked.locator("#line").press_sequentially("/pve-cluster l")
     expect(checked.locator("#offers li")).not_to_have_count(0)

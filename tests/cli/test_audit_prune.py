@@ -158,7 +158,7 @@ def test_words_that_make_no_sense_are_usage(shell: Shell, capsys: pytest.Capture
 def test_what_is_held_stays_and_who_said_so_is_recorded(shell: Shell, capsys: pytest.CaptureFixture[str]) -> None:
     assert shell.here(capsys, "audit hold", "2", "--reason", "case 7").code == 0
     ran = prune(shell, capsys)
-    assert (ran.code, "2 is held" in ran.stderr) == (1, True)
+    assert (ran.code, "2 is on hold" in ran.stderr) == (1, True)
     assert shell.here(capsys, "audit release", "2", "--reason", "closed").code == 0
     assert prune(shell, capsys).code == 0
     listed = shell.here(capsys, "audit list", "--json").json["events"]

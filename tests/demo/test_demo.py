@@ -95,7 +95,7 @@ def test_the_same_over_signed_http(tmp_path: Path) -> None:
 
 
 def test_requests_are_listed_though_no_node_knows_of_them(demo: Demo) -> None:
-    assert "Requests that are not over: 0" in demo.types("requests")
+    assert "Open requests: 0" in demo.types("requests")
 
 
 def test_losing_the_quorum_is_told_and_so_is_its_return(all_on: Demo) -> None:

@@ -42,7 +42,7 @@ def test_a_node_that_loses_power_has_one_message_that_is_closed(demo: Demo) -> N
     demo.sim("node", node="pve03", power="off")
     assert "One more failure would lose quorum" in becomes(demo, 1, "pve03 is offline")
     demo.sim("node", node="pve03", power="on")
-    assert "Tolerates 1 more failure" in becomes(demo, 1, "well again after")
+    assert "Tolerates 1 more failure" in becomes(demo, 1, "recovered after")
     assert len(told(demo)) == 2
 
 

@@ -26,7 +26,7 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
         seq, id_ = str(events[-1]["seq"]), events[-1]["request_id"]
 
         assert PRINTED in demo.types(f"audit show {seq}")
-        assert f"audit show NO., with one of these numbers: {seq}" in demo.types(f"audit request {id_}")
+        assert f"audit show NUMBER, with one of these numbers: {seq}" in demo.types(f"audit request {id_}")
         whole = demo.shell("audit", "show", seq, "--output")
         assert (whole.returncode, PRINTED in whole.stdout) == (0, True)
         assert demo.shell("audit", "show", id_, "--output").stdout == f"==> {seq} <==\n{whole.stdout}"
@@ -37,7 +37,7 @@ def test_what_a_step_printed_is_read_and_erased_where_people_are(tmp_path: Path)
         assert (erased.returncode, "is gone" in erased.stderr) == (0, True), erased.stderr
         until(lambda: PRINTED not in card.text or None, lambda: card.text)
         assert "was erased" in demo.types(f"audit show {seq}")
-        assert "erased what its steps had printed: “a password”" in demo.types(f"audit request {id_}")
+        assert "erased the step output: “a password”" in demo.types(f"audit request {id_}")
         assert demo.shell("audit", "show", seq, "--output").returncode == 1
         assert demo.shell("audit", "verify").returncode == 0
         assert all(PRINTED.encode() not in path.read_bytes() for path in tmp_path.glob("bot.db*"))

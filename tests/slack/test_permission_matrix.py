@@ -155,7 +155,7 @@ async def test_who_is_missing_is_named_by_group(
     crowded = SlackHarness(office.slack, office.engine, office.pool, rules=rules)
     async with crowded.open():
         assert "Missing: ops" in await crowded.types("gear turn", "U0ALICE")
-        assert "waits for approval" in await crowded.types("gear turn", "U0CAROL")
+        assert "is awaiting approval" in await crowded.types("gear turn", "U0CAROL")
     assert "2 of: ops" in card_text(crowded.card())
 
 
@@ -165,7 +165,7 @@ async def test_somebody_whom_slack_does_not_know_any_more_is_in_nobody_s_way(off
     group = Group(frozenset({"T0LOCAL/U0GONE", "T0LOCAL/U0BOB"}))
     mixed.directory.settings = replace(mixed.settings, groups={"mixed": group})
     async with mixed.open():
-        assert "waits for approval" in await mixed.types("gear turn")
+        assert "is awaiting approval" in await mixed.types("gear turn")
 
 
 async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(office: SlackHarness) -> None:
@@ -173,6 +173,6 @@ async def test_of_a_crowded_channel_no_more_are_asked_for_than_are_needed(office
     office.slack.on_loop(lambda: office.slack.workspace.people.update(crowd))
     office.channel(OPS, members=frozenset(crowd) | {"U0ALICE", BOT_USER})
     async with office.open():
-        assert "waits for approval" in await office.types("gear turn")
+        assert "is awaiting approval" in await office.types("gear turn")
     calls = office.slack.on_loop(lambda: [name for name, _ in office.slack.web_api.calls])
     assert calls.count("users.info") < 25

@@ -147,7 +147,7 @@ async def test_a_requester_stored_as_another_person_cannot_approve(office: Slack
     async with office.open():
         await office.asks()
         join_grid(office, "U0ALICE")
-        assert "must be asked for again" in await office.told("U0ALICE", "approve")
+        assert "Submit a new request" in await office.told("U0ALICE", "approve")
     assert office.request().votes == ()
 
 

@@ -70,7 +70,7 @@ def test_who_asked_must_still_be_who_they_were(world: RunnerHarness, changed: di
     world.people = FakeDirectory(**changed)
     assert world.runner().run("a1")
     assert world.request().state is State.SUPERSEDED
-    assert "who asked for it" in world.why()
+    assert "The requester" in world.why()
     assert world.nodes.runs() == {}
 
 
@@ -89,7 +89,7 @@ def test_who_asked_must_still_be_one_who_may_ask(world: RunnerHarness, *, by_gla
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
     world.people.groups = frozenset({"net"})
-    require_given_up(world, "who asked for it, may no longer do so")
+    require_given_up(world, "The requester, alice, is no longer authorized")
 
 
 def test_nothing_is_run_while_nobody_says_who_the_approvers_are_now(world: RunnerHarness) -> None:
@@ -135,7 +135,7 @@ def test_who_broke_the_glass_must_still_be_one_who_may(world: RunnerHarness, gro
     """Break-glass is now disabled or belongs to another group."""
     world.approved(by_glass=True)
     world.glass_group = group
-    require_given_up(world, "may no longer")
+    require_given_up(world, "no longer authorized")
 
 
 @pytest.mark.parametrize("by_glass", [True, False])
@@ -147,7 +147,7 @@ def test_who_may_not_see_the_cluster_any_more_takes_their_approval_with_them(
     world.glass_group = "net"
     world.approved(by_glass=by_glass)
     world.people.groups = frozenset({"net"})
-    require_given_up(world, "may no longer")
+    require_given_up(world, "no longer authorized")
 
 
 def test_too_late_is_never(world: RunnerHarness) -> None:
@@ -247,7 +247,7 @@ def test_a_run_that_was_left_is_followed_to_its_end_and_its_step_not_started_aga
 @pytest.mark.parametrize(
     ("within_us", "since", "now", "why"),
     [
-        (HOUR_US, {}, {"people": FakeDirectory(MembershipStatus.GUEST)}, "bob, who approved it, may no longer do so"),
+        (HOUR_US, {}, {"people": FakeDirectory(MembershipStatus.GUEST)}, "Approver bob is no longer authorized"),
         (HOUR_US, {}, {"rule": replace(ONE_OTHER, reason=True)}, "The policy"),
         (HOUR_US, {"number": NUMBER + 1}, {}, "Preconditions have changed"),
         (0, {}, {}, "The request could not be run in time"),

@@ -166,7 +166,7 @@ async def test_what_ran_out_of_time_is_asked_for_again_with_one_press_and_planne
         await office.settle()
         office.nodes.number = 8
         answer = await office.told("U0CAROL", "again")
-        assert "Request req2 waits for approval" in answer
+        assert "Request req2 is awaiting approval" in answer
     new = office.request("req2")
     assert (new.state, str(new.requester)) == (State.PENDING, "T0LOCAL/U0CAROL")
     assert new.plan.rests_on == {"number": 8}

@@ -69,7 +69,7 @@ class Desk:
         )
         changes = self.slack.workspace.changes
         await asyncio.to_thread(
-            self.slack.run, changes.until(lambda: any("are asked" not in str(v) for v in self._views()), 60)
+            self.slack.run, changes.until(lambda: any("Reading corosync.conf" not in str(v) for v in self._views()), 60)
         )
         return self.slack.on_loop(self._views)[-1]
 

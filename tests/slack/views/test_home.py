@@ -47,20 +47,20 @@ async def test_a_request_is_approved_from_the_home_of_who_can(visits: HomeHarnes
     office = visits.office
     async with visits.open(transport):
         await office.asks("gear typed")
-        assert "En attente de vous" in await visits.comes("U0BOB")
+        assert "À traiter" in await visits.comes("U0BOB")
         assert "Turn the gear" in await visits.comes("U0CAROL")
         await visits.presses("U0CAROL", "form/approve")
         await office.submits("U0CAROL", {"typed": "pve-prod", "statement": "I looked"}, await visits.form("U0CAROL"))
         assert office.request().state is State.APPROVED
         await visits.happens()
-        assert "Nothing waits for you" in visits.sees("U0CAROL")
+        assert "No requests need your attention" in visits.sees("U0CAROL")
 
 
 async def test_who_asked_sees_it_as_theirs_and_can_only_take_it_back(visits: HomeHarness) -> None:
     async with visits.open():
         await visits.office.asks()
         told = await visits.comes("U0ALICE")
-        assert "Nothing waits for you" in told
+        assert "No requests need your attention" in told
         assert "Your latest requests" in told
         assert [one for one in visits.buttons("U0ALICE") if "turn" not in one] == ["cancel", "form/plan"]
         await visits.presses("U0ALICE", "cancel")
@@ -104,7 +104,7 @@ async def test_a_refusal_reaches_who_pressed_directly(visits: HomeHarness) -> No
 
 async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visits: HomeHarness) -> None:
     async with visits.open():
-        assert "was not looked at yet" in await visits.comes("U0ALICE")
+        assert "for the first time" in await visits.comes("U0ALICE")
         await visits.happens()
         assert "4 of 5 votes" in visits.sees("U0ALICE")
         visits.cluster.power("pve03", "off")
@@ -197,8 +197,8 @@ async def test_what_happened_is_shown_as_far_as_they_may_read_it(office: SlackHa
     visits = HomeHarness.of(office)
     async with visits.open():
         await office.asks()
-        assert "a change was planned" in await visits.comes("U0ALICE")
-        assert "a change was planned" not in await visits.comes("U0CAROL")
+        assert "change requested" in await visits.comes("U0ALICE")
+        assert "change requested" not in await visits.comes("U0CAROL")
     assert ReadingTable().everybody is Scope.CLUSTERS
 
 

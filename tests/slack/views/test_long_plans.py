@@ -69,5 +69,5 @@ async def test_full_plan_opens_on_top_of_the_approval_form(office: SlackHarness,
 
 async def test_a_plan_longer_than_any_form_is_refused_before_anybody_is_asked(office: SlackHarness) -> None:
     async with office.open():
-        assert "longer than anybody can be shown" in await office.types("gear huge")
+        assert "too long to show for approval" in await office.types("gear huge")
     assert office.docket.get("req1") is None
