@@ -325,12 +325,14 @@ class Action:
     Attributes:
         verbs: The subcommands. The first is the default.
         help: The text for `help NAME`: the purpose, the underlying commands and any caveats.
+        examples: The command lines that `help NAME` starts with, without /pve-cluster.
     """
 
     name: str
     summary: Text
     verbs: tuple[AnySubcommand, ...]
     help: Text | None = None
+    examples: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True)
