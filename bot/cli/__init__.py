@@ -53,7 +53,7 @@ app.add_typer(audit.app, name="audit")
 app.command()(serve.serve)
 app.command()(serve.demo)
 app.command()(notice_if_slow()(check.check))
-app.command(context_settings={"ignore_unknown_options": True})(do.do)
+app.command(cls=do.DoCommand)(do.do)
 app.command()(serve.manifest)
 app.command()(sudoers.sudoers)
 

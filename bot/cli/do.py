@@ -9,11 +9,12 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import suppress
-from typing import Annotated
+from typing import Annotated, Any
 from uuid import uuid4
 
 import typer
 from sqlalchemy import Engine
+from typer.core import TyperCommand
 
 from bot import store
 from bot.app.factories import base
@@ -27,6 +28,7 @@ from bot.cli.output import language, message_keys, print_json, print_report, pri
 from bot.cli.progress import notice_if_slow, status_line
 from bot.commands.result import Response
 from bot.commands.tokenizer import truncate_line
+from bot.commands.usage import common_options, options
 from bot.core import progress
 from bot.core.action import Finding, Json, Severity
 from bot.core.i18n import Language, Text
@@ -47,6 +49,20 @@ Words = Annotated[list[str] | None, typer.Argument(metavar="WORDS", help="The co
 Follow = Annotated[bool, typer.Option("--follow", help="Wait for the request to finish and show its progress.")]
 ClusterOption = Annotated[str | None, typer.Option("--cluster", metavar="NAME", help="Cluster to run the command on.")]
 EXIT_UNKNOWN = 3
+
+
+class DoCommand(TyperCommand):
+    """Pass on the options of actions, such as `--dry-run`, even without `--`. Any other option is a usage error."""
+
+    def parse_args(self, ctx: Any, args: list[str]) -> list[str]:
+        before = args[: args.index("--")] if "--" in args else args
+        foreign = {word.partition("=")[0] for word in before if word.startswith("-")}
+        foreign -= {name for parameter in self.get_params(ctx) for name in parameter.opts}
+        if foreign:
+            verbs = (verb for action in base.all_actions().values() for verb in action.verbs)
+            known = {one.option for verb in verbs for one in (*options(verb), *common_options(verb))}
+            ctx.ignore_unknown_options = foreign <= known
+        return super().parse_args(ctx, args)
 
 
 def do(

@@ -246,8 +246,8 @@ STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
         fr="{name} appartient à une autre organisation. Les utilisateurs externes ne peuvent pas utiliser ce bot.",
     ),
     MembershipStatus.UNMAPPED: Text(
-        en="The login {name} is read-only. To request changes, add it to [people] in the config.",
-        fr="Le compte système {name} est en lecture seule. Pour demander des modifications, ajoutez-le à [people].",
+        en="The login {name} is not in [people] in the config, so it has read-only access",
+        fr="Le compte système {name} ne figure pas dans la section [people] : son accès est en lecture seule",
     ),
 }
 NOT_IN_GROUP = Text(

@@ -108,11 +108,11 @@ class CommandProcessor:
         return replace(response, report=add_suggestions(response.report, self.actions)) if response.report else response
 
     def resolve_line(self, line: str, channel: str | None) -> str:
-        """Return the line as `process` reads it, or unchanged if it cannot be resolved."""
+        """Return the line as `process` reads it, or an empty line, which opens no form, if it is refused."""
         try:
             return resolve(line, self.actions, self._known_names(channel))
         except UserError:
-            return line
+            return ""
 
     def _known_names(self, channel: str | None) -> KnownNames:
         hosts = {

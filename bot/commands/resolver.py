@@ -105,7 +105,7 @@ def resolve(line: str, actions: Mapping[str, Action], known: KnownNames) -> str:
     return line  # quoting it again would alter free text
 
 
-@dataclass
+@dataclass(eq=False)
 class _Argument:
     """A value, and the option in front of it if there is one: `--node` or `--node=`."""
 
@@ -182,13 +182,19 @@ def _take_cluster_words(arguments: list[_Argument], verb: AnySubcommand, known: 
     for at, argument in enumerate(plain):
         word = argument.value or ""
         is_value = at < len(parameters) and parameters[at].kind in {ClusterName, str}
-        is_value |= spare < 1 or (takes_node and known.is_node(word))
+        is_value |= spare < 1 or _follows_reason(argument, arguments) or (takes_node and known.is_node(word))
         is_value |= at > 0 and bool(parameters) and parameters[0].kind is KeyValue and _awaits_value(plain[at - 1])
         if argument.parameter is None and ("=" in word or not is_value) and (cluster := _cluster_word(word, known)):
             clusters.append(cluster)
-            arguments[:] = [one for one in arguments if one is not argument]
+            arguments.remove(argument)
             spare -= 1
     return clusters
+
+
+def _follows_reason(word: _Argument, arguments: list[_Argument]) -> bool:
+    """Return whether a word may be part of an unquoted reason, as in `--reason replacing pve02`."""
+    before = [one.option for one in arguments[: arguments.index(word)] if one.option]
+    return bool(before) and parser.normalize_option(before[-1]) == "--reason"
 
 
 def _awaits_value(setting: _Argument) -> bool:
@@ -218,7 +224,7 @@ def _bind_positionals(arguments: list[_Argument], verb: AnySubcommand, known: Kn
     if len(plain) == len(parameters) + 1 and not _has_unknown_option(arguments, verb):
         unused = [one for one in options(verb) if all(argument.parameter != one for argument in arguments)]
         fitting = [one for one in unused if _is_meant_for(one, plain[-1].value or "", known)]
-        if len(fitting) == 1:
+        if len(fitting) == 1 and not _follows_reason(plain[-1], arguments):
             plain[-1].option, plain[-1].parameter = fitting[0].option, fitting[0]
     return arguments
 

@@ -13,11 +13,12 @@ _MIN_SIMILARITY = 0.7
 _SHORT_NAME = 5  # without one of its letters, a short name is often another word: reset, rest
 
 
-def closest(word: str, names: Iterable[str], changes: Collection[str] = ()) -> str | None:
+def closest(word: str, names: Collection[str], changes: Collection[str] = ()) -> str | None:
     """Return the name most like `word`. A name in `changes` qualifies only if `word` is an obvious typo of it."""
     word = word.lower()
-    candidates = [name for name in names if name not in changes or word in _typos(name)]
-    return next(iter(get_close_matches(word, candidates, n=1, cutoff=_MIN_SIMILARITY)), None)
+    typos = [name for name in names if word in _typos(name)]
+    similar = get_close_matches(word, [name for name in names if name not in changes], n=1, cutoff=_MIN_SIMILARITY)
+    return next(iter(typos or similar), None)
 
 
 def _typos(name: str) -> set[str]:

@@ -276,7 +276,7 @@ def _event(kind: EventType, command: InboundCommand, answer: Response, who: User
     message = answer.report.headline if answer.report else answer.refusal or answer.said
     detail: dict[str, Json] = {
         "key": command.key,
-        "line": redact(command.line),
+        "line": redact(answer.line if answer.is_resolved else command.line),  # `command.received` has it as typed
         "name": who.name,
         "via": command.via,
         "channel": command.channel,

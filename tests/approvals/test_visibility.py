@@ -68,7 +68,7 @@ def test_who_asked_and_sees_it_no_more_takes_it_back_and_does_nothing_else(deed:
 def test_that_slack_does_not_say_who_is_in_the_group_is_said_as_such() -> None:
     person = replace(BOB, unknown_groups={"storage": "ratelimited", "net": "ratelimited"})
     said = refusal(InteractionType.DENY, person, make_request(demand=OWNED))
-    assert "Slack does not say who they are (ratelimited)" in said
+    assert "the Slack group lookup failed (ratelimited)" in said
 
 
 def test_an_open_place_is_filled_only_by_who_sees_the_request() -> None:

@@ -156,7 +156,7 @@ def test_what_is_asked_at_the_shell_is_recorded_with_its_filters(
     ("words", "why"),
     [
         (("since:yesteday",), "Did you mean “yesterday”?"),
-        (("since:2026-02-30",), "is no day of the calendar"),
+        (("since:2026-02-30",), "is not a valid date"),
         (("who:T1/U22",), "No events for user “T1/U22”"),
         (("what:vottes",), "Did you mean “vote”?"),
         (("outcome:aprove",), "Did you mean “approve”?"),

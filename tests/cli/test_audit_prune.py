@@ -95,7 +95,7 @@ def test_a_file_that_says_something_else_is_not_relied_upon(shell: Shell, capsys
     name = shell.folder / "out" / "audit-000000001-000000003.jsonl"
     name.write_text("{}\n")
     ran = prune(shell, capsys)
-    assert (ran.code, "does not say what the database says" in ran.stderr) == (1, True)
+    assert (ran.code, "does not match the database" in ran.stderr) == (1, True)
     assert seqs(shell, capsys)[0] == 1
     assert name.read_text() == "{}\n"
 
@@ -135,7 +135,7 @@ def test_without_a_key_nothing_is_taken_out(shell: Shell, capsys: pytest.Capture
     known = shell.here(capsys, "audit checkpoint", "--json").json["public"]
     shell.configure(SLACK, NODES, f'[audit]\nformer_keys = ["{known}"]\n', ME)
     ran = prune(shell, capsys)
-    assert (ran.code, "[audit] names no key" in ran.stderr) == (1, True)
+    assert (ran.code, "set key in [audit]" in ran.stderr) == (1, True)
     assert seqs(shell, capsys)[0] == 1
 
 

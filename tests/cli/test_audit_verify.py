@@ -120,7 +120,7 @@ def test_a_backup_that_was_put_back_is_found_and_an_owner_takes_it_on(
     code, said = verify(shell, capsys)
     assert (code, "truncated: anchor 3" in said) == (1, True)
     ran = shell.run("audit recover")
-    assert (ran.code, "is lost" in ran.stdout) == (0, True)
+    assert (ran.code, "are lost" in ran.stdout) == (0, True)
     assert verify(shell, capsys)[0] == 0
     assert "nothing to recover" in shell.run("audit recover").stdout
 
@@ -132,7 +132,7 @@ def test_only_an_owner_takes_it_on(shell: Shell, capsys: pytest.CaptureFixture[s
     assert (ran.code, "is not in yours" in ran.stderr) == (1, True)
     shell.configure(SLACK, NODES, AUDIT)
     ran = shell.run("audit recover")
-    assert (ran.code, "nobody's login" in ran.stderr) == (1, True)
+    assert (ran.code, "not listed in [people]" in ran.stderr) == (1, True)
     shell.configure(SLACK, NODES, AUDIT + 'owners = "mine"\n', PEOPLE, GROUPS)
     assert shell.run("audit recover").code == 0
 
@@ -151,7 +151,7 @@ def test_nothing_is_signed_over_it_before_that(shell: Shell, capsys: pytest.Capt
     for _ in range(3):
         ran = shell.here(capsys, "audit checkpoint")
         assert (ran.code, "older than its checkpoints" in ran.stderr) == (1, True)
-    assert "is lost" in shell.run("audit recover").stdout
+    assert "are lost" in shell.run("audit recover").stdout
 
 
 def test_another_key_goes_on_only_from_one_that_the_configuration_names(

@@ -110,7 +110,7 @@ def _wait_until_noticed(name: str, bench: LabReader) -> None:
 def test_every_question_is_answered_by_those_who_can(broken: tuple[Broken, LabReader], line: str) -> None:
     case, bench = broken
     told = bench.ask(line).lower()
-    assert "did not understand" not in told
+    assert "cannot parse the output" not in told
     assert [words for words in (*case.everywhere, case.says.get(line, "")) if words.lower() not in told] == []
 
 

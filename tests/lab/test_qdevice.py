@@ -71,5 +71,5 @@ WITHOUT_QNETD = {
 @pytest.mark.parametrize("line", READS)
 def test_qnetd_gone_is_not_taken_for_healthy(qnetd_gone: LabReader, line: str) -> None:
     told = qnetd_gone.ask(line)
-    assert "did not understand" not in told
+    assert "cannot parse the output" not in told
     assert WITHOUT_QNETD.get(line, "") in told

@@ -19,7 +19,7 @@ def whole_again(bench: LabReader):
 @pytest.mark.parametrize("line", READS)
 def test_a_healthy_cluster_answers_everything(bench: LabReader, line: str) -> None:
     told = bench.ask(line)
-    assert "did not understand" not in told
+    assert "cannot parse the output" not in told
     assert "no response" not in told
     assert "does not respond" not in told
 

@@ -95,7 +95,7 @@ async def test_nothing_is_approved_by_word(office: SlackHarness) -> None:
     async with office.open():
         await office.asks()
         said = await office.types("requests approve req1", "U0CAROL")
-        assert "one word too many" in said
+        assert "Unexpected argument" in said
     assert office.request().state is State.PENDING
 
 

@@ -70,12 +70,13 @@ class CommandFormHandler:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open the form if `line` is incomplete."""
-        if self.parse_error(line):
+        if self.parse_error(self.workflow.resolve_line(line, channel)):
             await self._open(trigger_id, line, account, channel)
 
     async def _open(self, trigger_id: str, line: str, account: Account, channel: str) -> Text | None:
         """Return why the form did not open. After a typed command, its answer already has the reason or a button."""
-        command = self.parse_partial(line)
+        resolved = self.workflow.resolve_line(line, channel)
+        command = self.parse_partial(resolved) if resolved else None
         if command is None:
             return None
 

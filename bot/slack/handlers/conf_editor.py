@@ -71,7 +71,7 @@ class ConfEditor:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open the editor if `line` is `corosync edit`."""
-        if not self._is_edit_command(line):
+        if not self._is_edit_command(self.workflow.resolve_line(line, channel)):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
         try:

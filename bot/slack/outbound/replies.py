@@ -30,7 +30,13 @@ def build_replies(answer: Response, asked: InboundCommand, who: User) -> list[Ou
         if enclosed
         else []
     )
-    blocks = [*_render_response(answer, asked, who.language), *follows, block_kit.context(_footer_text(answer, asked))]
+    understood = [block_kit.context(answer.understood.render(who.language))] if answer.understood else []
+    blocks = [
+        *_render_response(answer, asked, who.language),
+        *follows,
+        *understood,
+        block_kit.context(_footer_text(answer, asked)),
+    ]
     packed = split_messages(blocks, who.language)
     is_public = answer.report is not None and answer.report.is_public
     found = [

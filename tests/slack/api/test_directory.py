@@ -101,7 +101,7 @@ def test_a_full_member_is_let_in(door: Door, about: dict[str, Any]) -> None:
 
 
 GUEST = "is a guest in this workspace: only full members may use this bot"
-A_BOT = "is a bot: only people may use this bot"
+A_BOT = "is a bot account. Only people can run commands."
 OUTSIDE = "belongs to another organization: only our own members may use this bot"
 
 
@@ -179,7 +179,7 @@ def test_a_person_mapped_by_one_team_is_mapped_by_all(door: Door) -> None:
 
 
 OPS = Rule(groups=frozenset({"ops"}))
-FOR_OPS = "“help” is for members of: ops. Ask one of them, or the owner of the bot's configuration"
+FOR_OPS = "“help” is for members of: ops. Ask one of them or the bot's administrator."
 
 
 @pytest.mark.parametrize(

@@ -23,7 +23,7 @@ pytestmark = pytest.mark.integration
 
 MUCH = "z" * 100_000
 FILLED = {"typed": "pve-prod", "statement": "I pulled the plug"}
-TOO_MUCH = f"That is 100000 characters long: {MAX_FREE_TEXT_LENGTH} at most are kept"
+TOO_MUCH = f"The text is 100000 characters long. The limit is {MAX_FREE_TEXT_LENGTH}"
 
 
 @dataclass(frozen=True)

@@ -70,7 +70,7 @@ async def test_a_line_too_long_to_be_kept_is_refused_with_its_true_length(
     local_slack: LocalSlack, tmp_path: Path, transport: str
 ) -> None:
     async with running_bot(tmp_path, local_slack, transport):
-        assert "That is 100000 characters long" in await types(local_slack, "x" * 100_000)
+        assert "The command is 100000 characters long" in await types(local_slack, "x" * 100_000)
 
 
 async def test_a_command_whose_acknowledgement_was_lost_is_answered_all_the_same(

@@ -44,6 +44,7 @@ class Wizard:
     actions: Mapping[str, Action]
     ask: RunCommand
     drafts: DraftRepository
+    resolve_line: Callable[[str, str], str] = lambda line, _channel: line
 
     async def on_command(self, body: Body) -> None:
         """Open the wizard if a slash command asks for it. The command is also recorded and answered as usual."""
@@ -52,7 +53,7 @@ class Wizard:
 
     async def open(self, trigger_id: str, line: str, account: Account, channel: str) -> None:
         """Open a placeholder within the trigger's three seconds, and fill it once the hosts have responded."""
-        if not self._is_wizard_command(line):
+        if not self._is_wizard_command(self.resolve_line(line, channel)):
             return
         language = await self.reception.user_language(account.user, LANGUAGE_TIMEOUT_S)
         command = InboundCommand(f"wizard/{trigger_id}", line, account, "slack", self.reception.now_us(), channel)
