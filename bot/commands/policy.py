@@ -238,9 +238,7 @@ STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
         en="{name} is a bot account. Only people can run commands.",
         fr="{name} est un bot. Seules des personnes peuvent lancer des commandes.",
     ),
-    MembershipStatus.DEACTIVATED: Text(
-        en="The account of {name} is deactivated", fr="Le compte de {name} est désactivé"
-    ),
+    MembershipStatus.DEACTIVATED: Text(en="{name}'s account is deactivated", fr="Le compte de {name} est désactivé"),
     MembershipStatus.EXTERNAL: Text(
         en="{name} belongs to another organization. External users cannot use this bot.",
         fr="{name} appartient à une autre organisation. Les utilisateurs externes ne peuvent pas utiliser ce bot.",

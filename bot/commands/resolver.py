@@ -15,6 +15,7 @@ from ipaddress import ip_address
 
 from bot.cluster.changes.join.facts import Peer
 from bot.cluster.conf.edit import KeyValue, qualify_settings
+from bot.cluster.conf.schema import sections_of
 from bot.cluster.links.node_args import NodeAddress, NodeLinks
 from bot.cluster.pve.args import NodeNames
 from bot.commands import parser
@@ -199,7 +200,7 @@ def _follows_reason(word: _Argument, arguments: list[_Argument]) -> bool:
 
 def _awaits_value(setting: _Argument) -> bool:
     word = setting.value or ""
-    return not word.isdecimal() and not word.partition("=")[2]
+    return word.endswith(("=", ":")) or bool(sections_of(word.rpartition(".")[2].lower()))
 
 
 def _one_cluster(words: list[str], known: KnownNames) -> ClusterName | None:

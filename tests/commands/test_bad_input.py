@@ -85,10 +85,8 @@ def test_an_unknown_action_gets_the_nearest_one() -> None:
     assert refusal("stauts") == ("Unknown action “stauts”. Did you mean “status”? All actions: /pve-cluster help")
 
 
-def test_an_action_like_no_other_gets_them_all() -> None:
-    assert refusal("zzzzqqq") == (
-        f"Unknown action “zzzzqqq”. I know: {', '.join(ACTIONS)}. All actions: /pve-cluster help"
-    )
+def test_an_action_like_no_other_points_to_help() -> None:
+    assert refusal("zzzzqqq") == ("Unknown action “zzzzqqq”. All actions: /pve-cluster help")
 
 
 def test_an_unknown_verb_gets_the_nearest_one() -> None:
@@ -114,9 +112,9 @@ def test_an_unknown_topic_of_the_help_gets_the_nearest_one() -> None:
     assert refusal("help quroum") == "No help for “quroum”. Did you mean “quorum”?"
 
 
-def test_an_address_where_a_name_belongs_says_what_a_name_is() -> None:
+def test_an_address_where_a_name_belongs_lists_the_nodes() -> None:
     assert refusal("nodes 10.0.1.300") == (
-        "“10.0.1.300” is not a node name: letters, digits and hyphens only, as in pve01"
+        "“10.0.1.300” does not identify a single node. Nodes of pve-prod: pve01, pve02"
     )
 
 
@@ -156,8 +154,7 @@ def test_emoji_are_named() -> None:
 @pytest.mark.parametrize(("line", "code"), [("nodes שלום", "U+05E9"), ("status \u202egnp", "U+202E"), ("س", "U+0633")])
 def test_right_to_left_characters_are_named_by_code(line: str, code: str) -> None:
     assert refusal(line) == (
-        f"The command contains a right-to-left character ({code}), which can hide what is meant: "
-        "type it again in plain letters"
+        f"The command contains a right-to-left character ({code}), which can disguise text. Retype it in plain letters."
     )
 
 
@@ -197,7 +194,7 @@ STRANGERS = {
     MembershipStatus.GUEST: "eve is a guest in this workspace: only full members may use this bot",
     MembershipStatus.BOT: "eve is a bot account. Only people can run commands.",
     MembershipStatus.DEACTIVATED: "eve's account is deactivated",
-    MembershipStatus.EXTERNAL: "eve belongs to another organization: only our own members may use this bot",
+    MembershipStatus.EXTERNAL: "eve belongs to another organization. External users cannot use this bot.",
 }
 
 

@@ -117,7 +117,7 @@ async def test_a_cluster_is_looked_at_because_somebody_came_and_then_shown(visit
         assert "3 of 5 votes" in visits.sees("U0ALICE")
 
 
-@pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organisation")])
+@pytest.mark.parametrize(("user", "why"), [("U0DAVE", "guest"), ("U0ERIN", "another organization")])
 async def test_who_is_not_one_of_us_sees_only_why(visits: HomeHarness, user: str, why: str) -> None:
     async with visits.open():
         await visits.office.asks()
