@@ -125,7 +125,7 @@ GROUPS = (
     (Text(en="Track changes", fr="Suivre les modifications"), ("requests", "audit")),
 )
 OTHER = Text(en="Other actions", fr="Autres actions")
-OVERVIEW = Text(en="Usage: /pve-cluster ACTION [--cluster NAME]", fr="Syntaxe : /pve-cluster ACTION [--cluster NOM]")
+OVERVIEW = Text(en="Usage: /pve-cluster ACTION", fr="Syntaxe : /pve-cluster ACTION")
 HELP_SUMMARY = Text(en="Show help for an action or topic", fr="Afficher l'aide d'une action ou d'un sujet")
 HELP_HELP = Text(
     en="You can also add `--help` to any action. Topics: {topics}.\n"
@@ -137,7 +137,8 @@ HELP_HELP = Text(
 )
 FIRST = Text(en="Start with /pve-cluster status", fr="Commencez par /pve-cluster status")
 EACH = Text(
-    en="Examples: `help ACTION`. Preview a change: `--dry-run`", fr="Exemples : `help ACTION`. Simulation : `--dry-run`"
+    en="Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`",
+    fr="Exemples : `help ACTION`. Simulation : `--dry-run`. Autre cluster : `--cluster NOM`",
 )
 GUIDES = Text(en="Guides: {topics}", fr="Guides : {topics}")
 MORE = Text(en="All actions: /pve-cluster help", fr="Toutes les actions : /pve-cluster help")

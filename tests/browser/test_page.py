@@ -36,9 +36,9 @@ def test_status_answers_on_the_page(page: Page, picture: Picture) -> None:
 
 def test_another_person_sees_only_their_own_answers(page: Page) -> None:
     type_line(page, "/pve-cluster help")
-    expect(page.locator("#messages")).to_contain_text("/pve-cluster help")
+    expect(page.locator("#messages")).to_contain_text("Check health")
     page.select_option("#person", "U0BOB")
-    expect(page.locator("#messages")).not_to_contain_text("/pve-cluster help network")
+    expect(page.locator("#messages")).not_to_contain_text("Check health")
 
 
 def test_a_french_person_is_answered_in_french_on_a_french_page(page: Page) -> None:

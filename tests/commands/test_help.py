@@ -51,8 +51,16 @@ def test_help_of_an_action_shows_how_every_verb_is_typed(name: str) -> None:
 def test_nobody_is_told_to_disable_what_ha_looks_after_and_the_help_says_why(name: str) -> None:
     help_ = ACTIONS[name].help
     assert help_ is not None
-    assert re.search(r"(never|not) [^.]*\bdisabled`[^.]*\bstops (it|the guest)\b", help_.render("en"), re.IGNORECASE)
-    assert re.search(r"(jamais|pas) [^.]*\bdisabled`[^.]*\barrête l'invité\b", help_.render("fr"), re.IGNORECASE)
+    assert re.search(
+        r"(not use [^.]*disabled`|`disabled` is refused)[^.]*\bstops (it|the guest)\b",
+        help_.render("en"),
+        re.IGNORECASE,
+    )
+    assert re.search(
+        r"(utilisez pas [^.]*disabled`|`disabled` est refusé)[^.]*\barrête l'invité\b",
+        help_.render("fr"),
+        re.IGNORECASE,
+    )
 
 
 @pytest.mark.parametrize("language", ["en", "fr"])
