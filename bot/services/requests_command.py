@@ -183,7 +183,7 @@ OUTCOME = Text(en="Outcome", fr="Résultat")
 NEEDS = Text(en="Needs", fr="Requis")
 SUMMARY = Text(
     en="List, cancel, deny or stop requests",
-    fr="Lister, annuler, rejeter ou arrêter des demandes",
+    fr="Lister et gérer les demandes",
 )
 HELP = Text(
     en="Every change starts as a request with a card. `requests` lists open requests, `requests pending` those "

@@ -130,6 +130,7 @@ def test_another_configuration_takes_effect_and_nothing_that_was_asked_is_lost(
         assert all("'ok': True" in one.result() and "--cluster NAME" in one.result() for one in answers)
         waiting.click("U0BOB", "approve")
         waiting.becomes(STATE_LABELS[State.SUCCEEDED].fr, 30)
+    assert "check.changes-open" in said(shell)
     assert kinds(shell).count(EventType.CONFIG_CHANGED) == 2
     assert kinds(shell).count(EventType.BOT_STARTED) == 1
 

@@ -77,7 +77,7 @@ def test_show_of_a_request_whose_story_was_altered_says_so(
         raw.execute("UPDATE audit_event SET actor = 'T1/U9' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "--json", "abcdefgh23")
     assert (ran.code, ran.json["ok"]) == (1, False)
-    assert "has been altered" in ran.json["said"][0]
+    assert "was altered" in ran.json["said"][0]
 
 
 def test_a_request_that_there_is_not_is_refused(audited: Shell, capsys: pytest.CaptureFixture[str]) -> None:
@@ -133,7 +133,7 @@ def test_show_by_filters_says_which_event_was_altered(
     with bypass_triggers(with_a_request) as raw:
         raw.execute("UPDATE audit_event SET outcome = 'deny' WHERE kind = 'vote.recorded'")
     ran = with_a_request.here(capsys, "audit show", "what:vote")
-    assert (ran.code, ran.stderr.startswith("Event 6 has been altered: ")) == (1, True)
+    assert (ran.code, ran.stderr.startswith("Event 6 was altered: ")) == (1, True)
 
 
 @pytest.mark.parametrize("words", [("3", "4"), ("3", "what:vote"), ("what:vote", "abcdefgh23"), ("wat:vote",)])

@@ -69,8 +69,8 @@ def test_a_database_that_is_read_only_refuses(shell: Shell, node: socket.socket,
     url = f"sqlite:///file:{shell.folder}/pve-cluster-bot.db?mode=ro&uri=true"
     shell.configure(SLACK, tables(node), f'[database]\nurl = "{url}"')
     assert refused(shell.run(*words), node) == (
-        f"Not recorded, so nothing was done: the database sqlite:///file%3A{shell.folder}/pve-cluster-bot.db cannot be "
-        "written. Give the bot's user write access to the file and its directory, or to the tables "
+        f"Not recorded, so nothing was done: the database sqlite:///file%3A{shell.folder}/pve-cluster-bot.db is "
+        "read-only. Give the bot's user write access to the file and its directory, or to the tables "
         "(attempt to write a readonly database)"
     )
 

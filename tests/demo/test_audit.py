@@ -19,7 +19,7 @@ from tests.store.ledger.test_chain import without_guards
 ENGLISH = ("alice created the request", "bob approved it in the form", "Step 1 succeeded on pve01", "The run succeeded")
 FRENCH = (
     "alice a créé la demande",
-    "bob l'approuve dans le formulaire",
+    "bob l'a approuvée dans le formulaire",
     "Étape 1 réussie sur pve01",
     "L'exécution a réussi",
 )

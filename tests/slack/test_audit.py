@@ -211,8 +211,8 @@ async def test_a_request_is_told_as_minutes_in_both_languages(office: SlackHarne
         await office.types("requests deny req1 --reason no", "U0BOB")
         english = await office.types("audit request req1")
         french = await office.types("audit show req1", "U0BOB")
-    assert "Minutes of request req1: Turn the gear" in english
-    for words in ("Present: ", "alice created the request: “the gear is hot”", "Command: gear typed"):
+    assert "History of request req1: Turn the gear" in english
+    for words in ("Participants: ", "alice created the request: “the gear is hot”", "Command: gear typed"):
         assert words in english
     assert "Historique de la demande req1\u00a0: Tourner l'engrenage" in french
     assert "alice a créé la demande\u00a0: «\u00a0the gear is hot\u00a0»" in french
@@ -256,7 +256,7 @@ async def test_what_cannot_be_is_said_plainly(office: SlackHarness) -> None:
     happened(office, 1)
     refused = {
         "audit who:bobb": "No events for user “bobb”. Did you mean “bob”?",
-        "audit whom:bob": "“whom:bob” is no filter. Did you mean “who:”?",
+        "audit whom:bob": "“whom:bob” is not a filter. Did you mean “who:”?",
         "audit what:vottes": "is neither an action nor an event type. Did you mean “vote”?",
         "audit since:yesteday": "“yesteday” is not a recognized date or time. Did you mean “yesterday”?",
         "audit since:2026-02-30": "is not a valid date",

@@ -17,7 +17,7 @@ def _handled_by_service(_args: object, _facts: NoFacts, _after: NoFacts) -> Repo
 
 SUMMARY = Text(
     en="Search, export and verify the audit log",
-    fr="Consulter, exporter et vérifier le journal d'audit",
+    fr="Consulter et vérifier le journal d'audit",
 )
 HELP = Text(
     en="The audit log records all activity, including refusals and reads of the log itself.\n\n"

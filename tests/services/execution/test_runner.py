@@ -70,7 +70,7 @@ def test_who_asked_must_still_be_who_they_were(world: RunnerHarness, changed: di
     world.people = FakeDirectory(**changed)
     assert world.runner().run("a1")
     assert world.request().state is State.SUPERSEDED
-    assert "The requester" in world.why()
+    assert "requester, alice," in world.why()
     assert world.nodes.runs() == {}
 
 
@@ -160,7 +160,7 @@ def test_what_nobody_could_see_to_have_worked_is_not_said_to_have_failed(world: 
     world.approved()
     assert world.runner(then=None).run("a1")
     assert (world.request().state, world.progress()) == (State.FAILED, [Progress.DONE, Progress.DONE])
-    assert world.why().startswith("Marked as failed because the result could not be verified. All steps ended well")
+    assert world.why().startswith("Marked as failed because the result could not be verified. All steps succeeded")
 
 
 @pytest.mark.parametrize(("then", "state"), [(NUMBER, State.PENDING), (NUMBER + 1, State.SUPERSEDED)])

@@ -166,7 +166,7 @@ async def test_who_may_not_look_sees_no_file(desk: Desk) -> None:
     desk.standing = MembershipStatus.GUEST
     async with desk.open():
         view = await desk.edits()
-    assert "Only full members" in str(view)
+    assert "only full members" in str(view)
     assert "cluster_name" not in str(view)
 
 

@@ -131,7 +131,7 @@ async def test_where_slack_takes_no_files_the_person_is_told_so(office: SlackHar
     office.slack.on_loop(lambda: setattr(office.slack.workspace, "takes_files", False))
     async with office.open():
         told = await office.types("audit chart")
-    assert "Cannot create the image: Slack says file_uploads_disabled" in told
+    assert "Cannot create the image: Slack returned file_uploads_disabled" in told
 
 
 async def test_a_table_needs_no_key_and_goes_to_the_channel_only_if_it_was_asked_and_confirmed_so(

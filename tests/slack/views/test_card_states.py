@@ -70,7 +70,7 @@ def test_a_plan_that_no_form_can_show_has_no_button_that_approves_it_and_says_so
     asked = make_request(made=make_plan(steps=3_000))
     assert not fits_in_modal(asked)
     assert buttons(asked, glass=True) == ["deny", "cancel"]
-    for language, words in (("en", "nobody can approve it"), ("fr", "personne ne peut l'approuver")):
+    for language, words in (("en", "too long to show for approval"), ("fr", "trop long pour être présenté")):
         drawn = render_card(asked, NOON_US, language)  # type: ignore[arg-type]
         assert words in all_text(drawn.blocks)
         assert drawn.plan_file

@@ -185,7 +185,7 @@ async def test_of_a_cluster_is_shown_what_they_may_ask_for(visits: HomeHarness) 
         for user in ("U0ALICE", "U0CAROL"):
             await visits.comes(user)
         await visits.happens()
-        assert "pveproxy-ssl.pem ends" in visits.sees("U0ALICE")
+        assert "pveproxy-ssl.pem expires" in visits.sees("U0ALICE")
         told = visits.sees("U0CAROL")
     assert "pve04 is offline" in told
     assert "pveproxy-ssl.pem" not in told

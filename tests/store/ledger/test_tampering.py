@@ -177,12 +177,15 @@ EXPECTED = {
         "request r1: step 2: output has been altered",
     ),
     "audit_blob_delete": ("DELETE FROM audit_blob", "request r1: step 2: output is missing"),
-    "request_update": ("UPDATE request SET reason = 'x' WHERE id = 'r1'", "request r1: its reason is not"),
+    "request_update": ("UPDATE request SET reason = 'x' WHERE id = 'r1'", "request r1: its reason does not match"),
     "request_delete": (
         "DELETE FROM request_step WHERE request_id = 'r2'; DELETE FROM card WHERE request_id = 'r2'; DELETE FROM request WHERE id = 'r2'",
         "request r2: its row is missing",
     ),
-    "request_vote_update": ("UPDATE request_vote SET statement = 'x'", "request r1: vote of bob: its statement is not"),
+    "request_vote_update": (
+        "UPDATE request_vote SET statement = 'x'",
+        "request r1: vote of bob: its statement does not match",
+    ),
     "request_vote_delete": ("DELETE FROM request_vote", "request r1: 0 votes in its rows, 1 in its events"),
 }
 # On PostgreSQL one trigger stands for several.

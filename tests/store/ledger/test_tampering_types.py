@@ -96,8 +96,8 @@ def test_only_the_first_event_says_whose_ledger_it_is(case: Case) -> None:
             f"UPDATE audit_checkpoint SET frontier = '{DEEP}' WHERE number = 2",
             "checkpoint 2: its frontier does not match",
         ),
-        (f"UPDATE request SET why = '{DEEP}' WHERE id = 'r1'", "request r1: its why is not"),
-        (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester is not"),
+        (f"UPDATE request SET why = '{DEEP}' WHERE id = 'r1'", "request r1: its why does not match"),
+        (f"UPDATE request SET requester = '{DEEP}' WHERE id = 'r1'", "request r1: its requester does not match"),
     ],
 )
 def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) -> None:
@@ -111,12 +111,12 @@ def test_what_nests_too_deep_is_named(case: Case, statement: str, problem: str) 
         ("UPDATE audit_checkpoint SET at_us = at_us + 0.5 WHERE number = 2", "checkpoint 2: malformed"),
         ("UPDATE audit_checkpoint SET size = 'x' WHERE number = 2", "checkpoint 2: malformed"),
         ("UPDATE audit_checkpoint SET signature = x'00' WHERE number = 2", "checkpoint 2: malformed"),
-        ("UPDATE request_vote SET number = 'x'", "request r1: vote of bob: its number is not"),
+        ("UPDATE request_vote SET number = 'x'", "request r1: vote of bob: its number does not match"),
         ("UPDATE audit_blob SET digest = x'00'", "request r1: step 2: output is missing"),
         ("UPDATE request SET reason = CAST(x'ff' AS TEXT) WHERE id = 'r1'", "invalid text encoding"),
         ("UPDATE audit_event SET actor = CAST(x'ff' AS TEXT) WHERE seq = 4", "invalid text encoding"),
         ("UPDATE audit_checkpoint SET root = CAST(x'ff' AS TEXT) WHERE number = 2", "invalid text encoding"),
-        ("UPDATE request SET by_glass = 'x' WHERE id = 'r1'", "request r1: its by_glass is not"),
+        ("UPDATE request SET by_glass = 'x' WHERE id = 'r1'", "request r1: its by_glass does not match"),
         ("UPDATE audit_head SET seq = x'ff'", "the head "),
     ],
 )
