@@ -122,7 +122,10 @@ def test_anchors_that_a_loss_excuses_are_named_apart(lost: Lost) -> None:
     url = lost.old.engine.url.render_as_string(hide_password=False)
     found = verify_database(url, TrustSources(KEYS, [*lost.old.anchors, *lost.anchors]))
     assert found.code == EXIT_INTACT
-    for language, agree, apart in (("en", "Matching anchors: 3", "anchors 4-5:"), ("fr", "3 ancres", "ancres 4-5,")):
+    for language, agree, apart in (
+        ("en", "Matching anchors: 3", "anchors 4-5:"),
+        ("fr", "Ancres concordantes\u00a0: 3", "Ancres 4-5 ignorées"),
+    ):
         said = found.said.render(language).replace("\N{NO-BREAK SPACE}", " ")  # type: ignore[arg-type]  # both are languages
         assert agree in said
         assert apart in said
