@@ -124,7 +124,7 @@ def test_anchors_that_a_loss_excuses_are_named_apart(lost: Lost) -> None:
     assert found.code == EXIT_INTACT
     for language, agree, apart in (
         ("en", "Matching anchors: 3", "anchors 4-5:"),
-        ("fr", "Ancres concordantes\u00a0: 3", "Ancres 4-5 ignorées"),
+        ("fr", "Ancres concordantes : 3", "Ancres 4-5 ignorées"),
     ):
         said = found.said.render(language).replace("\N{NO-BREAK SPACE}", " ")  # type: ignore[arg-type]  # both are languages
         assert agree in said
