@@ -64,7 +64,7 @@ def _overview(actions: Mapping[str, Action]) -> Report:
         level=Severity.NOTE,
         headline=OVERVIEW,
         pairs=tuple(pairs),
-        next=(FIRST, EACH, GUIDES.format(topics=", ".join(f"`help {topic}`" for topic in TOPICS))),
+        next=(FIRST, EACH, KNOWN_TOPICS.format(known=", ".join(f"`help {topic}`" for topic in TOPICS))),
         data={"actions": list[Json](actions), "topics": list[Json](TOPICS)},
     )
 
@@ -140,7 +140,7 @@ EACH = Text(
     en="Examples: `help ACTION`. Preview a change: `--dry-run`. Another cluster: `--cluster NAME`",
     fr="Exemples : `help ACTION`. Simulation : `--dry-run`. Autre cluster : `--cluster NOM`",
 )
-GUIDES = Text(en="Guides: {topics}", fr="Guides : {topics}")
+KNOWN_TOPICS = Text(en="Guides: {known}", fr="Guides : {known}")
 MORE = Text(en="All actions: /pve-cluster help", fr="Toutes les actions : /pve-cluster help")
 ABOUT = Text(en="{action}: {summary}", fr="{action} : {summary}")
 EXAMPLES = Text(en="Examples", fr="Exemples")

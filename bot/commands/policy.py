@@ -228,10 +228,10 @@ ALLOWED_STATUSES = frozenset({MembershipStatus.MEMBER, MembershipStatus.OPERATOR
 STATUS_REFUSALS: Mapping[MembershipStatus, Text] = {
     MembershipStatus.GUEST: Text(
         en="{name} is a guest in this workspace: only full members may use this bot",
-        fr="{name} est un invité de cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
+        fr="{name} a un compte invité dans cet espace de travail : seuls les membres à part entière peuvent utiliser ce bot",
     ),
     MembershipStatus.INVITED: Text(
-        en="{name} has not joined this workspace yet: accept the invitation first",
+        en="{name} has not joined this workspace yet. Accept the invitation first.",
         fr="{name} n'a pas encore rejoint cet espace de travail : acceptez d'abord l'invitation",
     ),
     MembershipStatus.BOT: Text(

@@ -231,7 +231,7 @@ REDUNDANCY = Text(
     en="Links: {before} → {after}. Network failures tolerated: {now} → {then}",
     fr="Liens : {before} → {after}. Pannes réseau tolérées : {now} → {then}",
 )
-UNDO = Text(en="/pve-cluster {back}", fr="/pve-cluster {back}")
+UNDO = Text(en="Run /pve-cluster {back}", fr="Lancez /pve-cluster {back}")
 TRAFFIC_MOVES = Text(
     code="links.active-link-changes",
     en="Traffic will move from link {before} to link {after}",

@@ -102,7 +102,7 @@ def test_a_full_member_is_let_in(door: Door, about: dict[str, Any]) -> None:
 
 GUEST = "is a guest in this workspace: only full members may use this bot"
 A_BOT = "is a bot account. Only people can run commands."
-OUTSIDE = "belongs to another organization: only our own members may use this bot"
+OUTSIDE = "belongs to another organization. External users cannot use this bot."
 
 
 @pytest.mark.parametrize(
