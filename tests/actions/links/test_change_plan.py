@@ -78,7 +78,7 @@ def without_link_1(cluster: SimulatedCluster) -> None:
 def test_what_undoes_it_is_a_command(line: str, back: str) -> None:
     change = command(line).verb.change
     assert change is not None
-    assert change.undo(command(line).args, gather_facts(line)).render("en") == f"/pve-cluster {back}"
+    assert change.undo(command(line).args, gather_facts(line)).render("en") == f"Run /pve-cluster {back}"
     assert command(back).verb.change is not None
 
 
