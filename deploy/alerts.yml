@@ -1,7 +1,4 @@
-# Prometheus alert rules for the scrape job pve-cluster-bot. See docs/monitoring.md for how to respond to each.
-#
-# Some alerts have a more conventional name in their `alias` label. Routes and silences can match either name, and
-# each condition has only one rule, so nothing pages twice. The rules use the metric names that every version exports.
+# Alert rules for Prometheus; docs/monitoring.md says what to do about each. The job of the bot is called pve-cluster-bot.
 groups:
   - name: pve-cluster-bot
     rules:
@@ -10,80 +7,80 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: The bot on {{ $labels.instance }} does not respond
+          summary: The bot on {{ $labels.instance }} does not answer
       - alert: PveClusterBotNotReady
         expr: pve_cluster_bot_amiss{part=~"database|ledger|slack"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "The bot on {{ $labels.instance }} cannot process commands: {{ $labels.part }}"
+          summary: "Commands are not recorded or not answered by {{ $labels.instance }}: {{ $labels.part }}"
       - alert: PveClusterBotAmiss
         expr: pve_cluster_bot_amiss{part!~"database|ledger|slack"} == 1
         for: 10m
-        labels: { severity: warning, alias: PveClusterBotComponentUnhealthy }
+        labels: { severity: warning }
         annotations:
-          summary: "A component of the bot on {{ $labels.instance }} is unhealthy: {{ $labels.part }}"
+          summary: "A part of the bot on {{ $labels.instance }} does not do its work: {{ $labels.part }}"
       - alert: PveClusterBotOutcomeUnknown
         expr: pve_cluster_bot_requests{state="indeterminate"} > 0
         labels: { severity: critical }
         annotations:
-          summary: A run has an unknown outcome; its cluster is locked until it is resolved on the card
+          summary: Nobody can tell what became of a run; its cluster takes no change until people have said so
       - alert: PveClusterBotApprovedNotRun
         expr: min_over_time(pve_cluster_bot_requests{state="approved"}[1h]) > 0
         labels: { severity: warning }
         annotations:
-          summary: The queue of approved requests has not been empty for an hour
+          summary: For an hour there has always been an approved request that does not run
       - alert: PveClusterBotNotRecorded
         expr: increase(pve_cluster_bot_ack_seconds_count{recorded="no"}[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: A command could not be recorded
+          summary: Somebody was told that their command was not recorded
       - alert: PveClusterBotSlowAcks
         expr: histogram_quantile(0.95, sum by (instance, le) (rate(pve_cluster_bot_ack_seconds_bucket[15m]))) > 1
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: The p95 acknowledgement time exceeds 1 s (Slack times out at 3 s)
+          summary: Slack waits for more than a second of the three that it grants
       - alert: PveClusterBotFailed
         expr: >-
           increase(pve_cluster_bot_commands_total{outcome="failed"}[15m]) > 0
           or (pve_cluster_bot_commands_total{outcome="failed"} unless pve_cluster_bot_commands_total{outcome="failed"} offset 15m)
-        labels: { severity: warning, alias: PveClusterBotCommandFailed }
+        labels: { severity: warning }
         annotations:
-          summary: "A command failed because of an internal error: {{ $labels.action }}"
+          summary: "A command failed because of a mistake in the bot: {{ $labels.action }}"
       - alert: PveClusterBotMessagesWait
         expr: min_over_time(pve_cluster_bot_outbox_behind[10m]) > 0
-        labels: { severity: warning, alias: PveClusterBotOutboxBacklog }
+        labels: { severity: warning }
         annotations:
-          summary: The Slack outbox has had a backlog for 10 minutes
+          summary: For ten minutes there have always been messages that Slack did not take
       - alert: PveClusterBotFeedBehind
         expr: min_over_time(pve_cluster_bot_feed_behind[30m]) > 0
-        labels: { severity: warning, alias: PveClusterBotFeedBacklog }
+        labels: { severity: warning }
         annotations:
-          summary: "An audit feed has had a backlog for 30 minutes: {{ $labels.feed }}"
+          summary: "For half an hour a receiver has not had all events: {{ $labels.feed }}"
       - alert: PveClusterBotWatchOld
         expr: pve_cluster_bot_watch_age_seconds > 900
-        labels: { severity: warning, alias: PveClusterBotWatchStale }
+        labels: { severity: warning }
         annotations:
-          summary: "The health watch has not polled a cluster for 15 minutes: {{ $labels.cluster }}"
+          summary: "A watched cluster was not looked at for a quarter of an hour: {{ $labels.cluster }}"
       - alert: PveClusterBotNoConnections
         expr: pve_cluster_bot_database_connections{use="free"} == 0
         for: 2m
-        labels: { severity: warning, alias: PveClusterBotDatabasePoolExhausted }
+        labels: { severity: warning }
         annotations:
-          summary: The bot on {{ $labels.instance }} has exhausted its database connection pool
+          summary: The bot on {{ $labels.instance }} has used up its connections to the database
       - alert: PveClusterBotNotSigned
         expr: time() - pve_cluster_bot_checkpoint_timestamp_seconds > 7200
-        labels: { severity: warning, alias: PveClusterBotCheckpointStale }
+        labels: { severity: warning }
         annotations:
-          summary: No audit checkpoint has been signed for two hours
+          summary: The ledger was not signed for two hours
       - alert: PveClusterBotNotVerified
         expr: time() - pve_cluster_bot_verified_timestamp_seconds > 8 * 86400
         labels: { severity: warning }
         annotations:
-          summary: The audit log has not been fully verified in the last 8 days
+          summary: The whole ledger was not verified for more than a week, or never
       - alert: PveClusterBotConfigNotTaken
         expr: pve_cluster_bot_config_taken == 0
-        labels: { severity: warning, alias: PveClusterBotConfigReloadFailed }
+        labels: { severity: warning }
         annotations:
-          summary: Config reload failed on {{ $labels.instance }}; the previous config is still active
+          summary: The bot on {{ $labels.instance }} works with an older configuration than the file has

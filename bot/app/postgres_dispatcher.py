@@ -107,11 +107,11 @@ class PostgresDispatcher:
         while not self._ending.is_set():
             try:
                 asyncio.run(self._work())
-                log.info("worker stopping")
+                log.info("the worker ends")
             except asyncio.CancelledError:
-                log.info("worker stopped during startup")
+                log.info("the worker ends before it worked")
             except Exception as error:  # noqa: BLE001 - the worker must survive any error
-                log.warning("restarting the worker", why=repr(error))
+                log.warning("the worker must start again", why=repr(error))
             self._ending.wait(self.again_s)
 
     async def _work(self) -> None:

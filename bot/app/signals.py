@@ -50,7 +50,7 @@ class ProcessSignals:
 
 
 def _force_exit() -> None:
-    log.warning("shutdown timed out; unfinished work resumes at the next start")
+    log.warning("not all that was begun has ended: the next start goes on with it")
     os._exit(0)
 
 

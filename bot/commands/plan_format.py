@@ -69,10 +69,12 @@ def _code_block(title: Text, script: str, diff: ScriptDiff | None) -> CodeBlock:
     )
 
 
-GUARD = Text(en="Precondition script", fr="Script des préconditions")
+GUARD = Text(
+    en="Only if this holds on the node at that moment", fr="Seulement si ceci est vrai sur le nœud à ce moment"
+)
 SAME_AS_STEP = Text(en="{title}: the same as in step {step}", fr="{title} : comme à l'étape {step}")
 SAME_EXCEPT_LINES = Text(
-    en="{title}: the same as in step {step}, except for these lines",
-    fr="{title} : comme à l'étape {step}, à l'exception de ces lignes",
+    en="{title}: the same as in step {step}, but for these lines",
+    fr="{title} : comme à l'étape {step}, sauf ces lignes",
 )
 LINE = Text(en="line {number}: {line}", fr="ligne {number} : {line}")

@@ -353,11 +353,11 @@ def _extra_events(current: Request, interaction: Interaction, who: User) -> tupl
 VOTES = frozenset({InteractionType.APPROVE, InteractionType.BREAK_GLASS})
 COUNTED = VOTES | {InteractionType.DID, InteractionType.DID_NOT, InteractionType.REVIEW}
 REQUESTER_CHANGED = Text(
-    en="The identity of the requester, {name}, has changed. Submit a new request.",
-    fr="L'identité du demandeur, {name}, a changé. Créez une nouvelle demande.",
+    en="{name}, who asked for it, is known as somebody else since; it must be asked for again",
+    fr="{name}, qui l'a demandée, est connu depuis comme une autre personne ; il faut redemander",
 )
 REQUESTER_UNAUTHORIZED = Text(
-    en="The requester, {name}, is no longer authorized. An authorized user must submit a new request.",
-    fr="Le demandeur, {name}, n'a plus les droits requis. Un utilisateur autorisé doit refaire la demande.",
+    en="{name}, who asked for it, may no longer do so; somebody who may must ask again",
+    fr="{name}, qui l'a demandée, n'en a plus le droit ; à qui l'a de redemander",
 )
-NO_SUCH_REQUEST = Text(en="There is no request {id}", fr="La demande {id} n'existe pas")
+NO_SUCH_REQUEST = Text(en="There is no request {id}", fr="Il n'y a pas de demande {id}")

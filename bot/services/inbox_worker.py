@@ -139,7 +139,7 @@ class CommandHandler:
         except UserError as refused:
             return replace(answer, proposal=None, refusal=refused.text), who, EventType.REQUEST_REFUSED, None
         except Exception:
-            log.exception("cannot create the request", **command.names)
+            log.exception("request not filed", **command.names)
             return _internal_error(command), who, EventType.COMMAND_FAILED, None
         message = SUBMITTED.format(
             id=submission.request.id,
@@ -266,7 +266,7 @@ class InboxWorker:
             self.inbox.finish(command, handled.event, messages, handled.filing)
         except Exception:
             self.inbox.leave(command)
-            log.exception("cannot record the command result", **command.names)
+            log.exception("not recorded", **command.names)
         else:
             self.answered(handled.event)
 
@@ -276,7 +276,7 @@ def _event(kind: EventType, command: InboundCommand, answer: Response, who: User
     message = answer.report.headline if answer.report else answer.refusal or answer.said
     detail: dict[str, Json] = {
         "key": command.key,
-        "line": redact(answer.line if answer.is_resolved else command.line),  # `command.received` has it as typed
+        "line": redact(command.line),
         "name": who.name,
         "via": command.via,
         "channel": command.channel,
@@ -300,19 +300,19 @@ def _output(seen: OutputDigest) -> dict[str, Json]:
 
 
 SUBMITTED = Text(
-    en="Request {id} is awaiting approval: {words}. Needed: {needs}",
-    fr="La demande {id} est en attente d'approbation : {words}. Requis : {needs}",
+    en="Request {id} waits for approval: {words}. Needed: {needs}",
+    fr="La demande {id} attend d'être approuvée : {words}. Il faut : {needs}",
 )
 NO_APPROVERS = Text(
-    en="There are not enough eligible approvers. Missing: {missing}",
-    fr="Il n'y a pas assez d'approbateurs habilités. Il manque : {missing}",
+    en="Nobody is there who could approve this. Missing: {missing}",
+    fr="Personne n'est là qui puisse approuver ceci. Il manque : {missing}",
 )
 TOO_LONG = Text(
     code="request.plan-too-long",
-    en="This plan is too long to show for approval. Split it into smaller requests.",
-    fr="Ce plan est trop long pour être présenté aux approbateurs. Scindez-le en plusieurs demandes.",
+    en="This plan is longer than anybody can be shown, so nobody can approve it: ask for less at once",
+    fr="Ce plan est trop long pour être montré, donc personne ne peut l'approuver : demandez moins à la fois",
 )
 FAILED = Text(
-    en="The command failed because of an internal error. See the bot's log under number {number}",
-    fr="La commande a échoué sur une erreur interne. Consultez les logs du bot sous le numéro {number}",
+    en="That failed because of a mistake in the bot, not in what you typed. Its log has the reason under number {number}",
+    fr="Échec dû à une erreur du bot, pas à ce que vous avez tapé. Son journal en dit la raison sous le numéro {number}",
 )

@@ -90,16 +90,18 @@ class PeriodicTask:
                 while not self._ending.is_set() and call():
                     pass
         except UserError as refused:
-            log.warning("background task deferred to the next cycle", why=str(refused))
+            log.warning("put off to the next round", why=str(refused))
             return refused.text
         except Exception:
-            log.exception("background task failed")
+            log.exception("a round stumbled")
             return JOB_FAILED
         return None
 
 
-ENDED = Text(en="the task has stopped", fr="la tâche s'est arrêtée")
+ENDED = Text(en="it has ended", fr="c'est terminé")
 STUCK = Text(
-    en="the task has been stuck for more than two minutes", fr="la tâche est bloquée depuis plus de deux minutes"
+    en="it has been at the same thing for more than two minutes", fr="même tâche en cours depuis plus de deux minutes"
 )
-JOB_FAILED = Text(en="internal error; see the bot's log", fr="erreur interne ; consultez les logs du bot")
+JOB_FAILED = Text(
+    en="a mistake in the bot; its log has the reason", fr="une erreur du bot ; son journal en dit la raison"
+)

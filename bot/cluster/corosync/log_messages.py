@@ -39,7 +39,7 @@ FILE = Text(
 LINT = Text(
     en="Check the file with /pve-cluster corosync lint", fr="Vérifiez le fichier avec /pve-cluster corosync lint"
 )
-STATUS = Text(en="Check membership with /pve-cluster status", fr="Vérifiez les membres avec /pve-cluster status")
+STATUS = Text(en="See who is a member with /pve-cluster status", fr="Voyez qui est membre avec /pve-cluster status")
 DIAGNOSE = Text(
     en="If a link is still down, find the cause with /pve-cluster diagnose",
     fr="Si un lien est encore coupé, cherchez la cause avec /pve-cluster diagnose",
@@ -51,17 +51,15 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.BAD,
         Text(
             code="corosync.log-version-mismatch",
-            en="corosync exited because its config_version differs from the cluster's",
-            fr="corosync s'est arrêté car son config_version diffère de celui du cluster",
+            en="this node has another config_version than the cluster, and corosync stopped itself",
+            fr="ce nœud a un autre config_version que le cluster, et corosync s'est arrêté",
         ),
         FILE,
     ),
     define_message(
         r"parse error in config|parser error",
         Severity.BAD,
-        Text(
-            code="corosync.log-parse-error", en="corosync rejected its config", fr="corosync a rejeté sa configuration"
-        ),
+        Text(code="corosync.log-parse-error", en="corosync refused its file", fr="corosync a refusé son fichier"),
         LINT,
     ),
     define_message(
@@ -77,11 +75,7 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
     define_message(
         r"exiting with status",
         Severity.BAD,
-        Text(
-            code="corosync.log-error-exit",
-            en="corosync exited with an error",
-            fr="corosync s'est arrêté sur une erreur",
-        ),
+        Text(code="corosync.log-error-exit", en="corosync ended with an error", fr="corosync s'est terminé en erreur"),
         LINT,
     ),
     define_message(
@@ -89,8 +83,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-retransmits",
-            en="retransmits: packet loss or an overloaded node",
-            fr="retransmissions : perte de paquets ou nœud surchargé",
+            en="messages were lost and sent again: the network loses packets or a node is overloaded",
+            fr="des messages perdus ont été renvoyés : le réseau perd des paquets ou un nœud est surchargé",
         ),
         NETWORK,
     ),
@@ -99,8 +93,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-token-timeout",
-            en="token timeout: the network is slow or a node stopped",
-            fr="expiration du token : réseau lent ou nœud arrêté",
+            en="the token did not come round in time: the network is slow or a node stopped",
+            fr="le token n'est pas revenu à temps : le réseau est lent ou un nœud s'est arrêté",
         ),
         NETWORK,
     ),
@@ -109,10 +103,10 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-scheduling-pause",
-            en="corosync was not scheduled in time: the node is overloaded or was paused",
-            fr="corosync a manqué de temps processeur : nœud surchargé ou suspendu",
+            en="corosync did not get the processor in time: the node is overloaded or was paused",
+            fr="corosync n'a pas eu le processeur à temps : le nœud est surchargé ou a été suspendu",
         ),
-        Text(en="Check the node's load", fr="Vérifiez la charge du nœud"),
+        Text(en="Look at the load of that node", fr="Regardez la charge de ce nœud"),
     ),
     define_message(
         r"has no active links",
@@ -139,8 +133,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.WARNING,
         Text(
             code="corosync.log-member-lost",
-            en="a node left unexpectedly",
-            fr="un nœud a quitté le cluster inopinément",
+            en="a node vanished without saying goodbye",
+            fr="un nœud a disparu sans prévenir",
         ),
         STATUS,
     ),
@@ -197,8 +191,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.NOTE,
         Text(
             code="corosync.log-membership-changed",
-            en="membership changed",
-            fr="la liste des membres a changé",
+            en="the set of members changed",
+            fr="l'ensemble des membres a changé",
         ),
         STATUS,
     ),
@@ -207,8 +201,8 @@ COROSYNC_MESSAGES: tuple[KnownMessage, ...] = (
         Severity.NOTE,
         Text(
             code="corosync.log-reloaded",
-            en="the config was reloaded cluster-wide",
-            fr="la configuration a été rechargée sur tout le cluster",
+            en="the file was reloaded on the whole cluster",
+            fr="le fichier a été rechargé sur tout le cluster",
         ),
         FILE,
     ),
