@@ -24,10 +24,9 @@ from tests.actions.links.helpers import (
     findings,
     findings_text,
     nodes_after,
-    with_answer,
     with_edited_conf,
 )
-from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts
+from tests.support.healthy_cluster import ADD, THREE, HealthyNodes, gather_facts, with_answer
 
 
 def test_approvers_see_how_many_networks_may_fail_before_and_after() -> None:

@@ -16,7 +16,7 @@ from bot.core.names import NodeName
 from bot.demo.cluster.model.state import ClusterState
 from bot.demo.cluster.simulated import SimulatedCluster
 from bot.services.monitoring.snapshot import (
-    _OF,
+    _ISSUE_FINDINGS,
     CERTS,
     LINKS,
     STATUS,
@@ -145,7 +145,7 @@ def test_nobody_who_answers_makes_it_unknown() -> None:
 
 
 def test_what_is_watched_can_be_named_from_its_words() -> None:
-    for _, names, texts in _OF:
+    for _, names, texts in _ISSUE_FINDINGS:
         for text in texts:
             assert text.code
             assert {*names} <= {name for _, name, _, _ in Formatter().parse(text.en) if name}
